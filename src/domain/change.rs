@@ -356,6 +356,8 @@ pub struct ItemOutcome {
     pub code: Option<String>,
     /// A human-readable description of the change, or of why it was not made.
     pub message: String,
+    /// The objections that `message` explains. They are not recorded.
+    pub objections: Vec<Objection>,
     pub warnings: Vec<Warning>,
     /// The fields that identify or describe the row after the change.
     pub after: Value,
@@ -388,6 +390,7 @@ impl ItemOutcome {
             result,
             code: None,
             message: message.into(),
+            objections: Vec::new(),
             warnings: Vec::new(),
             after: Value::Null,
         }

@@ -39,6 +39,16 @@ impl DeadLetter {
             | NextRecovery::Unknown => DeadLetterState::NeedsDecision,
         }
     }
+
+    /// Whether the service will or may requeue the message from this dead letter by itself.
+    pub fn may_be_requeued(&self, rules: RecoveryRules) -> bool {
+        match self.next_recovery(rules) {
+            NextRecovery::Service(_) => {
+                matches!(self.state(rules), DeadLetterState::WillBeRetried(_))
+            }
+            next => next.may_be_recovered(),
+        }
+    }
 }
 
 impl DeadLetterState {

@@ -73,6 +73,11 @@ impl MessageFilter {
                 "An error may store a letter such as ü as \\u00FC. `whizbang find` searches for \
                  both forms.",
             )
+        } else if matches!(self.groups[..], [GroupSelector::Short(_)]) {
+            Some(
+                "`--group` takes a group that `whizbang dlq groups` lists, not the id of a \
+                 message.",
+            )
         } else if self.stream_ids.is_empty() {
             None
         } else {

@@ -8,6 +8,7 @@ use super::recovery_policy::{SCAN_INTERVAL, next_step};
 use super::tables::SourceTable;
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
+use crate::base::sentences::as_clause;
 use crate::invocation::suggest::command;
 
 /// A dead letter with all its details except the body.
@@ -101,11 +102,12 @@ impl DeadLetter {
     }
 
     fn describe_policy(&self) -> String {
-        next_step(self.failure_reason, self.recovery_attempts).describe(self.failure_reason)
+        let step = next_step(self.failure_reason, self.recovery_attempts);
+        as_clause(&step.describe(self.failure_reason))
     }
 }
 
-/// A note on the service's automatic recovery, shown with a list of dead letters (facts §2, §6.1).
+/// A note on the service's automatic recovery, for a list of dead letters (facts §2, §6.1).
 pub fn recovery_scan_note(rules: RecoveryRules) -> String {
     let interval = format_exact(SCAN_INTERVAL);
     let (loses, except) = if rules.follows_message {

@@ -5,6 +5,7 @@
 //! reach its limits, or fail because it changed nothing.
 
 use super::status::RecoveryStatus;
+use crate::base::sentences::list_in_prose;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
@@ -72,7 +73,7 @@ impl NoOp {
             Self::GivenUpByOperator => "already given up",
             Self::GivenUpByService => "already given up by the service",
             Self::Requeued => "already requeued",
-            Self::HeldByOperator | Self::HeldByService => "already held",
+            Self::HeldByOperator | Self::HeldByService => "already on hold",
             Self::OnHold => "on hold",
             Self::NotHeld => "not held",
             Self::Parked => "already parked",
@@ -98,20 +99,25 @@ impl NoOpCounts {
             .map_or(0, |(_, count)| *count)
     }
 
-    /// Describes the ignored matches, in one sentence for each state.
-    pub fn describe(&self) -> impl Iterator<Item = String> {
-        self.0.iter().map(|&(state, count)| {
-            let matches = if count == 1 {
-                "match that is"
-            } else {
-                "matches that are"
+    /// Describes the ignored matches in one sentence, if there are any.
+    pub fn describe(&self) -> Option<String> {
+        let part = |(position, &(state, count)): (usize, &(NoOp, u64))| {
+            let matches = match (position, count) {
+                (0, 1) => "match that is",
+                (0, _) => "matches that are",
+                (_, 1) => "that is",
+                (_, _) => "that are",
             };
-            let sentence = format!("Ignoring {count} {matches} {}.", state.adjective());
-            match state {
-                NoOp::GivenUp => format!("{sentence} See --override-disposition."),
-                NoOp::OnHold => format!("{sentence} See --status on-hold."),
-                _ => sentence,
-            }
-        })
+            format!("{count} {matches} {}", state.adjective())
+        };
+        let parts: Vec<String> = self.0.iter().enumerate().map(part).collect();
+        let sentence = format!("Ignoring {}.", list_in_prose(&parts));
+
+        match self.0[..] {
+            [] => None,
+            [(NoOp::GivenUp, _)] => Some(format!("{sentence} See --override-disposition.")),
+            [(NoOp::OnHold, _)] => Some(format!("{sentence} See --status on-hold.")),
+            _ => Some(sentence),
+        }
     }
 }

@@ -81,6 +81,8 @@ pub struct StepOutput {
     /// The number of rows in the step's report, or `None` if it made no report.
     pub row_count: Option<i64>,
     pub summary: Map<String, Value>,
+    /// How many of the pending items the service finishes by itself.
+    pub handed_over_count: i64,
 }
 
 impl StepOutput {
@@ -95,7 +97,7 @@ impl StepOutput {
         is_incomplete
             && number("skipped").is_some_and(|skipped| skipped > 0)
             && is_zero("failed")
-            && is_zero("pending")
+            && number("pending").unwrap_or_default() <= self.handed_over_count
     }
 }
 
@@ -357,6 +359,7 @@ mod tests {
             exit_code: 3,
             row_count: Some(2),
             summary: summary.as_object().cloned().unwrap(),
+            handed_over_count: 0,
         };
 
         for (condition, expected) in [
@@ -393,6 +396,7 @@ mod tests {
             exit_code: 0,
             row_count: None,
             summary: json!({"done": 1, "x": "y"}).as_object().cloned().unwrap(),
+            handed_over_count: 0,
         };
         assert!(
             condition(&[], Some(">0"), &[])
@@ -462,6 +466,7 @@ mod tests {
                 exit_code: exit,
                 row_count: None,
                 summary: summary.as_object().cloned().unwrap(),
+                handed_over_count: 0,
             };
             assert_eq!(step.is_success(&output), allowed, "{exit} {summary}");
         }

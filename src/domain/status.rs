@@ -99,6 +99,7 @@ static RECOVERY_STATUS_NAMES: CodeNames = CodeNames {
         (-7, "requeued"),
         (-8, "will-be-retried"),
         (-9, "sent-damaged"),
+        (-10, "closed"),
         // The spellings of the STATUS column.
         (-2, "needs-a-decision"),
         (-8, "retry"),
@@ -124,6 +125,8 @@ impl RecoveryStatus {
     pub const ON_HOLD: Self = Self(-4);
     /// Only for filters, never stored: held by the service after its message was requeued.
     pub const DETACHED: Self = Self(-6);
+    /// Only for filters, never stored: undecided, and the service will retry it.
+    pub const WILL_BE_RETRIED: Self = Self(-8);
     /// Only for filters, never stored: back in its queue, or handled since.
     pub const REQUEUED: Self = Self(-7);
     /// Only for filters, never stored: not recovered, not given up, and not held by an operator.

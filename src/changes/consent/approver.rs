@@ -28,7 +28,8 @@ impl ApprovalNeed {
             Self::Certain => "This change needs an approver, so it will wait for one.",
             Self::Likely => "A change of this size needs an approver, and will wait for one.",
             Self::IfRiskIsAccepted => {
-                "All of them need an approver. Those that stay in order can go ahead without one."
+                "If you choose all, the change needs an approver. If you choose only those that \
+                 stay in order, it doesn't."
             }
         }
     }

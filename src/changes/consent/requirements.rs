@@ -12,7 +12,7 @@ use crate::output::terminal::Console;
 
 pub const DRY_RUN_NOTE: &str = "This was a dry run, so nothing was changed.";
 /// An unattended change of more items than this must say how many it expects.
-const MAX_UNATTENDED_ITEMS: u64 = 100;
+pub const MAX_UNATTENDED_ITEMS: u64 = 100;
 
 /// Returns the flags that an unattended change of `count` items requires. `--expect` is omitted if
 /// `count_is_optional` is set.
@@ -67,7 +67,8 @@ pub fn check_count(
                  need an expected count"
             ))
             .hint(format!(
-                "use `--expect N` or `--max-items N`, or save a plan with `--plan-only` and run {}",
+                "use `--expect {count}` or `--max-items N`, or save a plan with `--plan-only` and \
+                 run {}",
                 command!("operation apply OPERATION_ID")
             )))
         }

@@ -83,8 +83,8 @@ struct ChangeRun<'a> {
     count_is_optional: bool,
     /// The matches of the filter that were not selected, because they need no change.
     no_ops: NoOpCounts,
-    /// The notes about those matches that have yet to be printed.
-    no_op_notes: Vec<String>,
+    /// The note about those matches, until it is printed.
+    no_op_note: Option<String>,
 }
 
 /// What this process does with a change.
@@ -224,7 +224,7 @@ impl<'a> ChangeRun<'a> {
             named_ids: named,
             applies_now,
             no_ops: NoOpCounts::default(),
-            no_op_notes: Vec::new(),
+            no_op_note: None,
         })
     }
 
@@ -271,14 +271,14 @@ impl<'a> ChangeRun<'a> {
             .store
             .read(async |tx| count_no_ops(tx, members).await)
             .await?;
-        self.no_op_notes = counts.describe().collect();
+        self.no_op_note = counts.describe();
         self.no_ops = counts;
         Ok(())
     }
 
     /// Says which matches are ignored. That is done once, below the preview or the result.
     fn note_ignored_matches(&mut self, context: &mut Context<'_>) {
-        for note in self.no_op_notes.drain(..) {
+        if let Some(note) = self.no_op_note.take() {
             context.console.note(&note);
         }
     }

@@ -16,6 +16,7 @@ pub fn done<F>(item: &PlannedItem<F>, message: impl Into<String>, after: Value) 
         result: ItemResult::Done,
         code: None,
         message: message.into(),
+        objections: Vec::new(),
         warnings: item.warnings.clone(),
         after,
     }
@@ -47,8 +48,9 @@ pub fn refused<F>(item: &PlannedItem<F>, overrides: &[&'static str]) -> ItemOutc
     let objections = item.decisive_objections(overrides);
     let code = objections.first().map(|first| first.code.name().to_owned());
 
+    let objections = without_consequences(objections);
     let mut reasons = Sentences::default();
-    for objection in without_consequences(objections) {
+    for objection in &objections {
         reasons.extend(objection.explain().iter());
     }
 
@@ -61,6 +63,7 @@ pub fn refused<F>(item: &PlannedItem<F>, overrides: &[&'static str]) -> ItemOutc
     ItemOutcome {
         result,
         code,
+        objections: objections.into_iter().cloned().collect(),
         ..done(item, reasons, Value::Null)
     }
 }

@@ -175,8 +175,7 @@ impl ChangeRun<'_> {
         assessment: Option<&Assessment>,
         overrides: &[&'static str],
     ) -> Value {
-        let show_all = true;
-        let warnings = assessment.map(|assessment| assessment.warning_lines(show_all));
+        let warnings = assessment.map(|assessment| assessment.warning_lines(usize::MAX));
         let plan_options = PlanOptions {
             reserve: self.bulk.reserve,
             warnings: warnings.unwrap_or_default(),

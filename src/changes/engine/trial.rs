@@ -139,11 +139,13 @@ impl TrialRun {
 
     /// Explains why only the plan is shown, if the trial was skipped or failed.
     pub fn print_why_plan_only(&self, console: &mut Console) {
-        if let Some(reason) = self.not_tried {
+        if let Some(reason) = self.not_tried
+            && !console.layout().is_short()
+        {
             let reason = match reason {
                 NotTried::RowsLocked => "some rows are locked by other sessions",
                 NotTried::TooMany => "a trial run on this many rows would block the workers",
-                NotTried::RowsClaimable => "a trial run would lock rows that are ready to run",
+                NotTried::RowsClaimable => "a trial run would lock live rows",
             };
             console.note(&format!(
                 "This dry run shows only the plan, because {reason}."

@@ -1,5 +1,6 @@
 //! Says what the causes of the errors mean for a change that runs messages again.
 
+use crate::base::sentences::list_in_prose;
 use crate::changes::engine::assessment::Assessment;
 use crate::domain::judgement::ErrorCause;
 
@@ -29,39 +30,80 @@ impl CauseSummary {
         }
     }
 
-    /// A warning for each cause that is not transient.
-    pub fn warnings(&self) -> impl Iterator<Item = String> {
-        self.counts.iter().filter_map(|&(cause, count)| {
-            let (one, many, advice) = match cause {
-                ErrorCause::Transient => return None,
-                ErrorCause::NeedsAFix => (
-                    "has an error that needs a fix",
-                    "have errors that need a fix",
-                    "Another attempt fails until that is deployed.",
-                ),
-                ErrorCause::Rejected => (
-                    "was rejected",
-                    "were rejected",
-                    "Another attempt will probably fail too.",
-                ),
-                ErrorCause::CheckFirst => (
-                    "may have taken effect",
-                    "may have taken effect",
-                    "Check the other system first.",
-                ),
-                ErrorCause::Unknown => (
-                    "failed for an unknown cause",
-                    "failed for an unknown cause",
-                    "Read the error first.",
-                ),
-            };
+    /// The warning about the errors that are not transient, if there are any.
+    pub fn warning(&self) -> Option<String> {
+        let lasting: Vec<(i64, CauseWording)> = self
+            .counts
+            .iter()
+            .filter_map(|&(cause, count)| Some((count, CauseWording::of(cause)?)))
+            .collect();
 
-            Some(match (count, count.unsigned_abs() == self.total) {
-                (1, true) => format!("It {one}. {advice}"),
-                (_, true) => format!("They {many}. {advice}"),
-                (1, false) => format!("1 of them {one}. {advice}"),
-                (_, false) => format!("{count} of them {many}. {advice}"),
-            })
+        match lasting[..] {
+            [] => None,
+            [(count, wording)] => {
+                let subject = match (count, count.unsigned_abs() == self.total) {
+                    (1, true) => "It".to_owned(),
+                    (_, true) => "They".to_owned(),
+                    (_, false) => format!("{count} of them"),
+                };
+                let predicate = wording.predicate(count);
+                Some(format!("{subject} {predicate}. {}", wording.advice))
+            }
+            _ => {
+                let total: i64 = lasting.iter().map(|(count, _)| count).sum();
+                let parts: Vec<String> = lasting
+                    .iter()
+                    .map(|(count, wording)| format!("{count} {}", wording.predicate(*count)))
+                    .collect();
+                Some(format!(
+                    "{total} of them are not transient. {}.",
+                    list_in_prose(&parts)
+                ))
+            }
+        }
+    }
+}
+
+/// What a preview says about messages whose error is not transient.
+#[derive(Clone, Copy)]
+struct CauseWording {
+    singular: &'static str,
+    plural: &'static str,
+    advice: &'static str,
+}
+
+impl CauseWording {
+    fn of(cause: ErrorCause) -> Option<Self> {
+        Some(match cause {
+            ErrorCause::Transient => return None,
+            ErrorCause::NeedsAFix => Self {
+                singular: "needs a fix",
+                plural: "need a fix",
+                advice: "Unless that is deployed, another attempt will fail too.",
+            },
+            ErrorCause::Rejected => Self {
+                singular: "was rejected",
+                plural: "were rejected",
+                advice: "Another attempt will probably fail too.",
+            },
+            ErrorCause::CheckFirst => Self {
+                singular: "may have taken effect",
+                plural: "may have taken effect",
+                advice: "Check the other system first.",
+            },
+            ErrorCause::Unknown => Self {
+                singular: "has an unknown cause",
+                plural: "have an unknown cause",
+                advice: "Read the error first.",
+            },
         })
+    }
+
+    fn predicate(self, count: i64) -> &'static str {
+        if count == 1 {
+            self.singular
+        } else {
+            self.plural
+        }
     }
 }

@@ -6,6 +6,7 @@ pub mod closing;
 mod kinds;
 mod preview;
 pub mod preview_screen;
+pub mod remarks;
 mod result_screen;
 pub mod warnings;
 pub mod wording;
@@ -20,6 +21,7 @@ pub use self::kinds::{CHANGE, PLAN, PREVIEW, RESULTS};
 use self::kinds::{ChangeItemRow, ResultRow};
 pub(super) use self::preview::PreviewReport;
 use self::preview_screen::ChangePreview;
+use self::remarks::RunRemarks;
 use self::warnings::ItemWarnings;
 use self::wording::ActionWording;
 use super::engine::assessment::Assessment;
@@ -226,7 +228,7 @@ impl<'a> ItemReport<'a> {
             groups: group_outcomes(outcomes),
             tally: self.result.tally(),
         };
-        report_run(context, run, &ItemWarnings::from_outcomes(outcomes))
+        report_run(context, run, &RunRemarks::from_outcomes(outcomes))
     }
 
     /// Prints the items, their warnings, the totals and the follow-up commands.
@@ -387,7 +389,7 @@ pub(super) struct RunResults {
 pub(super) fn report_run(
     context: &mut Context<'_>,
     run: RunResults,
-    warnings: &ItemWarnings,
+    remarks: &RunRemarks,
 ) -> Result<Conclusion> {
     let RunResults {
         action,
@@ -401,13 +403,13 @@ pub(super) fn report_run(
         action.name(),
         groups,
         stored_tally,
-        Some(warnings),
+        Some(remarks),
     );
 
     // Machine-readable formats have the warnings in the summary.
     let console = &mut *context.console;
     if console.layout().is_human_readable() {
-        for line in warnings.format_first_lines(stored_tally.done) {
+        for line in remarks.warnings.format_first_lines(stored_tally.done) {
             console.warn(&as_clause(&line));
         }
     }
@@ -447,7 +449,7 @@ fn print_groups(
     action: &str,
     mut groups: Vec<ResultGroup>,
     stored_tally: ItemTally,
-    warnings: Option<&ItemWarnings>,
+    remarks: Option<&RunRemarks>,
 ) -> Result<()> {
     context.console.abbreviate(IdSpace::Operations, operation);
     let tally = count_handed_over_as_pending(&mut groups, stored_tally);
@@ -458,10 +460,13 @@ fn print_groups(
         let wording = action
             .parse()
             .map_or(ActionWording::UNKNOWN, ActionWording::of);
-        context
-            .console
-            .show(&result_screen::draw_groups(wording, &groups))
+        context.console.show(&result_screen::draw_groups(
+            wording,
+            &groups,
+            remarks.map(|remarks| &remarks.skips),
+        ))
     } else {
+        let warnings = remarks.map(|remarks| &remarks.warnings);
         emit_groups(context, operation, action, groups, tally, warnings)
     };
 

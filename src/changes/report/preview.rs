@@ -86,8 +86,8 @@ impl PreviewReport<'_> {
         abbreviate_ids(console, self.action, &self.assessment.items);
         let screen = ChangePreview::dry_run(self.action).draw(self.assessment, console.layout());
         console.show(&screen)?;
-        let show_all = false;
-        print_warnings(console, self.assessment, show_all);
+        let max_lines = console.layout().abridged_length();
+        print_warnings(console, self.assessment, max_lines);
 
         if needs_totals_line(console.layout()) {
             console.note(&self.format_totals());

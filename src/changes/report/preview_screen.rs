@@ -21,9 +21,7 @@ use crate::output::format::{Entry, Layout, Mark, Screen, Text};
 use crate::output::terminal::Console;
 use crate::store::service::messages::subjects::ItemSubject;
 
-/// How many types and errors are listed without `--wide`.
-const MAX_LINES: usize = 3;
-/// The same for the reasons to skip items.
+/// How many reasons to skip items are listed without `--wide`.
 const MAX_REASONS: usize = 5;
 
 /// The types and errors of items, by the id that was requested.
@@ -44,8 +42,7 @@ pub fn show_before_prompt(
     console.show_before_prompt(&screen);
 
     // The rarest warning may matter most, and this is the last chance to read it.
-    let show_all = true;
-    print_warnings(console, assessment, show_all);
+    print_warnings(console, assessment, usize::MAX);
 }
 
 /// Shows why a change has nothing to ask about.
@@ -59,12 +56,12 @@ pub fn show_refusal(
     console.show(&screen)
 }
 
-pub(super) fn print_warnings(console: &mut Console, assessment: &Assessment, show_all: bool) {
+pub(super) fn print_warnings(console: &mut Console, assessment: &Assessment, max_lines: usize) {
     let wide = console.layout().wide;
     if should_list_items(assessment, wide) {
         print_item_warnings(console, &assessment.items, ReportStage::Preview);
     } else {
-        for line in assessment.warning_lines(show_all || wide) {
+        for line in assessment.warning_lines(max_lines) {
             console.warn(&as_clause(&line));
         }
     }
@@ -122,7 +119,7 @@ impl ChangePreview {
 
     /// Draws the change with its warnings, for a screen that continues below them.
     pub fn draw_with_warnings(self, assessment: &Assessment, layout: &Layout) -> Screen {
-        let warnings = assessment.warning_lines(layout.wide);
+        let warnings = assessment.warning_lines(layout.abridged_length());
         let mut screen = self.draw(assessment, layout);
         screen.gap().append(draw_warnings(warnings));
         screen
@@ -160,9 +157,9 @@ impl ChangePreview {
 
         let mut screen = Screen::with_headline(match causes.reassurance() {
             Some(sentence) => format!("{} {sentence}", as_sentence(&title)),
-            None => title,
+            None => as_sentence(&title),
         });
-        screen.append(draw_warnings(causes.warnings()));
+        screen.append(draw_warnings(causes.warning()));
         screen
     }
 
@@ -227,7 +224,10 @@ impl ChangePreview {
 
     fn draw_skipped_items(self, items: &[ItemOutcome], subjects: &ItemSubjects) -> Screen {
         let entry = |item: &ItemOutcome| {
-            let sentence = format!("Skipping {}.", self.name(item, subjects));
+            let sentence = match item.target {
+                Some(_) => format!("Skipping {}.", self.name(item, subjects)),
+                None => format!("Skipping {}.", item.requested_id),
+            };
             Entry::marked(Mark::Warning, sentence).details(Sentences::split(&item.message).iter())
         };
 
@@ -256,7 +256,7 @@ impl ChangePreview {
 
         let mut screen = self.begin(&items, causes);
         screen.indented(|summary| {
-            summary.entries(describe_members(assessment, layout.wide));
+            summary.entries(describe_members(assessment, layout.abridged_length()));
             if assessment.canary_size > 0 {
                 summary.line(format!(
                     "A canary of {} runs first.",
@@ -272,7 +272,7 @@ impl ChangePreview {
             if assessment.offer.count > 0 {
                 summary
                     .gap()
-                    .entries(describe_order(assessment, layout.wide));
+                    .entries(describe_order(assessment, layout.abridged_length()));
                 summary.lines(explain_offer(&assessment.offer, layout.now));
             }
         });
@@ -299,10 +299,7 @@ impl ChangePreview {
             };
             reasons.push(others);
         }
-        let entries = reasons.into_iter().filter_map(|reason| {
-            let mut sentences = reason.sentences.into_iter();
-            Some(Entry::counted(reason.count, sentences.next()?).details(sentences))
-        });
+        let entries = reasons.into_iter().filter_map(reason_entry);
 
         let items = self.wording.count(skipped_count);
         let title = if assessment.is_fully_judged() {
@@ -318,17 +315,22 @@ impl ChangePreview {
     }
 }
 
+pub(super) fn reason_entry(reason: SkipReason) -> Option<Entry> {
+    let mut sentences = reason.sentences.into_iter();
+    Some(Entry::counted(reason.count, sentences.next()?).details(sentences))
+}
+
 /// Lists counts as in `3 OrderPlaced`. `others` names those beyond the limit, and the `unlisted`
 /// ones.
 fn list_counts(
     mut counts: Vec<(String, i64)>,
     mut unlisted: i64,
     others: &str,
-    show_all: bool,
+    max_lines: usize,
 ) -> Vec<String> {
-    if !show_all && counts.len() > MAX_LINES {
+    if counts.len() > max_lines {
         unlisted += counts
-            .drain(MAX_LINES - 1..)
+            .drain(max_lines - 1..)
             .map(|(_, count)| count)
             .sum::<i64>();
     }
@@ -338,25 +340,25 @@ fn list_counts(
     listed.chain(rest).collect()
 }
 
-fn list_types(assessment: &Assessment, prospect: ItemProspect, show_all: bool) -> String {
+fn list_types(assessment: &Assessment, prospect: ItemProspect, max_lines: usize) -> String {
     let counts = assessment.description.type_counts(prospect);
-    list_counts(counts, 0, "of other types", show_all).join(", ")
+    list_counts(counts, 0, "of other types", max_lines).join(", ")
 }
 
 /// Lists the types and errors of the items that would be changed, and the effects that all of them
 /// share.
-fn describe_members(assessment: &Assessment, show_all: bool) -> Vec<Entry> {
+fn describe_members(assessment: &Assessment, max_lines: usize) -> Vec<Entry> {
     let description = &assessment.description;
 
     // If the operator has a choice, each alternative has its own types.
-    let types = list_types(assessment, ItemProspect::Ready, show_all);
+    let types = list_types(assessment, ItemProspect::Ready, max_lines);
     let types = (!types.is_empty() && assessment.offer.count == 0).then(|| Text::data(types));
     let rare_count = description.undescribed_count();
     let errors = list_counts(
         description.error_counts(),
         rare_count,
         "with other errors",
-        show_all,
+        max_lines,
     );
     let errors = errors.iter().map(|error| Text::data(error).one_line());
     let effects = shared_effects(assessment).into_iter().map(Text::from);
@@ -372,7 +374,7 @@ fn describe_members(assessment: &Assessment, show_all: bool) -> Vec<Entry> {
     [
         labelled("Types", Vec::from_iter(types)),
         labelled("Errors", errors.collect()),
-        labelled("Effect", effects.collect()),
+        labelled("Each", effects.collect()),
     ]
     .into_iter()
     .flatten()
@@ -380,7 +382,8 @@ fn describe_members(assessment: &Assessment, show_all: bool) -> Vec<Entry> {
 }
 
 /// Counts the items that stay in order, and those that the operator can choose to include.
-fn describe_order(assessment: &Assessment, show_all: bool) -> Vec<Entry> {
+fn describe_order(assessment: &Assessment, max_lines: usize) -> Vec<Entry> {
+    let offer = &assessment.offer;
     let safe_count = assessment.ready_count();
     let in_order = if safe_count == 1 {
         "stays in order"
@@ -390,14 +393,19 @@ fn describe_order(assessment: &Assessment, show_all: bool) -> Vec<Entry> {
     let parts = [
         (safe_count, in_order, ItemProspect::Ready),
         (
-            assessment.offer.count,
+            offer.count - offer.follower_count,
             "may arrive after newer messages",
             ItemProspect::AtRisk,
+        ),
+        (
+            offer.follower_count,
+            "must wait for those",
+            ItemProspect::BehindRisk,
         ),
     ];
 
     let entry = |(count, words, prospect): (u64, &str, ItemProspect)| {
-        let types = list_types(assessment, prospect, show_all);
+        let types = list_types(assessment, prospect, max_lines);
         let types = assessment
             .is_fully_judged()
             .then(|| Text::data(types).one_line());
@@ -431,7 +439,7 @@ fn shared_effects(assessment: &Assessment) -> Vec<String> {
 /// Explains the risk of the items that the operator can choose to include.
 fn draw_offer(assessment: &Assessment, now: Instant) -> Screen {
     let offer = &assessment.offer;
-    let risk = match offer.count {
+    let risk = match offer.count - offer.follower_count {
         _ if assessment.member_count == 1 => {
             "It may arrive after newer messages of its stream.".to_owned()
         }
@@ -445,10 +453,8 @@ fn draw_offer(assessment: &Assessment, now: Instant) -> Screen {
 }
 
 fn explain_offer(offer: &RiskOffer, now: Instant) -> Vec<String> {
-    let mut sentences = vec![
-        "Nothing shows whether the newer ones have already run.".to_owned(),
-        "That is harmless unless a receiver depends on their order.".to_owned(),
-    ];
+    let mut sentences =
+        vec!["That is harmless unless a receiver depends on their order.".to_owned()];
     sentences.extend(describe_automatic_retry(offer, now));
     sentences
 }

@@ -1,7 +1,9 @@
 //! Draws what a change did.
 
+use super::preview_screen::reason_entry;
 use super::wording::ActionWording;
 use crate::base::sentences::Sentences;
+use crate::changes::engine::assessment::SkipReasons;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::objection::ObjectionCode;
@@ -110,7 +112,13 @@ pub(super) fn draw_items(
 }
 
 /// Draws the results of many items, with a line for each reason why some were not changed.
-pub(super) fn draw_groups(wording: ActionWording, groups: &[ResultGroup]) -> Screen {
+///
+/// `skips` has more exact reasons than the groups, but only for the items of this run.
+pub(super) fn draw_groups(
+    wording: ActionWording,
+    groups: &[ResultGroup],
+    skips: Option<&SkipReasons>,
+) -> Screen {
     let mut screen = begin(wording, groups.is_empty());
     for &section in ResultSection::ALL {
         let groups = groups
@@ -123,7 +131,13 @@ pub(super) fn draw_groups(wording: ActionWording, groups: &[ResultGroup]) -> Scr
 
         section.begin(&mut screen, wording, &wording.count(count.unsigned_abs()));
         if !section.is_change() {
-            let reasons = groups.filter_map(reason_entry);
+            let is_complete = |skips: &&SkipReasons| {
+                section == ResultSection::Skipped && skips.item_count() == count.unsigned_abs()
+            };
+            let reasons: Vec<Entry> = match skips.filter(is_complete) {
+                Some(skips) => skips.list().into_iter().filter_map(reason_entry).collect(),
+                None => groups.filter_map(recorded_reason_entry).collect(),
+            };
             screen.indented(|details| {
                 details.entries(reasons);
             });
@@ -133,7 +147,7 @@ pub(super) fn draw_groups(wording: ActionWording, groups: &[ResultGroup]) -> Scr
 }
 
 /// Says why the items of a group were not changed. Only the first one's message is known.
-fn reason_entry(group: &ResultGroup) -> Option<Entry> {
+fn recorded_reason_entry(group: &ResultGroup) -> Option<Entry> {
     let message = group.message.as_deref()?;
     let entry = |sentence: &str| Entry::counted(group.count, sentence);
 

@@ -131,10 +131,10 @@ impl WarningKind {
     fn format_line(&self, total: Option<u64>) -> String {
         let text = self.text();
         match (self.count, total) {
-            (1, _) => format!("{text} This applies to {}.", self.first_id),
+            (1, _) => format!("({}) {text}", self.first_id),
             (count, Some(total)) if count >= total => text,
-            (count, Some(total)) => format!("{text} This applies to {count} of the {total}."),
-            (count, None) => format!("{text} This applies to at least {count}."),
+            (count, Some(total)) => format!("({count} of {total}) {text}"),
+            (count, None) => format!("(at least {count}) {text}"),
         }
     }
 }
@@ -181,8 +181,8 @@ mod tests {
         assert_eq!(
             warnings.format_lines(Some(3)),
             [
-                "They recur. This applies to 2 of the 3.",
-                "It was requeued without its scope. This applies to b.",
+                "(2 of 3) They recur.",
+                "(b) It was requeued without its scope.",
             ]
         );
         assert_eq!(warnings.format_lines(Some(2))[0], "They recur.");

@@ -56,9 +56,7 @@ impl ActionWording {
             Action::Release => Self::new("Release the lease on", "Released the lease on", MESSAGE),
             Action::Replay => Self::new("Replay", "Replayed", DEAD_LETTER),
             Action::Hold => Self::new("Put", "Put", DEAD_LETTER).ending(" on hold"),
-            Action::Unhold => {
-                Self::new("Take", "Took", DEAD_LETTER).ending(" off hold for the service to retry")
-            }
+            Action::Unhold => Self::new("Take", "Took", DEAD_LETTER).ending(" off hold"),
             Action::GiveUp => Self::new("Give up", "Gave up", DEAD_LETTER),
             Action::RetryByService | Action::Sweep => Self::new(
                 "Ask the service to retry",

@@ -6,6 +6,7 @@ use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use crate::base::ids::{MalformedId, ShortId};
+use crate::domain::signature::GroupSelector;
 use crate::error::Error;
 use crate::flags::classes::correct_mix_up;
 use crate::flags::ids::unresolved_short_id_error;
@@ -118,6 +119,9 @@ fn explain_unparsable_value(error: &clap::Error) -> Option<Error> {
     }
 
     let mut explained = Error::usage(format!("{flag} cannot be '{value}': {cause}"));
+    if flag == "--signature" && value.parse::<GroupSelector>().is_ok() {
+        explained = explained.hint(format!("use `--group {value}`"));
+    }
     if cause.is::<MalformedId>() && !value.trim().is_empty() {
         explained = explained.hint(format!(
             "to search for messages that contain it, run {}",

@@ -11,6 +11,7 @@ use tokio::io::AsyncReadExt;
 use tokio::process::{Child, Command};
 
 use crate::base::duration;
+use crate::changes::HANDED_OVER;
 use crate::domain::runbook::{RunbookStep, StepOutput};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{ConnectionFlags, program_name};
@@ -132,6 +133,7 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
         output.row_count = report["data"]
             .as_array()
             .and_then(|rows| i64::try_from(rows.len()).ok());
+        output.handed_over_count = count_handed_over(&report);
         output.summary = report["summary"].as_object().cloned().unwrap_or_default();
         return FinishedStep {
             output,
@@ -144,6 +146,14 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
         output,
         message: Some(text).filter(|text| !text.is_empty()),
     }
+}
+
+/// Counts the items that a change handed to the service. A row is one item, or a group of them.
+fn count_handed_over(report: &Value) -> i64 {
+    let rows = report["data"].as_array().into_iter().flatten();
+    rows.filter(|row| row["code"] == HANDED_OVER)
+        .map(|row| row["count"].as_i64().unwrap_or(1))
+        .sum()
 }
 
 /// The runbook's connection flags, if this process is a step. A step connects through variables

@@ -28,8 +28,8 @@ use crate::output::format::{NextStep, Summary};
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 
-const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped messages. \
-                       To continue anyway, set this in the step: allow_skipped = true";
+const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped messages. To continue \
+                               anyway, set this in the step: allow_skipped = true";
 
 const FOUND_MESSAGE: &str =
     "The step failed because --fail-if-found or --fail-if-new found a match";
@@ -440,6 +440,7 @@ fn to_item_outcome(report: &StepReport) -> ItemOutcome {
             .message
             .clone()
             .unwrap_or_else(|| report.command.clone()),
+        objections: Vec::new(),
         warnings: Vec::new(),
         after: report.to_audit_json(),
     }

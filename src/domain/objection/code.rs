@@ -103,7 +103,7 @@ pub enum ObjectionCode {
     MalformedId,
     #[strum(message = "They changed in the meantime.")]
     Moved,
-    #[strum(message = "They have changed since the operation.")]
+    #[strum(message = "They have run or changed since the operation.")]
     MovedOn,
     #[strum(message = "The service never retries messages with their failure reason.")]
     NeverRecovered,
@@ -139,7 +139,7 @@ pub enum ObjectionCode {
     OrderUnknown,
     #[strum(message = "Their messages have other dead letters, and could run twice.")]
     OtherIncarnation,
-    #[strum(message = "They would run out of order in their streams.")]
+    #[strum(message = "They could run out of order, or must wait for others that were skipped.")]
     OutOfOrder,
     #[strum(message = "They may belong to another service.")]
     OwnerUnknown,

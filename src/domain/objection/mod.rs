@@ -184,6 +184,10 @@ impl SuggestedFlags {
         self.0.keys().all(|flag| *flag == name)
     }
 
+    pub fn contains(&self, name: &str) -> bool {
+        self.0.contains_key(name)
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = SuggestedFlag> {
         let flags = self.0.iter();
         flags.map(|(&name, &value)| SuggestedFlag { name, value })

@@ -184,7 +184,7 @@ impl DeadLetterQueues {
 
 fn overtaking_objection(earlier: &StreamDeadLetter, advice: &str) -> Objection {
     let mut objection = earlier_letter_objection(earlier.dead_letter_id)
-        .with_plural("Earlier messages of their streams are still dead letters.");
+        .with_plural("Their streams have earlier dead letters that are on hold or not selected.");
     objection.about_one.extend(Sentences::split(advice).iter());
     objection
 }

@@ -365,8 +365,8 @@ pub fn ownership_objection(
         DeadLetterOwner::Foreign => Some(Objection::new(
             ObjectionCode::Foreign,
             format!(
-                "It belongs to another service. {}",
-                as_sentence(&candidate.owner_evidence)
+                "It belongs to another service ({}).",
+                candidate.owner_evidence
             ),
         )),
         DeadLetterOwner::Unknown if several_services => {

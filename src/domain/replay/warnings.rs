@@ -171,8 +171,9 @@ fn projection_warnings(details: &ReplayDetails) -> Vec<Warning> {
             ));
         }
         CursorPosition::On => warnings.push(Warning::new(
-            "Its projection's cursor is already at this event.",
-            "Their projections' cursors are already at their events.",
+            "Its projection's cursor is already at this event, so the event may have been applied.",
+            "Their projections' cursors are already at their events, so those may have been \
+             applied.",
         )),
         CursorPosition::Before | CursorPosition::Missing => {}
     }

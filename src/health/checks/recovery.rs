@@ -96,7 +96,8 @@ async fn count_damaged(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
         "waiting messages were damaged by the service's retry",
     );
     let remedy = "Receivers can't read them. Dead-letter them before they are sent. Then repair \
-                  them with `replay --table outbox --since 10m`.";
+                  them at once with `replay --table outbox --since 10m`, which asks about their \
+                  order.";
 
     let command = "promote --where envelope_type=recovered";
     Ok(reading(count, was_requested, message, command, remedy))

@@ -84,6 +84,22 @@ impl Default for Layout {
 }
 
 impl Layout {
+    /// Whether the terminal is so short that a screen has to leave out more than usual.
+    pub fn is_short(&self) -> bool {
+        self.height.is_some_and(|height| height < 30)
+    }
+
+    /// How many lines a screen gives to a list that it can abridge.
+    pub fn abridged_length(&self) -> usize {
+        if self.wide {
+            usize::MAX
+        } else if self.is_short() {
+            2
+        } else {
+            3
+        }
+    }
+
     /// Whether the format is the human-readable table.
     pub fn is_human_readable(&self) -> bool {
         self.format == Format::Table

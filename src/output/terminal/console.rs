@@ -167,8 +167,8 @@ impl Console {
         self.host.as_ref()
     }
 
-    /// Tells the host that the change with this id has the consent that it needs. The id of a change
-    /// that is interrupted or left to an approver is known in no other way.
+    /// Tells the host that the change with this id has the consent that it needs. The id of
+    /// a change that is interrupted or left to an approver is known in no other way.
     pub fn announce_change(&self, operation: Uuid) {
         if let Some(host) = &self.host {
             host.send(HostMessage::ChangeBegun(operation));
@@ -420,7 +420,7 @@ impl Console {
     }
 
     /// Prints a blank line, if both streams go to a terminal.
-    fn write_gap(&mut self) {
+    pub fn write_gap(&mut self) {
         if self.stdout_is_terminal && self.stderr_is_terminal {
             self.write_line("");
         }

@@ -163,6 +163,7 @@ fn build_outcome(task: &RepairTask<'_>, key: &RepairKey, attempted: &AttemptResu
         result,
         code,
         message,
+        objections: Vec::new(),
         warnings: attempted.warnings(),
         after: json!({
             "saga": key.saga,

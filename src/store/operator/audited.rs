@@ -307,6 +307,7 @@ impl Store {
             result: ItemResult::Failed,
             code: Some("operation-failed".to_owned()),
             message: error.to_string(),
+            objections: Vec::new(),
             warnings: Vec::new(),
             after: Value::Null,
         };

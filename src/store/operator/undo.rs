@@ -25,6 +25,7 @@ queries! {
     EVENTS_ADDED = [include_str!("undo/events_added.sql")];
     REQUEUED_SINCE = [include_str!("undo/requeued_since.sql")];
     REWINDS = [include_str!("undo/rewinds.sql")];
+    WITH_FOLLOWERS = [include_str!("undo/with_followers.sql")];
 }
 
 /// An item that an operation changed.
@@ -173,6 +174,20 @@ pub async fn find_items_with_added_events(
 
     let query = items_query(EVENTS_ADDED, operation, item_ordinals);
     fetch_ordinals(tx, "check for events that will remain", query).await
+}
+
+/// Finds the outbox items that have other messages waiting behind them.
+pub async fn find_items_with_followers(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    item_ordinals: &[i32],
+) -> Result<BTreeSet<i32>> {
+    if item_ordinals.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+
+    let query = items_query(WITH_FOLLOWERS, operation, item_ordinals);
+    fetch_ordinals(tx, "look for the messages behind them", query).await
 }
 
 /// Finds the items whose projections the service told to rewind during recovery.

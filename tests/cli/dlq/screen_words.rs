@@ -13,6 +13,8 @@ on_eras!([D, EPlus] each_status_selects_the_dead_letters_that_show_it);
 on_eras!([EPlus]
     a_cause_selects_what_the_screens_show,
     closed_groups_never_hide_an_open_one,
+    a_group_counts_what_its_flag_selects,
+    the_name_of_a_projection_is_a_type,
     mistakes_get_a_hint,
     a_report_with_sorted_keys_is_a_list_of_ids,
 );
@@ -112,12 +114,49 @@ async fn closed_groups_never_hide_an_open_one(db: TestDatabase) {
     let screen = run(&db, "dlq groups --limit 1");
     screen.assert_stdout_contains("ledger is closed");
     screen.assert_stderr_contains("Another 4 are closed.");
+    assert_eq!(list(&db, &["--status", "closed"]).len(), 4);
     run(&db, "dlq groups --limit 1 --wide").assert_stdout_contains("ledger is closed");
 
     let closed = run(&db, "dlq groups --status given-up").stdout;
     assert!(!closed.contains("(new)"), "{closed}");
     let report = run(&db, "dlq groups -o json").json();
     assert_eq!(report["data"][0]["count"], 2);
+}
+
+async fn a_group_counts_what_its_flag_selects(db: TestDatabase) {
+    insert(&db, TIMEOUT, json!({})).await;
+    insert(&db, TIMEOUT, json!({"recovery_status": 0})).await;
+    insert(
+        &db,
+        "Shop.OtherException: retried",
+        json!({"recovery_status": 0}),
+    )
+    .await;
+
+    let screen = run(&db, "dlq groups");
+    screen.assert_stderr_contains("1 dead letter needs a decision.");
+    let rows: Vec<&str> = screen.stdout.lines().skip(1).collect();
+    let [row] = rows[..] else {
+        panic!("{screen:?}")
+    };
+    let cells: Vec<&str> = row.split_whitespace().collect();
+
+    assert_eq!(cells[1..3], ["2", "1"]);
+    let hold = run(
+        &db,
+        &format!("dlq hold --group {} --dry-run -o json", cells[0]),
+    );
+    assert_eq!(hold.json()["summary"]["matched"], 2);
+}
+
+async fn the_name_of_a_projection_is_a_type(db: TestDatabase) {
+    let letter = DeadLetter::perspective().perspective("Shop.Read_Models.TimelineProjection");
+    let id = db.insert(letter).await;
+
+    for name in ["TimelineProjection", "Shop.Read_Models.TimelineProjection"] {
+        assert_eq!(list(&db, &["--type", name]), [id]);
+    }
+    assert!(list(&db, &["--type", "Shop.*"]).is_empty());
 }
 
 async fn mistakes_get_a_hint(db: TestDatabase) {
@@ -133,6 +172,8 @@ async fn mistakes_get_a_hint(db: TestDatabase) {
     for line in [
         "replay --verdict transient",
         "replay --cause quarantine",
+        "dlq list --signature 0badc0de",
+        "dlq list --group 0badc0de",
         "replay --type A,B --dry-run",
         "dlq list --type !A",
         "dlq list --error-contains Müller",

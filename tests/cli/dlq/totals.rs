@@ -58,9 +58,12 @@ async fn every_command_agrees_on_the_state_of_each_dead_letter(db: TestDatabase)
     // A whole list adds up its rows, and the others count in the database.
     let totals = list.stderr.lines().next().unwrap();
     assert!(totals.starts_with("51 dead letters: "), "{totals}");
-    for line in ["dlq list --limit 1", "dlq groups", "dlq histogram"] {
+    for line in ["dlq list --limit 1", "dlq histogram"] {
         assert_eq!(run_line(line).stderr.lines().next(), Some(totals), "{line}");
     }
+
+    assert!(totals.contains(" 11 need a decision,"), "{totals}");
+    run_line("dlq groups").assert_stderr_contains("11 dead letters need a decision");
 }
 
 #[tokio::test]

@@ -28,6 +28,6 @@ async fn a_hold_until_deploy_warns_if_no_ordinary_deploy_would_end_it(db: TestDa
         let hold = ["dlq", "hold", &id, "--until-deploy", "--dry-run"];
         let warnings = field(&db, &hold, "warnings")[0].to_string();
 
-        assert_eq!(warnings.contains("an ordinary deploy"), warns, "{warnings}");
+        assert_eq!(warnings.contains("An ordinary deploy"), warns, "{warnings}");
     }
 }

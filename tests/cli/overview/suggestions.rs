@@ -97,25 +97,22 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     assert!(
         run(&demo, groups)
             .stderr
-            .contains("whizbang replay --verdict retry --status undecided")
+            .contains("whizbang replay --cause transient --status undecided")
     );
 
     run(
         &demo,
-        "replay --verdict retry --status undecided --max-incarnations 3 --allow-unknown-order \
+        "replay --cause transient --status undecided --max-incarnations 3 --allow-unknown-order \
          --max-items 500 --reason r --yes",
     )
     .expect_status(0);
-    assert!(!run(&demo, groups).stderr.contains("--verdict retry"));
+    assert!(!run(&demo, groups).stderr.contains("replay the"));
 
     run_suggestion(&demo, &run(&demo, groups), "dlq hold").expect_status(0);
 
-    // Giving up is suggested only for a group that can't be replayed.
-    let from_broker = run(
-        &demo,
-        &format!("{groups} --failure-reason broker-dead-letter"),
-    );
-    run_suggestion(&demo, &from_broker, "dlq give-up").expect_status(0);
+    // Giving up is suggested only for requests that were rejected.
+    let rejected = run(&demo, &format!("{groups} --cause rejected"));
+    run_suggestion(&demo, &rejected, "dlq give-up").expect_status(0);
     run(&demo, "dlq hold --status needs-decision --reason r --yes").expect_status(0);
 
     let overview = &fetch_rows(&demo, "overview")[0];

@@ -467,10 +467,14 @@ async fn a_message_in_its_queue_is_left_alone_also_after_a_sweep(db: TestDatabas
     db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int")
         .await;
 
-    for verb in ["hold", "give-up", "retry-by-service"] {
+    for verb in ["hold", "retry-by-service"] {
         let output = run_change(&db, &["dlq", verb, &letter.to_string()]).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], "in-queue", "{verb}");
     }
+
+    // The sweep has detached the dead letter, so giving up is the only way to close it.
+    run_change(&db, &["dlq", "give-up", &letter.to_string()]).expect_status(0);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
 async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDatabase) {

@@ -66,8 +66,7 @@ async fn the_operator_chooses_all_only_the_safe_ones_or_none(db: TestDatabase) {
 
     let declined = replay_all(&db, &[], "").expect_status(5);
     let (preview, _) = declined.stdout.split_once("Reason").unwrap();
-    let offer = preview.split("\n\n").find(|part| part.starts_with('▲'));
-    screens.add_part(&declined, "offer", offer.unwrap());
+    screens.add_part(&declined, "preview", preview);
     declined.assert_stdout_contains("[a]ll 3, [o]nly the 1 ");
     assert_eq!(count_requeued(&db).await, 0);
 
@@ -144,22 +143,17 @@ async fn a_plan_notices_what_changed_during_the_prompt(db: TestDatabase) {
 
 async fn a_plan_never_changes_what_the_preview_skipped(db: TestDatabase) {
     db.insert(DeadLetter::outbox_without_stream()).await;
-    let held = db.insert(DeadLetter::outbox_without_stream()).await;
-    let set_hold = |code: i32| {
-        format!(
-            "UPDATE wh_dead_letters
-             SET recovery_status = {code}, operator_disposition = {code}
-             WHERE dead_letter_id = '{held}'"
-        )
-    };
-    db.execute(&set_hold(2)).await;
+    db.insert(DeadLetter::outbox_without_stream().status(4))
+        .await;
 
     let mut terminal = Whizbang::new(&db)
-        .args(["replay", "--all", "--reason", "r", "--chunk", "1"])
+        .args(["replay", "--status", "pending", "--status", "given-up"])
+        .args(["--reason", "r", "--chunk", "1"])
         .spawn_on_terminal();
     terminal.expect("Skipping");
     terminal.expect("Continue?");
-    db.execute(&set_hold(0)).await;
+    db.execute("UPDATE wh_dead_letters SET recovery_status = 0")
+        .await;
     terminal.send_line("y");
 
     terminal.finish().expect_status(3);

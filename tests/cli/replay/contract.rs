@@ -15,9 +15,9 @@ use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era_and_e};
 
 /// The type of an envelope around the message type of the test data.
-pub const ENVELOPE_TYPE: &str = "Whizbang.Core.Observability.MessageEnvelope`1\
-    [[Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts, Version=1.0.0.0, \
-    Culture=neutral, PublicKeyToken=null]], Whizbang.Core";
+pub const ENVELOPE_TYPE: &str = "Whizbang.Core.Observability.MessageEnvelope`1[[Shop.Orders.Contracts.OrderPlaced, \
+                                 Shop.Orders.Contracts, Version=1.0.0.0, Culture=neutral, \
+                                 PublicKeyToken=null]], Whizbang.Core";
 
 on_every_era_and_e!(
     quick:
@@ -57,7 +57,14 @@ async fn assert_same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uu
         // We filled in our dead letter so that the service's function could use it.
         let mut differing = differing_columns(&ours, &theirs);
         differing.retain(|name| name != "envelope");
-        assert_eq!(differing, ["last_recovery_at", "next_recovery_at"]);
+        assert_eq!(
+            differing,
+            [
+                "last_recovery_at",
+                "next_recovery_at",
+                "retried_on_generations"
+            ]
+        );
         assert_eq!(ours["next_recovery_at"], "infinity");
     } else {
         assert_eq!(

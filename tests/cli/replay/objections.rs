@@ -177,7 +177,8 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
         screens.add(&replay(named));
     }
 
-    screens.add(&replay(&["--all"]));
+    let by_filter = Whizbang::new(&db).args(["replay", "--dry-run", "--all"]);
+    screens.add(&by_filter.run().expect_status(0));
 }
 
 async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestDatabase) {

@@ -132,7 +132,7 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
             ];
             let item = expect_refused_item(&db, id, &everything, "foreign");
             let expected =
-                format!("It belongs to another service: promoted in service '{BILLING}'.");
+                format!("It belongs to another service (promoted in service '{BILLING}').");
             assert_eq!(item["message"], json!(expected), "{table:?}");
         }
 

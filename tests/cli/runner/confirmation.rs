@@ -24,7 +24,7 @@ async fn only_what_the_preview_showed_as_ready_is_changed() {
     team.insert_dead_letters(1).await;
     terminal.send_line("y");
 
-    let output = terminal.finish().expect_status(3);
+    let output = terminal.finish().expect_status(0);
     output.assert_stdout_contains("Replayed 2 dead letters");
 
     let replayed_sql = "SELECT array_agg(message_id::text ORDER BY message_id) FROM wh_outbox";
@@ -37,13 +37,21 @@ async fn a_refused_item_stays_out_of_a_plan_that_runs_in_chunks() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     let ids = team.insert_dead_letters(4).await;
-    team.request(&["dlq", "hold", &ids[0]]).expect_status(0);
+    let set_status = |code: i32| {
+        format!(
+            "UPDATE wh_dead_letters SET recovery_status = {code} WHERE source_id = '{}'",
+            ids[0]
+        )
+    };
+    team.db.execute(&set_status(4)).await;
 
     let mut terminal = team
-        .change_command(&["replay", "--all", "--chunk", "1"])
+        .change_command(&[
+            "replay", "--status", "pending", "--status", "given-up", "--chunk", "1",
+        ])
         .spawn_on_terminal();
     terminal.expect("[y/N]");
-    team.request(&["dlq", "unhold", &ids[0]]).expect_status(0);
+    team.db.execute(&set_status(0)).await;
     terminal.send_line("y");
     terminal.finish().expect_status(3);
 

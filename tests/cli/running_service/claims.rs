@@ -23,6 +23,7 @@ on_every_era_and_e!(
     a_claim_just_before_a_replay_holds_its_stream_is_noticed,
     a_claim_during_a_park_takes_none_of_the_followers,
     a_dry_run_locks_nothing_that_could_be_claimed,
+    the_undo_of_a_replay_warns_about_the_messages_behind_it,
 );
 on_era_e!(a_replay_does_not_reorder_the_projections_of_its_stream);
 on_era_e!(an_interruption_after_the_commit_still_reports_the_change);
@@ -123,6 +124,23 @@ async fn a_claim_during_a_park_takes_none_of_the_followers(db: TestDatabase) {
     assert!(drain(&mut worker).await.is_empty());
 }
 
+async fn the_undo_of_a_replay_warns_about_the_messages_behind_it(db: TestDatabase) {
+    let mut worker = start_worker(&db).await;
+    let followed = send_stream::<2>(&db).await;
+    let whole = send_stream::<2>(&db).await;
+
+    for (dead, is_followed) in [(&followed[..1], true), (&whole[..], false)] {
+        for message in dead {
+            die(&mut worker, message).await;
+        }
+        let replay = change(&db, &format!("replay --stream {}", dead[0].stream));
+        replay.run().expect_status(0);
+
+        let undo = change(&db, "undo").run().expect_status(0).stdout;
+        assert_eq!(undo.contains("will run without"), is_followed, "{undo}");
+    }
+}
+
 async fn a_dry_run_locks_nothing_that_could_be_claimed(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let messages = send_stream::<3>(&db).await;
@@ -194,7 +212,7 @@ async fn a_message_that_overtakes_during_a_replay_is_reported(db: TestDatabase) 
     assert_eq!(worker.claim(WorkTable::Outbox).await, [arrival.id]);
 
     let warnings = replay.finish().await.json()["data"][0]["warnings"].to_string();
-    let expected = format!("stream {} ran out of order", first.stream);
+    let expected = format!("Stream {} ran out of order", first.stream);
     assert!(warnings.contains(&expected), "{warnings}");
 }
 

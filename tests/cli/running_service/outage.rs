@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::change;
 use crate::support::command::{Output, Whizbang};
-use crate::support::data::WorkTable;
+use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::housekeeping::advance_clock;
 use crate::support::message::{Message, MessageKind};
@@ -297,6 +297,12 @@ async fn the_example_runbook_heals_an_outage_beside_held_dead_letters(db: TestDa
     let preview = command(&db, "replay --cause transient --dry-run -o json").run();
     assert_eq!(preview.json()["summary"]["matched"], json!(1));
     preview.assert_stderr_contains("Ignoring 120 matches that are on hold.");
+
+    // The replay hands the first to the service, and skips the second, whose order is unknown.
+    db.insert(DeadLetter::inbox().error(UNREACHABLE).at("0s"))
+        .await;
+    db.insert(DeadLetter::outbox().error(UNREACHABLE).at("0s"))
+        .await;
 
     let folder = tempfile::tempdir().unwrap();
     let example = command(&db, "runbook --example").run().stdout;

@@ -292,13 +292,13 @@ async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_con
         !replay(extended, &wanted)
             .expect_status(0)
             .stdout
-            .contains("its saga")
+            .contains("Its saga")
     );
 
     let warned = replay("", &late).expect_status(0).stdout;
     assert!(
         warned.contains(&format!(
-            "its saga (BulkImport {ended}) has already ended as CompletedWithFailures"
+            "Its saga (BulkImport {ended}) has already ended as CompletedWithFailures"
         )),
         "{warned}"
     );
@@ -365,7 +365,7 @@ async fn a_saga_has_ended_once_it_is_rolled_back_or_its_completion_is_dispatched
             "--allow-out-of-order",
         ];
         let preview = run(&db, "", &[&replay[..], &["--dry-run"]].concat());
-        preview.assert_stdout_contains("its saga (");
+        preview.assert_stdout_contains("Its saga (");
     }
 
     assert_eq!(rows(run(&db, "", &["saga", "stuck"])), Vec::<Value>::new());

@@ -22,12 +22,14 @@ use crate::store::service::messages::subjects::{self, ItemSubject};
 const MAX_DESCRIBED_ROWS: usize = 200;
 
 /// What a change would do with an item.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ItemProspect {
     /// It would be changed, or has not been judged.
     Ready,
     /// It would be changed if the operator accepts a risk.
     AtRisk,
+    /// It has no risk of its own, but must wait for an item that has.
+    BehindRisk,
     Skipped,
 }
 
@@ -60,12 +62,12 @@ impl ChangeDescription {
         items: &[AssessedRow],
         judge: Option<&Judge>,
     ) -> Result<Self> {
-        let rows_where = |is_wanted: fn(ItemProspect) -> bool| {
-            let wanted = items.iter().filter(move |item| is_wanted(item.prospect));
-            wanted.map(|item| item.row)
-        };
-        let changed = Vec::from_iter(rows_where(|prospect| prospect != ItemProspect::Skipped));
-        let at_risk = BTreeSet::from_iter(rows_where(|prospect| prospect == ItemProspect::AtRisk));
+        let prospects: BTreeMap<ItemRow, ItemProspect> = items
+            .iter()
+            .filter(|item| item.prospect != ItemProspect::Skipped)
+            .map(|item| (item.row, item.prospect))
+            .collect();
+        let changed = Vec::from_iter(prospects.keys().copied());
 
         let groups = if changed.len() <= MAX_DESCRIBED_ROWS {
             changed.into_iter().map(|row| vec![row]).collect()
@@ -91,20 +93,18 @@ impl ChangeDescription {
             }
         }
         for group in groups {
-            let at_risk_count = group.iter().filter(|row| at_risk.contains(row)).count();
-            let counts = [
-                (ItemProspect::Ready, group.len() - at_risk_count),
-                (ItemProspect::AtRisk, at_risk_count),
-            ];
-            description
-                .cases
-                .extend(counts.map(|(prospect, count)| ItemCase {
+            let mut counts = CountsByValue::default();
+            for row in &group {
+                counts.add(prospects.get(row).copied(), 1);
+            }
+            for (prospect, count) in counts.most_frequent_first() {
+                description.cases.push(ItemCase {
                     subject: subjects.get(&group[0]).cloned(),
                     prospect,
-                    count: count as i64,
-                }));
+                    count,
+                });
+            }
         }
-        description.cases.retain(|case| case.count > 0);
         Ok(description)
     }
 

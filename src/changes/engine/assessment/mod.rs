@@ -39,8 +39,6 @@ use crate::store::{AuditedTx, ReadTx};
 
 /// The timeout for judging items. After that, counts are reported as "at least".
 const JUDGING_TIMEOUT: Duration = Duration::from_secs(3);
-/// How many warnings are shown, unless the user asks for all.
-const MAX_WARNINGS: usize = 3;
 /// How many items are judged at once.
 const BATCH_SIZE: usize = 500;
 
@@ -299,10 +297,19 @@ impl Assessment {
         for item in &forecast.items {
             let (outcome, prospect) = match forecast.confirmable.get(&item.requested_id) {
                 Some(&happens_anyway_at) => {
-                    self.offer.add(item.requested_id, happens_anyway_at);
+                    let has_own_risk = item
+                        .remaining_objections(options.overrides)
+                        .next()
+                        .is_some();
+                    self.offer
+                        .add(item.requested_id, has_own_risk, happens_anyway_at);
                     // A trial has no prompt, so it has skipped the item.
                     let outcome = self.predict_done(item, options.overrides, None);
-                    (outcome, ItemProspect::AtRisk)
+                    if has_own_risk {
+                        (outcome, ItemProspect::AtRisk)
+                    } else {
+                        (outcome, ItemProspect::BehindRisk)
+                    }
                 }
                 None => match self.judge_item(item, options) {
                     outcome if outcome.result == ItemResult::Done => (outcome, ItemProspect::Ready),
@@ -408,13 +415,13 @@ impl Assessment {
     }
 
     /// Lists the warnings, the most frequent first.
-    pub fn warning_lines(&self, show_all: bool) -> Vec<String> {
+    pub fn warning_lines(&self, max_lines: usize) -> Vec<String> {
         let total = self.is_fully_judged().then(|| self.ready_if_confirmed());
         let common = self.common_warnings.iter().map(|(text, _)| text.clone());
         let mut lines: Vec<String> = common.chain(self.warnings.format_lines(total)).collect();
 
-        if !show_all && lines.len() > MAX_WARNINGS {
-            let omitted_count = lines.drain(MAX_WARNINGS - 1..).count();
+        if lines.len() > max_lines {
+            let omitted_count = lines.drain(max_lines - 1..).count();
             lines.push(format!(
                 "There are {omitted_count} other warnings, which --dry-run --wide shows."
             ));

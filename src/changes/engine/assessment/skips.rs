@@ -1,4 +1,4 @@
-//! Counts the items that a change would skip. Each item counts once, so the numbers add up.
+//! Counts the items that a change skips. Each item counts once, so the numbers add up.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -55,11 +55,32 @@ impl SkipReasons {
         }
     }
 
-    /// Counts an item that had no objection, but was not changed all the same.
-    pub(super) fn add_outcome(&mut self, outcome: &ItemOutcome) {
-        let code = outcome.objection_code();
-        let code = code.unwrap_or(ObjectionCode::ServerRefused);
-        self.add(&[&Objection::new(code, outcome.message.as_str())]);
+    /// Counts an item that was not changed. It may have had no objection.
+    pub fn add_outcome(&mut self, outcome: &ItemOutcome) {
+        if outcome.objections.is_empty() {
+            let code = outcome.objection_code();
+            let code = code.unwrap_or(ObjectionCode::ServerRefused);
+            self.add(&[&Objection::new(code, outcome.message.as_str())]);
+        } else {
+            self.add(&Vec::from_iter(&outcome.objections));
+        }
+    }
+
+    pub fn merge(&mut self, other: Self) {
+        for (key, items) in other.groups {
+            let Some(known) = self.groups.get_mut(&key) else {
+                self.groups.insert(key, items);
+                continue;
+            };
+            known.count += items.count;
+            for (flag, other_flag) in known.flags.iter_mut().zip(items.flags) {
+                *flag = other_flag.max(*flag);
+            }
+        }
+    }
+
+    pub fn item_count(&self) -> u64 {
+        self.groups.values().map(|items| items.count).sum()
     }
 
     /// Lists the reasons, the most frequent first.

@@ -10,7 +10,7 @@ use super::pacer::{ChunkLimits, EarlyStop, Pacer, PacerStep};
 use super::second_connection::SecondConnection;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
-use crate::changes::report::warnings::ItemWarnings;
+use crate::changes::report::remarks::RunRemarks;
 use crate::changes::report::{RunResults, report_run};
 use crate::domain::change::ItemTally;
 use crate::domain::conclusion::Conclusion;
@@ -71,7 +71,7 @@ pub async fn apply(
     if let Some(stop) = &summary.early_stop {
         suggest_after_stop(context.console, operation, stop);
     }
-    let conclusion = report_run(context, run, &summary.warnings);
+    let conclusion = report_run(context, run, &summary.remarks);
     if let Some(stop) = &summary.early_stop {
         context.console.warn(&format!("stopped: {}", stop.reason));
     }
@@ -124,10 +124,10 @@ async fn apply_on_all_connections(
         second.stop();
         summary
     };
-    let (summary, second_warnings) = tokio::join!(first, second.run(second_store, chunks, tally));
+    let (summary, second_remarks) = tokio::join!(first, second.run(second_store, chunks, tally));
 
     let mut summary = summary?;
-    summary.warnings.merge(second_warnings);
+    summary.remarks.merge(second_remarks);
     Ok(summary)
 }
 
@@ -161,23 +161,23 @@ pub(super) struct OperationChunks<'a> {
 }
 
 impl OperationChunks<'_> {
-    /// Applies the next chunk within `window`, if there is one, and adds its warnings once it is
+    /// Applies the next chunk within `window`, if there is one, and adds its remarks once it is
     /// committed.
     pub async fn apply_next(
         &self,
         store: &mut Store,
         window: OrdinalWindow,
         on_locked: OnLocked,
-        warnings: &mut ItemWarnings,
+        remarks: &mut RunRemarks,
     ) -> Result<Option<ChunkResult>> {
-        let mut chunk_warnings = ItemWarnings::default();
+        let mut chunk_remarks = RunRemarks::default();
         let work = async |tx: &mut AuditedTx<'_>, claim: &MemberClaim| {
             let terms = BatchTerms {
                 overrides: self.overrides,
                 ..BatchTerms::default()
             };
             let outcomes = self.verb.change(tx, claim, terms, on_locked).await?;
-            chunk_warnings = ItemWarnings::from_outcomes(&outcomes);
+            chunk_remarks = RunRemarks::from_outcomes(&outcomes);
             Ok(outcomes)
         };
 
@@ -186,7 +186,7 @@ impl OperationChunks<'_> {
             .await?;
         // Only a committed chunk has a tally.
         if chunk.as_ref().is_some_and(|chunk| chunk.tally.is_some()) {
-            warnings.merge(chunk_warnings);
+            remarks.merge(chunk_remarks);
         }
 
         Ok(chunk)
@@ -196,7 +196,7 @@ impl OperationChunks<'_> {
 /// The state of an operation after this session has applied all the chunks that it could.
 struct ChunkSummary {
     tally: ItemTally,
-    warnings: ItemWarnings,
+    remarks: RunRemarks,
     early_stop: Option<EarlyStop>,
 }
 
@@ -218,7 +218,7 @@ async fn apply_chunks(
         .console
         .start_progress(spec.action.name(), Some(total));
     let mut scan = ChunkScan::new(spec.operation_id, tally);
-    let mut warnings = ItemWarnings::default();
+    let mut remarks = RunRemarks::default();
     let mut early_stop = None;
 
     while scan.tally.pending > 0 {
@@ -243,7 +243,7 @@ async fn apply_chunks(
             size,
         };
         let result = chunks
-            .apply_next(&mut context.store, window, scan.on_locked, &mut warnings)
+            .apply_next(&mut context.store, window, scan.on_locked, &mut remarks)
             .await;
         match result {
             Ok(Some(chunk)) => scan.advance(&chunk, &mut pacer),
@@ -269,7 +269,7 @@ async fn apply_chunks(
 
     Ok(ChunkSummary {
         tally: scan.tally,
-        warnings,
+        remarks,
         early_stop,
     })
 }

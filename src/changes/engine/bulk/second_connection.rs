@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 
 use super::chunks::OperationChunks;
 use crate::changes::engine::locks::OnLocked;
-use crate::changes::report::warnings::ItemWarnings;
+use crate::changes::report::remarks::RunRemarks;
 use crate::domain::change::ItemTally;
 use crate::store::Store;
 use crate::store::operator::bulk::OrdinalWindow;
@@ -51,10 +51,10 @@ impl SecondConnection {
         mut store: Store,
         chunks: &OperationChunks<'_>,
         tally: ItemTally,
-    ) -> ItemWarnings {
-        let mut warnings = ItemWarnings::default();
+    ) -> RunRemarks {
+        let mut remarks = RunRemarks::default();
         if tally.pending < MIN_CHUNKS * u64::from(chunks.size) {
-            return warnings;
+            return remarks;
         }
 
         let from = i32::try_from(tally.matched() - tally.pending / 2).unwrap_or(i32::MAX);
@@ -67,7 +67,7 @@ impl SecondConnection {
         while !self.is_stopped.get() {
             let started_at = Instant::now();
             let result = chunks
-                .apply_next(&mut store, window, OnLocked::Defer, &mut warnings)
+                .apply_next(&mut store, window, OnLocked::Defer, &mut remarks)
                 .await;
             let Ok(Some(chunk)) = result else { break };
             window.from = chunk.next_ordinal;
@@ -87,6 +87,6 @@ impl SecondConnection {
         }
 
         store.close().await;
-        warnings
+        remarks
     }
 }

@@ -68,7 +68,9 @@ impl DeadLetterRule for GiveUpVerb {
             item.effect = match letter.replaced_by {
                 Some(_) => "This doesn't stop its message, which has a newer dead letter.".into(),
                 None if is_detached => {
-                    "This doesn't stop its message, which the service has requeued.".into()
+                    "This only closes the dead letter. If its message is in a queue, it still \
+                     runs."
+                        .into()
                 }
                 None => "Its message is never retried.".into(),
             };

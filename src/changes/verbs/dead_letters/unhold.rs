@@ -121,6 +121,9 @@ impl DeadLetterRule for UnholdVerb {
 impl HeldLetter {
     fn object_if_not_held(&self, recovery: RecoveryRules) -> Option<Objection> {
         let message = match self.resolved.letter.next_recovery(recovery) {
+            NextRecovery::Service(_) if !self.resolved.letter.may_be_requeued(recovery) => {
+                "It is not held."
+            }
             NextRecovery::Service(_) => {
                 "It is not held. The service will recover it automatically."
             }

@@ -43,7 +43,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter
             let may_be_requeued = other.source_id == letter.source_id
                 && !decided_ids.contains(&other.dead_letter_id)
                 && replay_table(other) == replay_table(letter)
-                && other.next_recovery(recovery).may_be_recovered();
+                && other.may_be_requeued(recovery);
             if may_be_requeued {
                 item.warnings.push(Warning::new(
                     format!(

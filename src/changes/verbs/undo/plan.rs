@@ -285,7 +285,8 @@ async fn check_rerun(
     Ok(())
 }
 
-/// Warns about side effects of the service's recovery that an undo cannot reverse.
+/// Warns about what withdrawing a message can't reverse: the side effects of the service's
+/// recovery, and that its followers go on.
 async fn warn_about_lasting_effects(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<UndoItem>],
@@ -302,10 +303,19 @@ async fn warn_about_lasting_effects(
     let outbox = ordinals_in(WorkTable::Outbox);
     let projections = ordinals_in(WorkTable::Perspective);
     let added = undo::find_items_with_added_events(tx, operation, &outbox).await?;
+    let followed = undo::find_items_with_followers(tx, operation, &outbox).await?;
     let rewinds = undo::find_items_with_rewinds(tx, operation, &projections).await?;
 
     for item in planned {
         let Some(facts) = &item.facts else { continue };
+        if followed.contains(&facts.recorded.ordinal) {
+            item.warnings.push(Warning::new(
+                "Newer messages are waiting in its stream, and will run without it. Park them \
+                 first if their order matters.",
+                "Newer messages are waiting in their streams, and will run without them. Park \
+                 those first if their order matters.",
+            ));
+        }
         if rewinds.contains(&facts.recorded.ordinal) {
             item.warnings.push(Warning::new(
                 "The projection will still rewind to this event.",
@@ -474,7 +484,14 @@ fn object_if_changed_since(
         row.and_then(|row| describe_row_change(row, table, settings.method))
             .or_else(|| describe_dead_letter_change(letter?, settings.method))?
     };
-    Some(Objection::new(ObjectionCode::MovedOn, message))
+    let mut objection = Objection::new(ObjectionCode::MovedOn, message);
+    if settings.method == UndoMethod::RemoveRow && row.is_some_and(|row| row.here) {
+        let promote = command!("promote {}", done.message_id);
+        objection
+            .about_one
+            .push(format!("Use {promote} to take it out of its queue."));
+    }
+    Some(objection)
 }
 
 /// Describes a change of the work row that prevents the undo.

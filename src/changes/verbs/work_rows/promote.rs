@@ -283,7 +283,7 @@ fn earlier_dead_letter_warnings(
         let source = SourceTable::from_wh_name(&letter.source_table);
         let may_be_requeued = letter.source_id == row.message_id
             && source.is_some_and(|source| source.replay_table() == row.table)
-            && letter.next_recovery(recovery).may_be_recovered();
+            && letter.may_be_requeued(recovery);
         if may_be_requeued {
             let id = letter.dead_letter_id;
             let certainty = letter.next_recovery(recovery).will_or_may();

@@ -24,7 +24,7 @@ use crate::domain::status::RecoveryStatus;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::output::format::{Cell, ColumnLookup, Format, InService, Layout, Summary};
-use crate::reporting::histogram::GroupLimitArgs;
+use crate::reporting::histogram::{DEFAULT_GROUP_LIMIT, GroupLimitArgs};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::groups::{
@@ -32,6 +32,10 @@ use crate::store::service::dead_letters::groups::{
 };
 use crate::store::service::filters::verdict_filter::VerdictCounting;
 use crate::store::service::work_rows::poison;
+
+/// The lines of the screen that are not groups, including the shell's prompts.
+const OTHER_SCREEN_LINES: usize = 17;
+const MIN_SCREEN_ROWS: usize = 5;
 
 #[derive(Args, Clone, Debug)]
 pub struct DlqGroupsArgs {
@@ -67,12 +71,15 @@ struct GroupList {
     /// The number of groups, including those beyond the limit.
     group_count: i64,
     dead_letter_count: i64,
+    /// The same two numbers, for the dead letters that need a decision.
+    groups_to_decide: i64,
+    total_to_decide: i64,
 }
 
 impl DlqGroupsArgs {
     /// Groups dead letters by error signature.
     ///
-    /// The screen has only those that need a decision, unless there are none or `--status` is
+    /// The screen has only the groups that need a decision, unless there are none or `--status` is
     /// given. All other formats include closed ones too.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.filter.messages.warn_about_mistakes(context.console);
@@ -81,32 +88,50 @@ impl DlqGroupsArgs {
 
         let mut list = GroupList::default();
         if context.console.layout().shows_screen() && filter.statuses.is_empty() && !self.work {
-            let to_decide = DeadLetterFilter {
-                statuses: vec![RecoveryStatus::NEEDS_DECISION],
+            // A group counts those that will be retried too, because `--group` selects them.
+            let undecided = DeadLetterFilter {
+                statuses: vec![
+                    RecoveryStatus::NEEDS_DECISION,
+                    RecoveryStatus::WILL_BE_RETRIED,
+                ],
                 ..filter.clone()
             };
-            list = self.fetch_list(context, &to_decide, details).await?;
+            list = self.fetch_list(context, &undecided, details).await?;
         }
-        let is_narrowed = !list.rows.is_empty();
+        let is_narrowed = list.total_to_decide > 0;
         if !is_narrowed {
             list = self.fetch_list(context, &filter, details).await?;
         }
 
         context.update_layout();
-        TableStyle::choose(context.console.layout(), &list.rows).apply(&mut list.rows);
-        let (status, totals) = if is_narrowed {
+        TableStyle::choose(context.console.layout(), &mut list.rows);
+        let mut steps = Vec::new();
+        if context.console.layout().is_human_readable() {
+            let is_count_exact =
+                is_narrowed && list.omitted_count() == 0 && context.store.omissions().is_empty();
+            let advisor = GroupAdvisor::new(&list.rows, &self.filter, is_count_exact);
+            steps = advisor.suggest(context).await;
+        }
+
+        let status = if is_narrowed {
+            list.keep_decisions(self.max_screen_rows(context.console.layout()));
             list.print_decisions(context, &filter).await?
         } else {
-            (list.print_all(context, &filter).await?, None)
+            list.print_all(context, &filter).await?
         };
         list.print_notes(context, &filter);
-
-        if context.console.layout().is_human_readable() {
-            let advisor = GroupAdvisor::new(&list.rows, &self.filter, totals);
-            let steps = advisor.suggest(context).await;
-            context.console.suggest(steps);
-        }
+        context.console.suggest(steps);
         Ok(status)
+    }
+
+    /// How many groups fit on the terminal together with the headline and the suggestions.
+    fn max_screen_rows(&self, layout: &Layout) -> usize {
+        match layout.height {
+            Some(height) if self.groups.limit == DEFAULT_GROUP_LIMIT => height
+                .saturating_sub(OTHER_SCREEN_LINES)
+                .max(MIN_SCREEN_ROWS),
+            _ => usize::MAX,
+        }
     }
 
     async fn fetch_list(
@@ -121,6 +146,8 @@ impl DlqGroupsArgs {
         let mut list = GroupList::default();
         for (schema, service_groups) in by_schema {
             list.dead_letter_count += service_groups.dead_letters.total;
+            list.groups_to_decide += service_groups.dead_letters.groups_to_decide;
+            list.total_to_decide += service_groups.dead_letters.total_to_decide;
             let ErrorLines {
                 lines,
                 total_groups,
@@ -155,6 +182,14 @@ impl GroupList {
         self.group_count.unsigned_abs() - self.rows.len() as u64
     }
 
+    /// Drops the groups that need no decision, and those beyond `max_rows`.
+    fn keep_decisions(&mut self, max_rows: usize) {
+        self.rows.retain(|line| line.needs_decision() > 0);
+        self.rows.truncate(max_rows);
+        self.group_count = self.groups_to_decide;
+        TableStyle::drop_repeated_counts(&mut self.rows);
+    }
+
     fn emit(&self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let summary = Summary::from_iter([
             ("groups".to_owned(), json!(self.group_count)),
@@ -186,7 +221,7 @@ impl GroupList {
         &self,
         context: &mut Context<'_>,
         filter: &DeadLetterFilter,
-    ) -> Result<(ExitStatus, Option<DeadLetterTotals>)> {
+    ) -> Result<ExitStatus> {
         let totals = totals::count_if_cheap(&mut context.store, filter).await?;
 
         let at_least = if context.store.omissions().is_empty() {
@@ -195,7 +230,7 @@ impl GroupList {
             "At least "
         };
         let letters = counted(
-            self.dead_letter_count,
+            self.total_to_decide,
             "dead letter needs",
             "dead letters need",
         );
@@ -204,11 +239,12 @@ impl GroupList {
             count => format!("{at_least}{letters} a decision, with {count} different errors."),
         });
 
+        context.console.write_gap();
         let status = self.emit(context)?;
         if let Some(note) = describe_others(totals) {
             context.console.note(&note);
         }
-        Ok((status, totals))
+        Ok(status)
     }
 
     fn print_notes(&self, context: &mut Context<'_>, filter: &DeadLetterFilter) {
@@ -236,7 +272,7 @@ impl GroupList {
 /// Describes the dead letters that need no decision. `totals` is `None` if they weren't counted.
 fn describe_others(totals: Option<DeadLetterTotals>) -> Option<String> {
     let Some(totals) = totals else {
-        return Some("--wide also lists the groups that need no decision.".to_owned());
+        return Some("--status selects the dead letters that need no decision.".to_owned());
     };
 
     let parts = [
@@ -251,7 +287,7 @@ fn describe_others(totals: Option<DeadLetterTotals>) -> Option<String> {
         .collect();
 
     let parts = (!parts.is_empty()).then(|| list_in_prose(&parts))?;
-    Some(format!("Another {parts}. --wide includes those."))
+    Some(format!("Another {parts}."))
 }
 
 /// Fetches the error groups, keyed by the schema that holds the dead letters.

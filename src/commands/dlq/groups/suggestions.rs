@@ -7,8 +7,9 @@ use uuid::Uuid;
 
 use super::ErrorLine;
 use crate::base::ids::IdSpace;
+use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
+use crate::changes::engine::bulk::pace::{MAX_REPLAY_WITHOUT_CANARY, SUGGESTED_CANARY};
 use crate::changes::verbs::replay::{ReplayOutlook, harmless_flag, predict_replays};
-use crate::domain::dead_letter_state::DeadLetterTotals;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::objection::SuggestedFlags;
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -29,12 +30,10 @@ pub(super) struct GroupAdvisor<'a> {
 }
 
 impl<'a> GroupAdvisor<'a> {
-    /// `totals` counts the matches in all states, if the groups have only those that need a
-    /// decision.
     pub fn new(
         rows: &'a [InService<ErrorLine>],
         flags: &'a DeadLetterFilterArgs,
-        totals: Option<DeadLetterTotals>,
+        is_count_exact: bool,
     ) -> Self {
         let first = rows.iter().find(|line| line.dead_letters.is_some());
         let service = first.map_or("", |line| line.service.as_str());
@@ -43,11 +42,6 @@ impl<'a> GroupAdvisor<'a> {
             .filter(|line| line.service == service)
             .filter_map(|line| Some((&line.row, line.dead_letters.as_ref()?)))
             .collect();
-
-        let listed_count: i64 = groups.iter().map(|(_, group)| group.count).sum();
-        let is_count_exact = totals.is_some_and(|totals| {
-            totals.needs_decision + totals.will_be_retried == listed_count.unsigned_abs()
-        });
 
         Self {
             service,
@@ -131,13 +125,37 @@ impl<'a> GroupAdvisor<'a> {
         }
 
         let purpose = match count {
+            _ if will_prompt
+                && !is_sample
+                && safe
+                    .iter()
+                    .all(|(outlook, flags)| !flags.is_empty() || outlook.follows_dead_letter) =>
+            {
+                "decide about those whose order is unknown".to_owned()
+            }
             1 if self.is_count_exact => "replay the transient one".to_owned(),
             _ if self.is_count_exact => format!("replay the {count} transient ones"),
             _ => "replay the transient ones".to_owned(),
         };
-        let flags = safe.iter().flat_map(|(_, flags)| flags.iter());
-        let flags: SuggestedFlags = flags.filter(|_| !will_prompt).collect();
-        Some((command!("replay {selection}{}", flags.as_suffix()), purpose))
+
+        let overrides = safe.iter().flat_map(|(_, flags)| flags.iter());
+        let overrides: SuggestedFlags = overrides.filter(|_| !will_prompt).collect();
+        let limits = self.required_limits(context, count.unsigned_abs());
+        let flags = overrides.as_suffix() + &limits;
+        Some((command!("replay {selection}{flags}"), purpose))
+    }
+
+    /// The flags without which a replay of this size is refused.
+    fn required_limits(&self, context: &Context<'_>, count: u64) -> String {
+        let mut flags = String::new();
+        if !context.console.is_interactive() && self.is_count_exact && count > MAX_UNATTENDED_ITEMS
+        {
+            flags += &format!(" --max-items {count}");
+        }
+        if context.settings.is_production() && count > MAX_REPLAY_WITHOUT_CANARY {
+            flags += &format!(" --canary {SUGGESTED_CANARY}");
+        }
+        flags
     }
 
     /// Returns `None` if a replay can't be predicted, because then it probably can't be made.

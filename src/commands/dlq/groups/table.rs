@@ -18,21 +18,22 @@ pub(super) struct TableStyle {
 }
 
 impl TableStyle {
-    pub fn choose(layout: &Layout, rows: &[InService<ErrorLine>]) -> Self {
+    pub fn choose(layout: &Layout, rows: &mut [InService<ErrorLine>]) {
         let keys = BTreeSet::from_iter(rows.iter().map(|line| ErrorGroupKey(line.signature)));
         let shown = BTreeSet::from_iter(keys.iter().map(|&key| layout.ids.group(key)));
 
-        Self {
-            has_short_keys: layout.ids.is_enabled() && shown.len() == keys.len(),
-            all_need_decision: rows
-                .iter()
-                .all(|line| line.needs_decision() == line.count()),
+        for line in &mut *rows {
+            line.row.style.has_short_keys = layout.ids.is_enabled() && shown.len() == keys.len();
         }
+        Self::drop_repeated_counts(rows);
     }
 
-    pub fn apply(self, rows: &mut [InService<ErrorLine>]) {
+    pub fn drop_repeated_counts(rows: &mut [InService<ErrorLine>]) {
+        let is_repeated = rows
+            .iter()
+            .all(|line| line.needs_decision() == line.count());
         for line in rows {
-            line.row.style = self;
+            line.row.style.all_need_decision = is_repeated;
         }
     }
 }
@@ -70,7 +71,7 @@ pub(super) const TABLE: &[Field<InService<ErrorLine>>] = &[
         .medium_priority()
         .with_cell(|line| line.dead_letters_cell(cause)),
     Column::titled("Message")
-        .low_priority()
+        .medium_priority()
         .with_cell(|line| line.dead_letters_cell(message_types)),
     ERROR.with_cell(|line| error_summary_cell(line)),
 ];

@@ -20,9 +20,7 @@ impl ReplayAdvice {
             obstacle: None,
         };
         let with_obstacle = |sentence: &str| Self {
-            obstacle: replay
-                .filter(|replay| !replay.is_replayable)
-                .map(|replay| format!("{} {}", replay.explanation, replay.format_remedy())),
+            obstacle: describe_obstacle(details),
             ..only(sentence)
         };
         let runs_once = details.incarnation.at_most_once_schedule.is_some();
@@ -51,6 +49,14 @@ impl ReplayAdvice {
             }
             (None, _) => only("Its error is transient, but a replay could not be checked."),
             (Some(replay), _) => match advise_on_transient(replay, details.state) {
+                Some(sentence)
+                    if replay
+                        .flags
+                        .as_ref()
+                        .is_some_and(|flags| flags.contains(MAX_INCARNATIONS)) =>
+                {
+                    with_obstacle(sentence)
+                }
                 Some(sentence) => only(sentence),
                 None => with_obstacle("Its error is transient, but a replay would skip it."),
             },
@@ -58,11 +64,18 @@ impl ReplayAdvice {
     }
 }
 
+/// Says why a replay would skip the dead letter, and which flags it would need.
+pub(super) fn describe_obstacle(details: &DeadLetterDetails) -> Option<String> {
+    let replay = details.replay.as_ref()?;
+    (!replay.is_replayable).then(|| format!("{} {}", replay.explanation, replay.format_remedy()))
+}
+
 /// Returns `None` if a replay needs an override that has a risk.
 fn advise_on_transient(replay: &ReplayOutlook, state: DeadLetterState) -> Option<&'static str> {
     let in_bulk = replay.flags_in_bulk.as_ref()?;
-    let is_order_unknown = !in_bulk.is_empty() && in_bulk.is_at_most(ALLOW_UNKNOWN_ORDER);
-    if !is_order_unknown && !in_bulk.is_at_most(MAX_INCARNATIONS) {
+    let is_order_unknown = in_bulk.contains(ALLOW_UNKNOWN_ORDER);
+    let mut flags = in_bulk.iter();
+    if !flags.all(|flag| [ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS].contains(&flag.name)) {
         return None;
     }
 

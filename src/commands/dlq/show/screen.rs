@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::advice::ReplayAdvice;
+use super::advice::{ReplayAdvice, describe_obstacle};
 use super::{DeadLetterDetails, ShownDeadLetter};
 use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
@@ -262,7 +262,11 @@ fn facts(
     let cause = details.cause.filter(|_| !is_settled).map(ErrorCause::label);
     let status = (advice.is_some() && details.state == DeadLetterState::NeedsDecision)
         .then(|| describe_state(details, layout));
-    let obstacle = advice.and_then(|advice| advice.obstacle);
+    let obstacle = match advice {
+        Some(advice) => advice.obstacle,
+        None if details.state == DeadLetterState::GivenUp => describe_obstacle(details),
+        None => None,
+    };
 
     let delivery = incarnation.at_most_once_schedule.as_ref().map(|schedule| {
         Text::data(format!("must run at most once (schedule {schedule})")).toned(Tone::Warning)

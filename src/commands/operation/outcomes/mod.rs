@@ -334,6 +334,10 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
             "messages that are still queued and have failed again",
         ),
         (
+            "sent_damaged",
+            "messages that an older service's retry sent in a form that receivers can't read",
+        ),
+        (
             "maybe_deleted",
             "messages that are gone and may have been deleted without being handled",
         ),

@@ -508,6 +508,7 @@ fn applied_outcome(migration: &Migration) -> ItemOutcome {
         result: ItemResult::Done,
         code: None,
         message: "applied".to_owned(),
+        objections: Vec::new(),
         warnings: Vec::new(),
         after: Value::Null,
     }

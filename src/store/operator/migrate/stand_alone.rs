@@ -177,6 +177,7 @@ impl StandAlonePlan {
             result,
             code,
             message,
+            objections: Vec::new(),
             warnings: self.warnings(),
             after: Value::Null,
         })

@@ -116,6 +116,9 @@ pub struct SignatureGroups {
     pub group_count: i64,
     /// The number of dead letters in all groups.
     pub total: i64,
+    /// The same two numbers, for the dead letters that need a decision.
+    pub groups_to_decide: i64,
+    pub total_to_decide: i64,
 }
 
 #[derive(FromRow)]
@@ -148,6 +151,8 @@ struct GroupRow {
     newest_ids: Option<Vec<Uuid>>,
     groups: i64,
     total: i64,
+    groups_to_decide: i64,
+    total_to_decide: i64,
 }
 
 /// The first appearance of a signature, ignoring the filter.
@@ -308,6 +313,8 @@ pub async fn group_by_signature(
     for row in rows {
         result.group_count = row.groups;
         result.total = row.total;
+        result.groups_to_decide = row.groups_to_decide;
+        result.total_to_decide = row.total_to_decide;
 
         let signature = row
             .number

@@ -12,7 +12,10 @@ WITH passing AS NOT MATERIALIZED (
     SELECT d.*
     FROM dead_letters_part AS d
     WHERE ($1::int[] IS NULL OR d.failure_reason = ANY ($1))
-      AND ($2::text[] IS NULL OR d.message_type COLLATE "default" LIKE ANY ($2) OR (
+      AND ($2::text[] IS NULL OR d.message_type COLLATE "default" LIKE ANY ($2)
+          -- Only an exact name selects a projection, because released wildcards never did.
+          OR replace(d.perspective_name, '_', '\_') = ANY ($2)
+          OR replace(substring(d.perspective_name COLLATE "default" FROM '[^.+]*$'), '_', '\_') = ANY ($2) OR (
           SELECT type_is_like(sent.type, $2)
           FROM (
               SELECT CASE
@@ -70,7 +73,8 @@ WITH passing AS NOT MATERIALIZED (
           OR -5 = ANY ($15) AND is_replaced(d)
           OR -6 = ANY ($15) AND (is_detached(d) OR $18::boolean AND was_swept_after_requeue(d))
           OR -9 = ANY ($15) AND d.dead_letter_id IN (SELECT sent.dead_letter_id FROM damaged_deliveries AS sent)
-          OR -7 = ANY ($15) AND NOT is_replaced(d)
+          OR -10 = ANY ($15) AND (d.recovery_status = 4 OR d.operator_disposition = 3 OR is_replaced(d))
+          OR $15 && '{-7,-10}' AND NOT is_replaced(d)
              AND (d.recovered_at IS NOT NULL OR d.recovery_status = 3 OR d.recovery_status = 1 AND $18 OR is_detached(d))
           OR $15 && '{-1,-2,-3,-4,-8}' AND d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4)
              AND (d.recovery_status <> 1 OR NOT $18)

@@ -264,7 +264,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
             &["replay", "--allow-lossy"],
             "Bulk.Lossy",
             lossy,
-            "its tenant scope is lost",
+            "tenant scope is lost",
         ),
     ] {
         let id = id.to_string();

@@ -57,7 +57,7 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
 
     // Items refused at planning time do not count as drift.
     db.execute(
-        "UPDATE wh_dead_letters SET recovery_status = 2, operator_disposition = 2
+        "UPDATE wh_dead_letters SET source_table = 'wh_unknown'
            WHERE dead_letter_id IN
          (SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id LIMIT 10)",
     )

@@ -5,7 +5,7 @@
 -- $23 whether people read the result: add the types and ids, and begin with the groups that need a decision
 -- $24 maximum ids of a group
 SELECT g.number, g.count, g.needs_decision, g.streams, g.oldest, g.newest, g.ids[1] AS sample_id, g.fingerprints, g.groups, g.total,
-       g.is_open, g.message_types, CASE WHEN $23::boolean THEN g.ids END AS newest_ids,
+       g.groups_to_decide, g.total_to_decide, g.is_open, g.message_types, CASE WHEN $23::boolean THEN g.ids END AS newest_ids,
        error_start(s.error_text) AS error
 FROM (
     SELECT m.number, count(*) AS count, count(*) FILTER (WHERE d.needs_decision) AS needs_decision, count(DISTINCT d.stream_id) AS streams,
@@ -14,7 +14,9 @@ FROM (
            bool_or(d.is_open) AS is_open,
            array_agg(DISTINCT d.name COLLATE "C") FILTER (WHERE $23) AS message_types,
            (array_agg(DISTINCT d.error_fingerprint::text) FILTER (WHERE d.error_fingerprint IS NOT NULL))[:10] AS fingerprints,
-           count(*) OVER () AS groups, (sum(count(*)) OVER ())::bigint AS total
+           count(*) OVER () AS groups, (sum(count(*)) OVER ())::bigint AS total,
+           sum(bool_or(d.needs_decision)::int) OVER () AS groups_to_decide,
+           (sum(count(*) FILTER (WHERE d.needs_decision)) OVER ())::bigint AS total_to_decide
     FROM (
         SELECT l.dead_letter_id, l.stream_id, l.dead_lettered_at, l.error_fingerprint, l.needs_decision,
                l.recovered_at IS NULL AND l.recovery_status NOT IN (3, 4) AS is_open,

@@ -1,0 +1,15 @@
+-- Items whose outbox rows have others waiting behind them, which the operation did not requeue.
+-- $1 operation  $2 ordinals of its items
+SELECT i.ordinal
+FROM unnest($2::int[]) AS item (ordinal)
+CROSS JOIN LATERAL (
+    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0
+) AS i
+JOIN outbox_rows AS own ON own.message_id = i.message_id
+WHERE EXISTS (
+    SELECT FROM outbox_rows AS later
+    WHERE later.stream_id = own.stream_id AND later.processed_at IS NULL AND later.created_at > own.created_at
+      AND (SELECT true FROM whizbang_operator.items AS other
+           WHERE other.message_id = later.message_id AND other.operation_id = $1 AND other.result = 'done'
+           LIMIT 1) IS NULL
+)
