@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use super::history::RepairHistory;
 use super::hold;
+use super::stop::RepairStop;
 use super::task::RepairTask;
 use crate::base::sentences::capitalize;
 use crate::base::text::counted;
@@ -20,7 +21,6 @@ use crate::sagas::probe::Prober;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::approvals;
-use crate::store::operator::repairs::RepairRefusal;
 
 /// Probes the participants, and predicts the outcome of an operator's repair.
 pub async fn forecast(
@@ -98,7 +98,7 @@ async fn forecast_from_answers(
         forecast.follows = Some(attempts.map(|attempt| attempt.operation_id).collect());
     }
 
-    match find_holds_or_refusal(context, task, history, answers).await? {
+    match find_holds(context, task, history, answers).await {
         Ok(holds) => {
             forecast.description = describe_effect(task, history, holds.len(), answers);
             forecast.holds = holds;
@@ -110,7 +110,8 @@ async fn forecast_from_answers(
             }
             forecast.warnings = find_warnings(task, history, answers);
         }
-        Err(refusal) => {
+        Err(RepairStop::Error(error)) => return Err(error),
+        Err(RepairStop::Refused(refusal)) => {
             forecast.description = refusal.reason;
             forecast.refusal_code = Some(refusal.code.to_owned());
         }
@@ -119,23 +120,17 @@ async fn forecast_from_answers(
 }
 
 /// Finds the messages that the repair would hold, unless it would be refused.
-async fn find_holds_or_refusal(
+async fn find_holds(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
     history: &RepairHistory,
     answers: &[ParticipantAnswer],
-) -> Result<Result<Vec<Uuid>, RepairRefusal>> {
-    let refusal = task
-        .call()
-        .err()
-        .or_else(|| history.check_effect(task).err())
-        .or_else(|| task.check_answers(answers));
-    if let Some(refusal) = refusal {
-        return Ok(Err(refusal));
-    }
+) -> Result<Vec<Uuid>, RepairStop> {
+    task.call()?;
+    history.check_effect(task)?;
+    task.check_answers(answers)?;
 
-    let pending = hold::find_pending(context, task).await?;
-    Ok(pending.map(|pending| pending.message_ids))
+    Ok(hold::find_pending(context, task).await?.message_ids)
 }
 
 fn find_warnings(

@@ -7,6 +7,7 @@
 
 use uuid::Uuid;
 
+use super::stop::RepairStop;
 use super::task::RepairTask;
 use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
@@ -27,7 +28,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::FutureTime;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::operator::repairs::{self, RepairRefusal};
+use crate::store::operator::repairs;
 use crate::store::service::sagas::messages;
 use crate::store::service::streams::EntryContent;
 use crate::store::service::writes::promotion;
@@ -46,27 +47,30 @@ pub struct PendingSagaMessages {
     generation: Option<String>,
 }
 
-/// Finds the messages that a repair must hold first, or returns a refusal if they cannot be held.
-/// Only a compensation has any.
+/// Finds the messages that a repair must hold first, and refuses if they cannot be held. Only a
+/// compensation has any.
 pub(super) async fn find_pending(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
-) -> Result<Result<PendingSagaMessages, RepairRefusal>> {
+) -> Result<PendingSagaMessages, RepairStop> {
     if task.repair != SagaRepair::Compensate {
-        return Ok(Ok(PendingSagaMessages::default()));
+        return Ok(PendingSagaMessages::default());
     }
-    context
-        .store
-        .read(async |tx| read_pending(tx, task.definition, task.saga).await)
-        .await
+
+    let read = async |tx: &mut ReadTx<'_>| match read_pending(tx, task.definition, task.saga).await
+    {
+        Err(RepairStop::Error(error)) => Err(error),
+        result => Ok(result),
+    };
+    context.store.read(read).await?
 }
 
 async fn read_pending(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
     saga: &Saga,
-) -> Result<Result<PendingSagaMessages, RepairRefusal>> {
-    let refused = |code, reason: String| Ok(Err(RepairRefusal::new(code, reason)));
+) -> Result<PendingSagaMessages, RepairStop> {
+    let refused = |code, reason: String| Err(RepairStop::refused(code, reason));
     let Some(queries) = &definition.messages else {
         let reason = format!(
             "the saga's messages must be held first, but saga.{} doesn't define them",
@@ -119,7 +123,7 @@ async fn read_pending(
         pending.generation = Some(generation.unwrap_or_else(|| "unknown".to_owned()));
     }
 
-    Ok(Ok(pending))
+    Ok(pending)
 }
 
 /// Whether the row would advance the saga if it ran.
@@ -266,12 +270,12 @@ impl HeldSagaMessages {
 }
 
 /// Holds the pending messages. Even after a partial failure, `held` lists those that were held.
-pub async fn hold_pending(
+pub(super) async fn hold_pending(
     context: &mut Context<'_>,
     pending: &PendingSagaMessages,
     held: &mut HeldSagaMessages,
     parent: &OperationSpec,
-) -> Result<Option<RepairRefusal>> {
+) -> Result<(), RepairStop> {
     let note = format!("{}: {}", parent.action.name(), parent.reason);
     let rows_author = NoteAuthor::with_text(context, note.clone())?;
     let dead_letters_author = NoteAuthor::with_text(context, note)?;
@@ -280,22 +284,20 @@ pub async fn hold_pending(
         hold_rows(context, pending, held, rows_author, parent).await?;
         hold_dead_letters(context, pending, held, dead_letters_author, parent).await
     };
-    match result.await {
-        Ok(()) => Ok(None),
-        Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
-        Err(error) if error.status() == ExitStatus::Declined => {
-            let reason =
-                "it has messages that its plan didn't show, and holding them needs approval";
-            Ok(Some(RepairRefusal::new("not-held", reason)))
+    result.await.map_err(|error| match error.status() {
+        ExitStatus::Unavailable => error.into(),
+        ExitStatus::Declined => RepairStop::refused(
+            "not-held",
+            "it has messages that its plan didn't show, and holding them needs approval",
+        ),
+        _ => {
+            let cause = error.message_with_causes();
+            RepairStop::refused(
+                "not-held",
+                format!("its messages could not be held: {cause}"),
+            )
         }
-        Err(error) => {
-            let reason = format!(
-                "its messages could not be held: {}",
-                error.message_with_causes()
-            );
-            Ok(Some(RepairRefusal::new("not-held", reason)))
-        }
-    }
+    })
 }
 
 async fn hold_rows(

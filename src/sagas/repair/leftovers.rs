@@ -1,9 +1,10 @@
 //! Cleans up after the sessions that repaired a saga before. The caller holds the saga's lock, so
 //! they have all ended.
 
-use super::attempt::{AttemptResult, RepairSession};
+use super::attempt::RepairSession;
 use super::history::{RepairHistory, RepairOperation};
 use super::hold::{self, HeldSagaMessages};
+use super::result::AttemptResult;
 use super::task::RepairTask;
 use crate::changes::engine::bulk::attribution;
 use crate::domain::change::ItemOutcome;

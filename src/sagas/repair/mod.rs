@@ -7,20 +7,26 @@
 //! open until the participants have confirmed or refuted it.
 
 mod attempt;
+mod checks;
+mod confirm;
 mod effect;
+mod ending;
 mod forecast;
 mod history;
 pub mod hold;
 mod leftovers;
 mod record;
+mod result;
+mod stop;
 mod task;
 
 use uuid::Uuid;
 
-use self::attempt::{AttemptResult, RepairSession};
+use self::attempt::RepairSession;
 pub use self::forecast::{forecast, plan_for_job};
 pub use self::history::RepairHistory;
 pub use self::record::{RepairOptions, exit_status, no_unique_saga_error};
+use self::result::AttemptResult;
 pub use self::task::{RepairInitiator, RepairTask};
 use super::probe::Prober;
 use crate::changes::consent::approver;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::RepairReport;
-use super::attempt::AttemptResult;
+use super::result::AttemptResult;
 use super::task::{RepairInitiator, RepairTask};
 use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};

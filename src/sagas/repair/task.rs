@@ -12,7 +12,7 @@ use crate::domain::saga::call::{ProbeAnswer, SagaCall, SagaCallee};
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
     NOTHING_LEFT, NextRepairStep, ParticipantAnswer, RecordedRepair, RepairKey, RepairProposal,
-    RepairState, SagaRepair,
+    RepairState, SagaRepair, steps_done,
 };
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::store::operator::repairs::RepairRefusal;
@@ -115,69 +115,57 @@ impl RepairTask<'_> {
     }
 
     /// Checks the participants' answers for a reason to refuse the repair.
-    pub fn check_answers(&self, answers: &[ParticipantAnswer]) -> Option<RepairRefusal> {
-        let saga_status = self.definition.status(self.saga);
-        if let Some(proposal) = self.proposal(answers) {
-            return match proposal {
-                RepairProposal::Make(repair) if repair == self.repair => None,
-                RepairProposal::Make(_) | RepairProposal::NotUndone => Some(RepairRefusal::new(
-                    "moved",
-                    "the participants' answers have changed",
-                )),
-                RepairProposal::Wait(reason) | RepairProposal::Human(reason) => {
-                    Some(RepairRefusal::new("not-proved", reason))
-                }
-            };
+    pub fn check_answers(&self, answers: &[ParticipantAnswer]) -> Result<(), RepairRefusal> {
+        match self.proposal(answers) {
+            None => self.check_answers_for_person(answers),
+            Some(RepairProposal::Make(repair)) if repair == self.repair => Ok(()),
+            Some(RepairProposal::Make(_) | RepairProposal::NotUndone) => Err(RepairRefusal::new(
+                "moved",
+                "the participants' answers have changed",
+            )),
+            Some(RepairProposal::Wait(reason) | RepairProposal::Human(reason)) => {
+                Err(RepairRefusal::new("not-proved", reason))
+            }
         }
+    }
 
+    fn check_answers_for_person(&self, answers: &[ParticipantAnswer]) -> Result<(), RepairRefusal> {
+        let refuse = |code, reason: String| Err(RepairRefusal::new(code, reason));
         if answers.is_empty() {
-            let reason = format!(
-                "saga.{} has no probe to confirm the result",
-                self.definition.name
-            );
-            return Some(RepairRefusal::new("not-configured", reason));
+            let name = &self.definition.name;
+            let reason = format!("saga.{name} has no probe to confirm the result");
+            return refuse("not-configured", reason);
         }
 
-        if let Some((reply, reason)) = answers
-            .iter()
-            .find_map(|reply| Some((reply, reply.answer.unknown_reason()?)))
-        {
-            return Some(RepairRefusal::new(
-                "not-proved",
-                format!("{} is inconclusive: {reason}", reply.probe),
-            ));
+        for reply in answers {
+            if let Some(reason) = reply.answer.unknown_reason() {
+                return refuse(
+                    "not-proved",
+                    format!("{} is inconclusive: {reason}", reply.probe),
+                );
+            }
         }
 
+        let status = self.definition.status(self.saga);
+        let has_ended = status.is_terminal() == Some(true);
+        let doubts = Vec::from_iter(answers.iter().filter_map(describe_doubt));
         match self.repair {
-            SagaRepair::Compensate
-                if saga_status == SagaStatus::Compensating && !self.is_repeat() =>
-            {
+            SagaRepair::Compensate if status == SagaStatus::Compensating && !self.is_repeat() => {
                 let reason = format!("the service is compensating it ({AGAIN_FLAG} overrides)");
-                Some(RepairRefusal::new("compensating", reason))
+                refuse("compensating", reason)
             }
-            SagaRepair::Compensate
-                if saga_status.is_terminal() == Some(true)
-                    && answers
-                        .iter()
-                        .all(|reply| reply.answer == ProbeAnswer::NotDurable) =>
-            {
-                Some(RepairRefusal::new("nothing-left", NOTHING_LEFT))
+            SagaRepair::Compensate if has_ended && steps_done(answers).is_empty() => {
+                refuse("nothing-left", NOTHING_LEFT.to_owned())
             }
-            SagaRepair::Compensate => None,
-            SagaRepair::Complete if saga_status.is_terminal() == Some(true) => {
-                Some(RepairRefusal::new(
-                    "at-its-end",
-                    format!("it has already ended ({saga_status})"),
-                ))
+            SagaRepair::Complete if has_ended => {
+                refuse("at-its-end", format!("it has already ended ({status})"))
             }
-            SagaRepair::Complete => {
-                let doubts = Vec::from_iter(answers.iter().filter_map(describe_doubt));
-                (!doubts.is_empty()).then(|| {
-                    let doubts = list_in_prose(&doubts);
-                    let reason = format!("every step must be done exactly once, but {doubts}");
-                    RepairRefusal::new("not-proved", reason)
-                })
+            SagaRepair::Complete if !doubts.is_empty() => {
+                let doubts = list_in_prose(&doubts);
+                let reason = format!("every step must be done exactly once, but {doubts}");
+                refuse("not-proved", reason)
             }
+            SagaRepair::Compensate | SagaRepair::Complete => Ok(()),
         }
     }
 

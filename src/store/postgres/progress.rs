@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use tokio::sync::watch;
 use uuid::Uuid;
 
 use crate::error::ExitStatus;
@@ -43,7 +44,7 @@ struct ProgressState {
     operation: Option<Uuid>,
     unfinished: Option<UnfinishedWork>,
     /// The exit status of a stop that waits for a repair.
-    postponed_stop: Option<ExitStatus>,
+    postponed_stop: watch::Sender<Option<ExitStatus>>,
     server: Option<ConnectTarget>,
     /// The command's other connections.
     others: Vec<ConnectionProgress>,
@@ -96,11 +97,17 @@ impl ConnectionProgress {
 
     /// The exit status that a command owes to the stop that it has postponed.
     pub fn postponed_stop(&self) -> Option<ExitStatus> {
-        self.with_state(|state| state.postponed_stop)
+        self.with_state(|state| *state.postponed_stop.borrow())
     }
 
     pub fn postpone_stop(&self, status: ExitStatus) {
-        self.with_state(|state| state.postponed_stop = Some(status));
+        self.with_state(|state| state.postponed_stop.send_replace(Some(status)));
+    }
+
+    pub async fn wait_for_postponed_stop(&self) {
+        let mut stop = self.with_state(|state| state.postponed_stop.subscribe());
+        // This fails only without a sender, and we have one.
+        let _ = stop.wait_for(Option::is_some).await;
     }
 
     /// Registers another connection, to be interrupted together with this one.

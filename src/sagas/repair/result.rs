@@ -1,0 +1,54 @@
+//! What an attempt at a repair has found and done.
+
+use uuid::Uuid;
+
+use super::hold::HeldSagaMessages;
+use crate::domain::saga::repair::{ParticipantAnswer, RepairResult, RepairState};
+use crate::store::operator::repairs::RepairRefusal;
+
+/// The state at the end of an attempt.
+#[derive(Default)]
+pub(super) struct AttemptResult {
+    pub judgement: Option<RepairResult>,
+    pub refusal: Option<RepairRefusal>,
+    /// Whether this attempt began a try.
+    pub has_started: bool,
+    /// The actor and operation that made the repair, if this operation only asked about it.
+    pub made_by: Option<(String, Uuid)>,
+    /// Whether the participants have been inconclusive for so long that the operation ends anyway.
+    pub is_out_of_time: bool,
+    /// The participants' answers before the effect.
+    pub before: Vec<ParticipantAnswer>,
+    /// The participants' answers after the effect.
+    pub after: Vec<ParticipantAnswer>,
+    /// The saga's version afterwards. A command may be slow, and others may write to the saga in
+    /// the meantime.
+    pub version: Option<String>,
+    pub held: HeldSagaMessages,
+    /// The messages that were parked before the effect, and so were not held.
+    pub parked_ids: Vec<Uuid>,
+}
+
+impl AttemptResult {
+    pub fn refused(refusal: RepairRefusal) -> Self {
+        Self {
+            refusal: Some(refusal),
+            ..Self::default()
+        }
+    }
+
+    pub fn judged(judgement: Option<RepairResult>) -> Self {
+        Self {
+            judgement,
+            ..Self::default()
+        }
+    }
+
+    /// Returns the state of the repair, or `None` if it was not started.
+    pub fn state(&self) -> Option<RepairState> {
+        match &self.judgement {
+            Some(judged) => Some(judged.state),
+            None => self.has_started.then_some(RepairState::Refused),
+        }
+    }
+}
