@@ -11,7 +11,7 @@ use std::time::Duration;
 use chrono::{
     DateTime, Datelike, Local, NaiveDate, NaiveTime, SecondsFormat, TimeDelta, Timelike, Utc,
 };
-use serde::{Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::duration::{format_coarse, format_exact};
 
@@ -231,6 +231,18 @@ impl fmt::Display for Instant {
 impl Serialize for Instant {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Instant {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        match String::deserialize(deserializer)?.as_str() {
+            "infinity" => Ok(Self::Infinity),
+            "-infinity" => Ok(Self::NegInfinity),
+            text => chrono::DateTime::parse_from_rfc3339(text)
+                .map(|time| Self::from_unix_micros(time.timestamp_micros()))
+                .map_err(serde::de::Error::custom),
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use super::saga::repair::RepairFacts;
 use super::tables::WorkTable;
 
 /// The operator has already agreed to the change, so the engine must not ask again.
@@ -55,6 +56,9 @@ pub struct ConfirmedPreview {
     pub refused: Vec<Uuid>,
     /// The revision of the saga to repair.
     pub revision: Option<String>,
+    /// What the preview of a repair showed.
+    #[serde(default)]
+    pub facts: Option<RepairFacts>,
     /// The end of the audit log when the preview began. Items that later operations changed are
     /// skipped.
     #[serde(default)]

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::process;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::call::{ProbeAnswer, SagaCallee, SagaProbe, expand_arguments};
-use crate::domain::saga::repair::ParticipantAnswer;
+use crate::domain::saga::repair::{ParticipantAnswer, ProbeDetail};
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::service::sagas;
@@ -73,10 +73,16 @@ impl Prober {
     ) -> Result<Vec<ParticipantAnswer>> {
         let mut answers = Vec::with_capacity(definition.probes.len());
         for probe in &definition.probes {
-            let answer = self.probe(context, probe, saga_id).await?.answer;
+            let reply = self.probe(context, probe, saga_id).await?;
+
+            // A repair records the details, and people without the probe's keys read them.
+            let mut output = reply.details.unwrap_or_default();
+            context.settings.redactor().redact(&mut output);
+
             answers.push(ParticipantAnswer {
                 probe: probe.name.clone(),
-                answer,
+                answer: reply.answer,
+                details: ProbeDetail::list(&output),
             });
         }
         Ok(answers)

@@ -5,6 +5,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::bulk;
+use crate::base::sentences::as_clause;
 use crate::changes::consent::approver;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion};
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, RunRequirements, confirmation_flags};
@@ -18,6 +19,7 @@ use crate::changes::{
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::consent::{AuditPosition, ConfirmedPreview};
+use crate::domain::saga::repair::RepairFacts;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::format::Screen;
@@ -49,7 +51,7 @@ pub struct OneStepChange {
     spec: OperationSpec,
     /// Whether `spec` still lacks its reason, which is asked for after the preview.
     needs_reason: bool,
-    /// What to show before the prompt, in place of the items.
+    /// What a preview shows in place of the items and their warnings.
     screen: Option<Screen>,
     service: String,
     items: OneStepItems,
@@ -58,6 +60,7 @@ pub struct OneStepChange {
     needs_approver: Option<bool>,
     precondition: Result<()>,
     revision: Option<String>,
+    facts: Option<RepairFacts>,
     previewed_at: Option<AuditPosition>,
 }
 
@@ -114,6 +117,7 @@ impl OneStepChange {
             needs_approver: None,
             precondition: Ok(()),
             revision: None,
+            facts: None,
             previewed_at: None,
         })
     }
@@ -148,7 +152,7 @@ impl OneStepChange {
         self
     }
 
-    /// Shows this before the prompt, in place of the list or number of items.
+    /// Shows this before the prompt or in a dry run, in place of the items and their warnings.
     pub fn screen(self, screen: Screen) -> Self {
         Self {
             screen: Some(screen),
@@ -175,11 +179,12 @@ impl OneStepChange {
         }
     }
 
-    /// Sets the revision of the item that the prompt describes. A runner refuses the change if the
-    /// revision has changed since.
-    pub fn revision(self, revision: String) -> Self {
+    /// Sets the revision and the facts of the saga that the prompt describes. A runner refuses the
+    /// change if they have changed since.
+    pub fn decided_on(self, revision: String, facts: Option<RepairFacts>) -> Self {
         Self {
             revision: Some(revision),
+            facts,
             ..self
         }
     }
@@ -242,6 +247,7 @@ impl OneStepChange {
         if !self.is_confirmed(context) {
             additions.confirmed = Some(ConfirmedPreview {
                 revision: self.revision.clone(),
+                facts: self.facts.clone(),
                 previewed_at: self.previewed_at,
                 ..ConfirmedPreview::default()
             });
@@ -325,16 +331,21 @@ impl OneStepChange {
     }
 
     fn check_revision(&self, context: &Context<'_>) -> Result<()> {
-        if let Some(consent) = context.prior_consent()
-            && let Some(confirmed) = &consent.preview
-            && confirmed.revision.is_some()
-            && confirmed.revision != self.revision
-        {
+        let consent = context.prior_consent();
+        let Some(confirmed) = consent.and_then(|consent| consent.preview.as_ref()) else {
+            return Ok(());
+        };
+
+        let facts = confirmed.facts.as_ref().zip(self.facts.as_ref());
+        let change = facts.and_then(|(confirmed, current)| confirmed.describe_change(current));
+        let is_revised = confirmed.revision.is_some() && confirmed.revision != self.revision;
+        if is_revised || change.is_some() {
             let named = self.spec.requested_ids.join(", ");
             let message = format!("{named} has changed since the preview; nothing was changed");
-            return Err(
-                Error::conflict(message).hint("run the command again to see its current state")
-            );
+            let error = change
+                .into_iter()
+                .fold(Error::conflict(message), Error::hint);
+            return Err(error.hint("run the command again to see its current state"));
         }
         Ok(())
     }
@@ -355,15 +366,19 @@ impl OneStepChange {
         let id = self.spec.operation_id;
         let action = self.action();
         let ready = self.tally().pending;
-        let conclusion = match &self.items {
-            OneStepItems::Listed(items) => {
+        let conclusion = match (&self.items, &self.screen) {
+            (_, Some(screen)) if context.console.layout().shows_screen() => {
+                context.console.show(screen)?;
+                PreviewCounts::ready(ready).into()
+            }
+            (OneStepItems::Listed(items), _) => {
                 let result = OperationResult {
                     operation_id: id,
                     outcomes: items.clone(),
                 };
                 ItemReport::new(action, ReportStage::Preview, &result).print(context)?
             }
-            OneStepItems::Stored(tally) => {
+            (OneStepItems::Stored(tally), _) => {
                 report::report_recorded(context, id, action.name(), *tally).await?;
                 PreviewCounts::ready(ready).into()
             }
@@ -422,6 +437,13 @@ impl OneStepChange {
         {
             self.show(context);
             prompt::ask_to_continue(context, self.needs_reason)?;
+        } else if let Some(facts) = &self.facts
+            && !has_seen_preview(context)
+        {
+            // Nobody is asked, but the warnings must still come before money moves.
+            for warning in &facts.warnings {
+                context.console.warn(&as_clause(warning));
+            }
         }
         self.ensure_reason(context)?;
         context.console.announce_change(self.spec.operation_id);
@@ -438,13 +460,13 @@ impl OneStepChange {
     }
 
     fn show(&mut self, context: &mut Context<'_>) {
-        let screen = self.screen.take().unwrap_or_else(|| self.draw_preview());
-        context.console.show_before_prompt(&screen);
-        report::print_item_warnings(
-            context.console,
-            self.listed_outcomes(),
-            ReportStage::Preview,
-        );
+        if let Some(screen) = self.screen.take() {
+            context.console.show_before_prompt(&screen);
+        } else {
+            context.console.show_before_prompt(&self.draw_preview());
+            let outcomes = self.listed_outcomes();
+            report::print_item_warnings(context.console, outcomes, ReportStage::Preview);
+        }
         if context.console.is_interactive() {
             context.console.prepare_prompt();
         }
@@ -476,4 +498,10 @@ impl OneStepChange {
             OneStepItems::Stored(_) => Ok(()),
         }
     }
+}
+
+/// Whether a requester has confirmed a preview of the change that this runner executes.
+fn has_seen_preview(context: &Context<'_>) -> bool {
+    let consent = context.prior_consent();
+    consent.is_some_and(|consent| consent.preview.is_some())
 }

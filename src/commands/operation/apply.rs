@@ -95,7 +95,7 @@ impl OperationApplyArgs {
         };
         match preview {
             Some(preview) => change = change.screen(preview),
-            None => repeat_warnings(context, &plan),
+            None => repeat_warnings(context, &operation, &plan),
         }
 
         change

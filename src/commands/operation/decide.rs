@@ -78,7 +78,7 @@ impl OperationDecideArgs {
         let preview = if will_prompt || self.change.dry_run {
             remaining::draw(context, self.id, &operation, ChangePreview::dry_run).await
         } else {
-            remaining::draw_repair(&operation)
+            remaining::draw_repair(&operation, context.console.layout())
         };
         let plan = draw_plan(context, self.id, &operation, preview)?;
         if will_prompt {

@@ -2,16 +2,18 @@
 
 use uuid::Uuid;
 
-use crate::base::sentences::Sentences;
 use crate::changes::engine::assessment::Assessment;
 use crate::changes::engine::interference::GuardedVerb;
 use crate::changes::report::preview_screen::ChangePreview;
 use crate::changes::{new_operation_spec, verbs};
+use crate::commands::saga::repair_screen;
 use crate::domain::change::ChangeAction;
 use crate::domain::consent::Baseline;
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
-use crate::output::format::Screen;
+use crate::flags::recorded;
+use crate::output::format::{Layout, Screen};
+use crate::sagas::repair::RepairOptions;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::bulk::OperationProgress;
@@ -26,7 +28,7 @@ pub(super) async fn draw(
 ) -> Option<Screen> {
     let action = operation.action()?;
     if action.is_repair() {
-        return draw_repair(operation);
+        return draw_repair(operation, context.console.layout());
     }
     // The items of an import are in a file on the planner's machine.
     if action == ChangeAction::Import {
@@ -49,19 +51,16 @@ pub(super) async fn draw(
 
 /// Draws the preview that the planner of a repair saw. The repair is refused if that is no longer
 /// true, so there is no need to ask the participants again.
-pub(super) fn draw_repair(operation: &OperationProgress) -> Option<Screen> {
-    // A repair that may have taken effect is verified, not run again.
+pub(super) fn draw_repair(operation: &OperationProgress, layout: &Layout) -> Option<Screen> {
+    repair_screen::draw_plan(&repair_to_make(operation)?, layout)
+}
+
+/// The plan of a repair that has yet to be made. One that may have taken effect is only verified.
+pub(super) fn repair_to_make(operation: &OperationProgress) -> Option<RepairOptions> {
     if !operation.is_repair() || operation.is_in_effect {
         return None;
     }
-
-    let preview = Sentences::split(operation.parameters["preview"].as_str()?);
-    let mut sentences = preview.iter();
-    let mut screen = Screen::with_headline(sentences.next()?);
-    screen.indented(|details| {
-        details.lines(sentences);
-    });
-    Some(screen)
+    recorded::parse_options(&operation.parameters).ok()
 }
 
 async fn assess(

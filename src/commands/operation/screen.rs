@@ -5,6 +5,7 @@ use uuid::Uuid;
 use super::describe::terms::OperationTerms;
 use super::describe::{OperationFacts, approval_line, format_when};
 use crate::base::text::counted;
+use crate::commands::saga::repair_screen;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Layout, Screen, Text};
 use crate::store::operator::bulk::OperationProgress;
@@ -22,7 +23,12 @@ pub fn draw_operation(operation: &OperationProgress, layout: &Layout) -> Screen 
         .gap()
         .indented(|screen| {
             screen.entries(plan_fields(operation, terms).chain(planning));
-        });
+        })
+        .append(repair_screen::draw_record(
+            &operation.parameters,
+            None,
+            layout,
+        ));
     screen
 }
 

@@ -4,7 +4,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::describe::{OperationFacts, describe_approval, describe_changed_pace, describe_pruning};
-use super::{outcomes, screen};
+use super::{outcomes, remaining, screen};
 use crate::base::ids::{IdSpace, parse_uuid};
 use crate::changes::engine::bulk::PlanOptions;
 use crate::changes::engine::bulk::pace::runs_messages;
@@ -200,8 +200,17 @@ pub(super) fn inherit_reason(
 }
 
 /// Repeats the warnings that the planner of an operation saw.
-pub(super) fn repeat_warnings(context: &mut Context<'_>, plan: &PlanOptions) {
-    for warning in &plan.warnings {
+pub(super) fn repeat_warnings(
+    context: &mut Context<'_>,
+    operation: &OperationProgress,
+    plan: &PlanOptions,
+) {
+    let facts = remaining::repair_to_make(operation).and_then(|repair| repair.facts);
+    for warning in plan
+        .warnings
+        .iter()
+        .chain(facts.iter().flat_map(|facts| &facts.warnings))
+    {
         context.console.warn(&format!("when planned: {warning}"));
     }
 }

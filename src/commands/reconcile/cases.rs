@@ -16,7 +16,8 @@ use crate::domain::invariant::{InvariantSeverity, RepairPolicy, Violation};
 use crate::domain::saga::ledger::{self, LedgerDifference, ProviderLedger};
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
-    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairProposal,
+    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairProposal, RepairRejection,
+    has_taken_effect,
 };
 use crate::domain::saga::stuck::elapsed_suffix;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
@@ -70,6 +71,7 @@ pub struct SagaCase {
     /// When the saga passed its deadline plus the settle time, if it has.
     pub overdue_since: Option<Instant>,
     pub open_repair: Option<RecordedRepair>,
+    rejections: Vec<RepairRejection>,
     /// The participants' answers to the probes.
     pub answers: Vec<ParticipantAnswer>,
     /// The proposed action, or `None` until the saga has been probed.
@@ -158,11 +160,21 @@ impl SagaCase {
     /// can be made or abandoned.
     pub fn resumable_repair(&self) -> Option<&RecordedRepair> {
         self.open_repair.as_ref().filter(|open_repair| {
-            matches!(
-                open_repair.next_step(),
-                NextRepairStep::Probe | NextRepairStep::Retry
-            )
+            self.is_repair_confirmable()
+                || matches!(
+                    open_repair.next_step(),
+                    NextRepairStep::Probe | NextRepairStep::Retry
+                )
         })
+    }
+
+    /// Whether the probes show that the open repair has taken effect, even if it had failed.
+    pub fn is_repair_confirmable(&self) -> bool {
+        let (Some(open_repair), Some(status)) = (&self.open_repair, self.status) else {
+            return false;
+        };
+        open_repair.next_step() != NextRepairStep::Retry
+            && has_taken_effect(open_repair.repair, status, &self.answers)
     }
 
     fn urgency(&self) -> Urgency {
@@ -186,6 +198,12 @@ impl SagaCase {
                 open_repair.repair.noun(),
                 open_repair.invariant
             );
+            if self.is_repair_confirmable() {
+                return RepairProposal::Wait(format!(
+                    "{repair} has taken effect, which --apply records"
+                ));
+            }
+
             let state = open_repair.state.predicate();
             match open_repair.next_step() {
                 NextRepairStep::Probe => return RepairProposal::Wait(format!("{repair} {state}")),
@@ -213,12 +231,18 @@ impl SagaCase {
             return RepairProposal::Human("no saga has this id".to_owned());
         };
         let is_overdue = self.overdue_since.is_some();
-        definition.propose(
-            self.policy(),
-            definition.status(saga),
-            is_overdue,
-            &self.answers,
-        )
+        let status = definition.status(saga);
+        let proposal = definition.propose(self.policy(), status, is_overdue, &self.answers);
+
+        if let RepairProposal::Make(repair) = proposal
+            && let Some(rejection) = self
+                .rejections
+                .iter()
+                .find(|rejection| rejection.applies_to(saga, repair))
+        {
+            return RepairProposal::Human(rejection.describe(repair));
+        }
+        proposal
     }
 }
 
@@ -559,19 +583,29 @@ async fn check_invariants(
     Ok(problems)
 }
 
-/// Adds the open repairs, and loads the sagas that only an invariant or a repair mentions.
+/// Adds the open and the rejected repairs, and loads the sagas that only an invariant or a repair
+/// mentions.
 async fn add_repairs_and_sagas(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
     cases: &mut BTreeMap<String, SagaCase>,
 ) -> Result<()> {
-    let open_repairs = context
+    let (open_repairs, rejections) = context
         .store
-        .read(async |tx| repairs::fetch_for_sagas(tx, &definition.name, None).await)
+        .read(async |tx| {
+            let open_repairs = repairs::fetch_for_sagas(tx, &definition.name, None).await?;
+            let rejections = repairs::list_rejections(tx, &definition.name, None).await?;
+            Ok((open_repairs, rejections))
+        })
         .await?;
     for open_repair in open_repairs {
         let case = cases.entry(open_repair.saga_id.clone()).or_default();
         case.open_repair = Some(open_repair);
+    }
+    for rejection in rejections {
+        if let Some(case) = cases.get_mut(&rejection.saga_id) {
+            case.rejections.push(rejection);
+        }
     }
 
     let missing_ids: Vec<String> = cases

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::cases::{SagaCase, sum_amounts};
-use crate::base::sentences::as_sentence;
+use crate::base::sentences::{as_clause, as_sentence};
 use crate::base::text::counted;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion};
 use crate::changes::{reason_before_preview, resolve_reason};
@@ -49,6 +49,10 @@ impl RepairPreview<'_> {
             || ready_count + self.deferred_count == 0
             || !context.console.is_interactive();
         if !prompt::must_ask(context, &question, is_confirmed)? {
+            // Nobody is asked, but the warnings must still come before money moves.
+            for warning in &self.warnings {
+                context.console.warn(&as_clause(warning));
+            }
             return resolve_reason(context, flags);
         }
 

@@ -55,11 +55,13 @@ pub(super) async fn preview<'c>(
         };
 
         preview.due.push(case);
-        if case.has_proposed_repair() {
+        if let Some(RepairProposal::Make(_)) = case.proposal {
             let history = RepairHistory::fetch(context, definition, &case.saga_id).await?;
-            preview
-                .warnings
-                .extend(history.warn_about_other_plans(&task));
+            for warning in repair::find_warnings(&task, &history, &case.answers) {
+                preview
+                    .warnings
+                    .push(format!("Saga {}: {warning}", case.saga_id));
+            }
         }
     }
     Ok(preview)
@@ -91,7 +93,7 @@ pub(super) async fn apply(
             continue;
         };
 
-        let spec = repair::plan_for_job(context, &task, &case.answers, reason).await?;
+        let spec = repair::plan_for_job(context, &task, &case.answers, reason, prober).await?;
         let repaired = repair::run(context, &task, &spec, prober).await?;
         case.repair_report = Some(repaired);
     }

@@ -164,6 +164,17 @@ fn print_next_steps(
         ));
     }
 
+    let is_confirmable = reconciliation
+        .cases
+        .iter()
+        .any(SagaCase::is_repair_confirmable);
+    if is_confirmable && repair_count == 0 && intent == RepairIntent::Propose {
+        context.suggest(
+            &command!("reconcile {name} --apply --max-repairs 0"),
+            "record the repairs that have taken effect",
+        );
+    }
+
     let review_count = count_proposals(reconciliation, "human");
     if review_count > 0 {
         if !context.console.layout().shows_screen() {

@@ -22,6 +22,8 @@ enum CaseStanding {
     Skipped,
     Waiting,
     Repaired(Option<SagaRepair>),
+    /// An earlier repair has taken effect, and that has yet to be recorded.
+    Confirmable,
     Proposed(SagaRepair),
 }
 
@@ -40,6 +42,7 @@ impl CaseStanding {
             }
             // This run only confirmed the repair of an earlier one.
             (Some(ItemResult::Done), _) => Self::Repaired(None),
+            (None, _) if case.is_repair_confirmable() => Self::Confirmable,
             (None, Some(RepairProposal::Make(repair))) => Self::Proposed(*repair),
             (None, Some(RepairProposal::NotUndone)) => Self::NotUndone,
             (None, Some(RepairProposal::Human(_))) => Self::NeedsPerson,
@@ -54,7 +57,7 @@ impl CaseStanding {
             Self::Skipped => Mark::Warning,
             Self::Unconfirmed | Self::Waiting => Mark::Unknown,
             Self::Repaired(_) => Mark::Done,
-            Self::Proposed(_) => Mark::Bullet,
+            Self::Confirmable | Self::Proposed(_) => Mark::Bullet,
         }
     }
 
@@ -72,6 +75,7 @@ impl CaseStanding {
             Self::Repaired(Some(SagaRepair::Compensate)) => format!("Compensated {sagas}"),
             Self::Repaired(Some(SagaRepair::Complete)) => format!("Completed {sagas}"),
             Self::Repaired(None) => format!("Confirmed the earlier repair of {sagas}"),
+            Self::Confirmable => format!("Can confirm the earlier repair of {sagas}"),
             Self::Proposed(repair) => format!("Can {repair} {sagas}"),
         }
     }
@@ -136,7 +140,12 @@ fn headline(kind: &str, cases: &[SagaCase], intent: RepairIntent, is_complete: b
             .filter(|case| is_wanted(CaseStanding::of(case)))
             .collect()
     };
-    let proposed = select(|standing| matches!(standing, CaseStanding::Proposed(_)));
+    let proposed = select(|standing| {
+        matches!(
+            standing,
+            CaseStanding::Confirmable | CaseStanding::Proposed(_)
+        )
+    });
     let repaired = select(|standing| matches!(standing, CaseStanding::Repaired(_)));
 
     match intent {
@@ -187,7 +196,7 @@ fn explain(standing: CaseStanding, case: &SagaCase) -> Vec<Text> {
         .map(|problems| Text::data(problems).toned(Tone::Muted));
     let others: Vec<String> = match (standing, &case.repair_report) {
         (CaseStanding::Repaired(_), _) => return Vec::new(),
-        (CaseStanding::Proposed(_), _) => Vec::new(),
+        (CaseStanding::Confirmable | CaseStanding::Proposed(_), _) => Vec::new(),
         (_, Some(report)) => vec![as_sentence(&report.outcome.message)],
         (_, None) => {
             let why = case.why_not_repaired().map(as_sentence);

@@ -3,6 +3,7 @@
 use clap::Args;
 use serde_json::json;
 
+use super::repair_screen;
 use super::sources::{self, SagaFlags, SagaIds, SagaSource, SagaWithDefinition};
 use crate::changes::{OneStepChange, request};
 use crate::commands::reconcile::refresh_findings;
@@ -17,7 +18,7 @@ use crate::flags::ids::parse_id_argument;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
-use crate::output::format::NextStep;
+use crate::output::format::{Layout, NextStep};
 use crate::sagas::findings::record_failed_compensations;
 use crate::sagas::probe::Prober;
 use crate::sagas::repair::{
@@ -71,7 +72,7 @@ impl ManualRepairArgs {
             Some(invariant) => invariant.clone(),
             None => choose_invariant(context, &definition, &saga, repair, &history).await?,
         };
-        let task = RepairTask {
+        let mut task = RepairTask {
             definition: &definition,
             saga: &saga,
             invariant: &invariant,
@@ -82,13 +83,20 @@ impl ManualRepairArgs {
         let mut prober = Prober::with_rate(PROBES_PER_SECOND);
         let forecast = match self.forecast_on_runner(context, &saga).await? {
             Some(forecast) => forecast,
-            None => repair::forecast(context, &task, &history, &mut prober).await?,
+            None => {
+                task =
+                    repair::without_needless_repeat(context, task, &history, &mut prober).await?;
+                repair::forecast(context, &task, &history, &mut prober).await?
+            }
         };
 
-        let conclusion = describe_change(change, &task, &forecast)
+        context.update_layout();
+        let conclusion = describe_change(change, &task, &forecast, context.console.layout())
             .run(context, async |context, spec| {
                 let mut spec = spec.clone();
-                if let Some(operation) = history.operation_to_continue(&task) {
+                if let Some(operation) =
+                    history.operation_to_continue(&task, forecast.facts.as_ref())
+                {
                     request::follow_operation(context, operation.id).await?;
                     spec.operation_id = operation.id;
                 }
@@ -202,9 +210,10 @@ async fn choose_invariant(
 
 /// Tells the change what to show, record and ask for.
 fn describe_change(
-    change: OneStepChange,
+    mut change: OneStepChange,
     task: &RepairTask<'_>,
     forecast: &RepairForecast,
+    layout: &Layout,
 ) -> OneStepChange {
     let result = match forecast.refusal_code {
         Some(_) => ItemResult::Skipped,
@@ -229,10 +238,16 @@ fn describe_change(
     };
 
     let options = task.to_options(forecast);
+    if forecast.facts.is_some()
+        && let Some(screen) = repair_screen::draw_plan(&options, layout)
+    {
+        change = change.screen(screen);
+    }
+
     change
         .service(&forecast.service)
         .items(vec![predicted])
-        .revision(forecast.fingerprint())
+        .decided_on(forecast.fingerprint(), forecast.facts.clone())
         .selection(options.selection())
         .parameters(json!(options))
         .needs_approver(forecast.needs_approval)

@@ -7,6 +7,7 @@ pub mod list;
 pub mod manual_repair;
 mod pages;
 pub mod probe;
+pub(super) mod repair_screen;
 pub mod report;
 mod short_ids;
 pub mod show;

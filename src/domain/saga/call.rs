@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use super::repair::StepAnswer;
+
 /// The placeholder for the saga's id in a command's arguments.
 pub const SAGA_ID: &str = "{saga_id}";
 /// The placeholder for a repair's key, which is the same on every try.
@@ -111,13 +113,8 @@ impl ProbeAnswer {
     }
 
     /// The words for people.
-    pub const fn label(&self) -> &'static str {
-        match self {
-            Self::Durable { .. } => "done",
-            Self::Repeated => "done more than once",
-            Self::NotDurable => "not done",
-            Self::Unknown(_) => "unknown",
-        }
+    pub fn label(&self) -> &'static str {
+        StepAnswer::from(self).label()
     }
 
     /// Whether the participant confirms that the effect exists.

@@ -9,6 +9,7 @@ use super::result::AttemptResult;
 use super::stop::RepairStop;
 use super::task::RepairTask;
 use crate::base::instant::Instant;
+use crate::base::sentences::as_clause;
 use crate::changes::engine::bulk::attribution;
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RepairEffect, RepairKey, RepairProposal, RepairResult,
@@ -83,6 +84,10 @@ impl RepairSession<'_> {
             previous: history.earlier_try(self.task),
         };
 
+        if let Some(warning) = self.operation.options.warn_about_missing_facts() {
+            context.console.warn(&as_clause(warning));
+        }
+
         let mut result = AttemptResult::default();
         let interrupted = attempt
             .previous
@@ -131,13 +136,14 @@ impl RepairSession<'_> {
         self.check_records(history)?;
         let call = task.call()?;
 
-        result.before = self.probe(context, prober).await?;
+        result.before = task.probe(context, prober).await?;
         if task.proposal(&result.before) == Some(RepairProposal::NotUndone) {
             self.start(context, attempt, result).await?;
             return Ok(CarriedOut::Verdict(self.judge_not_undone(&result.before)));
         }
         self.check_answers(&result.before)?;
         let pending = hold::find_pending(context, task).await?;
+        self.check_announced()?;
 
         // Record the start before holding anything, so that the next attempt finds what a crash
         // leaves behind.
@@ -151,7 +157,7 @@ impl RepairSession<'_> {
             hold::hold_pending(context, &pending, &mut result.held, self.spec).await?;
 
             // Messages that were in flight during the first probe have arrived by now, or are held.
-            result.before = self.probe(context, prober).await?;
+            result.before = task.probe(context, prober).await?;
             self.check_answers(&result.before)?;
         }
 
@@ -193,15 +199,5 @@ impl RepairSession<'_> {
             answers,
             is_overdue,
         )
-    }
-
-    pub(super) async fn probe(
-        &self,
-        context: &mut Context<'_>,
-        prober: &mut Prober,
-    ) -> Result<Vec<ParticipantAnswer>> {
-        prober
-            .probe_all(context, self.task.definition, &self.key.saga_id)
-            .await
     }
 }

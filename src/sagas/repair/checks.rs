@@ -2,7 +2,8 @@
 
 use super::attempt::RepairSession;
 use super::history::RepairHistory;
-use crate::domain::saga::repair::{ParticipantAnswer, steps_done, steps_duplicated};
+use crate::base::sentences::as_sentence;
+use crate::domain::saga::repair::{ParticipantAnswer, RepairFacts, steps_done, steps_duplicated};
 use crate::invocation::suggest::command;
 use crate::store::operator::repairs::RepairRefusal;
 
@@ -39,18 +40,40 @@ impl RepairSession<'_> {
     }
 
     /// Checks the participants' answers against the rules of the repair, and against its plan. A
-    /// step can take effect without changing the saga, and nobody has agreed to undo it then.
+    /// payment can take effect without changing the saga, and nobody has agreed to undo it then.
     pub(super) fn check_answers(&self, answers: &[ParticipantAnswer]) -> Result<(), RepairRefusal> {
         self.task.check_answers(answers)?;
 
+        match self.describe_change(answers) {
+            Some(change) => {
+                let why = format!(
+                    "The facts have changed since the repair was planned. {}",
+                    as_sentence(&change)
+                );
+                Err(RepairRefusal::new("moved", why))
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn describe_change(&self, answers: &[ParticipantAnswer]) -> Option<String> {
         let options = &self.operation.options;
-        let Some(undoes) = &options.undoes else {
-            return Ok(());
-        };
-        let late = find_unplanned(steps_done(answers), undoes)
-            .or_else(|| find_unplanned(steps_duplicated(answers), &options.duplicates));
-        if let Some(late) = late {
-            let why = format!("the step {late} has taken effect since the repair was planned");
+        if options.facts.is_some() {
+            return options.describe_change(&RepairFacts::new(self.task.saga, answers));
+        }
+
+        // The plan of an earlier version lists at most the steps.
+        let late = find_unplanned(steps_done(answers), options.undoes.as_ref()?)
+            .or_else(|| find_unplanned(steps_duplicated(answers), &options.duplicates))?;
+        Some(format!("the step {late} has taken effect"))
+    }
+
+    /// Refuses an effect that the plan's preview did not announce.
+    pub(super) fn check_announced(&self) -> Result<(), RepairRefusal> {
+        let options = &self.operation.options;
+        let was_refused = options.facts.is_some() && options.preview.is_empty();
+        if was_refused || options.confirms.is_some() {
+            let why = "the saga has changed since the preview, which showed no repair";
             return Err(RepairRefusal::new("moved", why));
         }
         Ok(())

@@ -71,7 +71,7 @@ impl RepairSession<'_> {
         prober: &mut Prober,
     ) -> Result<()> {
         let definition = self.task.definition;
-        result.after = self.probe(context, prober).await?;
+        result.after = self.task.probe(context, prober).await?;
 
         let ids = [self.key.saga_id.clone()];
         let lookup = context

@@ -6,14 +6,14 @@ use uuid::Uuid;
 use super::history::RepairHistory;
 use super::hold;
 use super::stop::RepairStop;
-use super::task::RepairTask;
-use crate::base::sentences::capitalize;
+use super::task::{RepairInitiator, RepairTask};
+use crate::base::sentences::{as_sentence, capitalize};
 use crate::base::text::counted;
 use crate::changes::new_operation_spec;
 use crate::domain::saga::SagaStatus;
 use crate::domain::saga::repair::{
-    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairForecast, SagaRepair,
-    first_unproved_answer, steps_done, steps_duplicated,
+    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairFacts, RepairForecast, SagaRepair,
+    first_unproved_answer, has_taken_effect, steps_done, steps_duplicated,
 };
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
@@ -21,6 +21,32 @@ use crate::sagas::probe::Prober;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::approvals;
+
+/// Turns the repetition of a repair into its confirmation, if the earlier try has taken effect
+/// after all.
+pub async fn without_needless_repeat<'t>(
+    context: &mut Context<'_>,
+    task: RepairTask<'t>,
+    history: &RepairHistory,
+    prober: &mut Prober,
+) -> Result<RepairTask<'t>> {
+    let confirmation = RepairTask {
+        initiator: RepairInitiator::Person { again: false },
+        ..task
+    };
+    let status = task.definition.status(task.saga);
+    let may_be_confirmed = task.is_repeat()
+        && status.is_terminal() == Some(true)
+        && history.repair_to_verify(&confirmation).is_some();
+
+    if may_be_confirmed {
+        let answers = task.probe(context, prober).await?;
+        if has_taken_effect(task.repair, status, &answers) {
+            return Ok(confirmation);
+        }
+    }
+    Ok(task)
+}
 
 /// Probes the participants, and predicts the outcome of an operator's repair.
 pub async fn forecast(
@@ -31,15 +57,14 @@ pub async fn forecast(
 ) -> Result<RepairForecast> {
     let answers = match history.repair_to_verify(task) {
         Some(_) => Vec::new(),
-        None => {
-            prober
-                .probe_all(context, task.definition, &task.saga.saga_id)
-                .await?
-        }
+        None => task.probe(context, prober).await?,
     };
-    let mut forecast = forecast_from_answers(context, task, history, &answers).await?;
+    let mut forecast = forecast_from_answers(context, task, history, &answers, prober).await?;
 
-    if history.operation_to_continue(task).is_none() {
+    if history
+        .operation_to_continue(task, forecast.facts.as_ref())
+        .is_none()
+    {
         let environment = context.settings.environment_name();
         let hold_count = forecast.holds.len();
         forecast.needs_approval = context
@@ -60,18 +85,19 @@ pub async fn plan_for_job(
     task: &RepairTask<'_>,
     answers: &[ParticipantAnswer],
     reason: &ActionReason,
+    prober: &mut Prober,
 ) -> Result<OperationSpec> {
     let history = RepairHistory::fetch(context, task.definition, &task.saga.saga_id).await?;
+    let forecast = forecast_from_answers(context, task, &history, answers, prober).await?;
     let mut spec = new_operation_spec(context, task.action(), reason)?;
     spec.requested_ids = vec![task.saga.saga_id.clone()];
 
-    if let Some(operation) = history.operation_to_continue(task) {
+    if let Some(operation) = history.operation_to_continue(task, forecast.facts.as_ref()) {
         spec.operation_id = operation.id;
         spec.action = operation.action;
         return Ok(spec);
     }
 
-    let forecast = forecast_from_answers(context, task, &history, answers).await?;
     let options = task.to_options(&forecast);
     spec.selection = options.selection();
     spec.parameters = json!(options);
@@ -83,6 +109,7 @@ async fn forecast_from_answers(
     task: &RepairTask<'_>,
     history: &RepairHistory,
     answers: &[ParticipantAnswer],
+    prober: &mut Prober,
 ) -> Result<RepairForecast> {
     let mut forecast = RepairForecast {
         service: history.service.clone(),
@@ -91,6 +118,7 @@ async fn forecast_from_answers(
     };
     if let Some(earlier) = history.repair_to_verify(task) {
         forecast.description = describe_verification(task, earlier);
+        forecast.confirms = Some(earlier.operation_id);
         return Ok(forecast);
     }
     if task.is_repeat() {
@@ -98,6 +126,7 @@ async fn forecast_from_answers(
         forecast.follows = Some(attempts.map(|attempt| attempt.operation_id).collect());
     }
 
+    let mut facts = RepairFacts::new(task.saga, answers);
     match find_holds(context, task, history, answers).await {
         Ok(holds) => {
             forecast.description = describe_effect(task, history, holds.len(), answers);
@@ -108,7 +137,12 @@ async fn forecast_from_answers(
                 let duplicates = steps_duplicated(answers).into_iter();
                 forecast.duplicates = duplicates.map(str::to_owned).collect();
             }
-            forecast.warnings = find_warnings(task, history, answers);
+
+            if facts.needs_second_reading() {
+                facts.unbind_changed_details(&task.probe(context, prober).await?);
+            }
+            facts.warnings = find_warnings(task, history, answers);
+            forecast.warnings.clone_from(&facts.warnings);
         }
         Err(RepairStop::Error(error)) => return Err(error),
         Err(RepairStop::Refused(refusal)) => {
@@ -116,6 +150,8 @@ async fn forecast_from_answers(
             forecast.refusal_code = Some(refusal.code.to_owned());
         }
     }
+
+    forecast.facts = Some(facts);
     Ok(forecast)
 }
 
@@ -133,21 +169,37 @@ async fn find_holds(
     Ok(hold::find_pending(context, task).await?.message_ids)
 }
 
-fn find_warnings(
+/// Finds what may change the decision to make a repair, the most serious first.
+pub fn find_warnings(
     task: &RepairTask<'_>,
     history: &RepairHistory,
     answers: &[ParticipantAnswer],
 ) -> Vec<String> {
-    let could_complete = task.repair == SagaRepair::Compensate
-        && task.definition.status(task.saga) == SagaStatus::Running
-        && task.definition.complete.is_some()
-        && first_unproved_answer(answers).is_none();
-
     let mut warnings = Vec::new();
-    if could_complete {
-        warnings.push("every step succeeded, so consider `saga complete` instead".to_owned());
+    if task.repair == SagaRepair::Compensate {
+        let is_all_done = first_unproved_answer(answers).is_none();
+        warnings.extend(
+            match task.definition.status(task.saga) {
+                SagaStatus::Succeeded => {
+                    Some("The saga succeeded, so this undoes work that was finished.")
+                }
+                SagaStatus::Ended if is_all_done => {
+                    Some("The saga has ended and every step is done, so it may have succeeded.")
+                }
+                SagaStatus::Running if is_all_done && task.definition.complete.is_some() => {
+                    Some("Every step succeeded, so consider `saga complete` instead.")
+                }
+                _ => None,
+            }
+            .map(str::to_owned),
+        );
     }
-    warnings.extend(history.warn_about_other_plans(task));
+
+    for step in steps_duplicated(answers) {
+        warnings.push(format!("The step {step} took effect more than once."));
+    }
+    warnings.extend(history.describe_rejection(task).as_deref().map(as_sentence));
+    warnings.extend(history.warn_about_other_plans(task, &RepairFacts::new(task.saga, answers)));
     warnings
 }
 

@@ -7,7 +7,9 @@ use super::task::{RepairInitiator, RepairTask};
 use crate::base::instant::Instant;
 use crate::domain::change::ChangeAction;
 use crate::domain::saga::SagaDefinition;
-use crate::domain::saga::repair::{NextRepairStep, RecordedRepair, RepairState, is_late};
+use crate::domain::saga::repair::{
+    NextRepairStep, RecordedRepair, RepairFacts, RepairRejection, RepairState, is_late,
+};
 use crate::error::Result;
 use crate::flags::recorded;
 use crate::session::context::Context;
@@ -18,6 +20,7 @@ pub struct RepairHistory {
     pub service: String,
     pub repairs: Vec<RecordedRepair>,
     pub(super) open_operations: Vec<RepairOperation>,
+    rejections: Vec<RepairRejection>,
     read_at: Instant,
 }
 
@@ -69,6 +72,7 @@ impl RepairHistory {
                 service: tx.capabilities().service.clone(),
                 repairs: repairs::fetch_for_sagas(tx, &definition.name, Some(&ids)).await?,
                 open_operations,
+                rejections: repairs::list_rejections(tx, &definition.name, Some(saga_id)).await?,
                 read_at: tx.now(),
             })
         };
@@ -98,8 +102,22 @@ impl RepairHistory {
         self.repairs.iter().find(|repair| repair.key == key)
     }
 
+    /// Says who has rejected the task's repair, if that still holds.
+    pub(super) fn describe_rejection(&self, task: &RepairTask<'_>) -> Option<String> {
+        let mut rejections = self.rejections.iter();
+        let rejection =
+            rejections.find(|rejection| rejection.applies_to(task.saga, task.repair))?;
+        Some(rejection.describe(task.repair))
+    }
+
     /// Checks the saga's repairs for a reason not to run the task's effect.
     pub(super) fn check_effect(&self, task: &RepairTask<'_>) -> Result<(), RepairRefusal> {
+        if let RepairInitiator::Job { .. } = task.initiator
+            && let Some(rejection) = self.describe_rejection(task)
+        {
+            return Err(RepairRefusal::new("rejected", rejection));
+        }
+
         let key = task.key(self.service.clone()).id();
         let Some(earlier) = task.check_earlier_repairs(&self.repairs, key)? else {
             return Ok(());
@@ -132,15 +150,21 @@ impl RepairHistory {
 
     /// Builds a warning for each repair of the saga that someone has planned and not yet begun.
     /// Such a plan is valid only for the saga as it is now.
-    pub fn warn_about_other_plans(&self, task: &RepairTask<'_>) -> Vec<String> {
-        let continued = self.operation_to_continue(task).map(|own| own.id);
+    pub(super) fn warn_about_other_plans(
+        &self,
+        task: &RepairTask<'_>,
+        facts: &RepairFacts,
+    ) -> Vec<String> {
+        let continued = self
+            .operation_to_continue(task, Some(facts))
+            .map(|own| own.id);
         let plans = self.open_operations.iter();
         let plans = plans.filter(|plan| !plan.has_begun && Some(plan.id) != continued);
 
         let warning = |plan: &RepairOperation| {
             format!(
-                "operation {} is already planned to {} saga {}, so cancel it if you continue",
-                plan.id, plan.options.repair, task.saga.saga_id
+                "Operation {} is already planned to {} this saga. Only one of the two can run.",
+                plan.id, plan.options.repair
             )
         };
         plans.map(warning).collect()
@@ -149,8 +173,12 @@ impl RepairHistory {
     /// The open operation that the task continues instead of starting one of its own.
     ///
     /// Anybody may ask the participants about an effect. Only the operation's own role may go on
-    /// to make it, because it would be recorded under that role.
-    pub fn operation_to_continue(&self, task: &RepairTask<'_>) -> Option<&RepairOperation> {
+    /// to make it, because it would be recorded under that role, and only on the same `facts`.
+    pub fn operation_to_continue(
+        &self,
+        task: &RepairTask<'_>,
+        facts: Option<&RepairFacts>,
+    ) -> Option<&RepairOperation> {
         if let Some(earlier) = self.repair_to_verify(task) {
             return self.operation(earlier.operation_id);
         }
@@ -161,7 +189,8 @@ impl RepairHistory {
             let is_same_decision = options.repair_key == Some(key)
                 && operation.action == task.action()
                 && options.again == task.is_repeat()
-                && options.revision == Some(task.saga.revision());
+                && options.revision == Some(task.saga.revision())
+                && facts.is_none_or(|facts| options.describe_change(facts).is_none());
 
             let can_go_on = match self.repair_of(operation.id) {
                 Some(repair) if repair.state != RepairState::Refused => {

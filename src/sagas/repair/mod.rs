@@ -23,7 +23,7 @@ mod task;
 use uuid::Uuid;
 
 use self::attempt::RepairSession;
-pub use self::forecast::{forecast, plan_for_job};
+pub use self::forecast::{find_warnings, forecast, plan_for_job, without_needless_repeat};
 pub use self::history::RepairHistory;
 pub use self::record::{RepairOptions, exit_status, no_unique_saga_error};
 use self::result::AttemptResult;

@@ -14,7 +14,8 @@ use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::objection::Warning;
 use crate::domain::saga::repair::{
-    ParticipantAnswer, RepairForecast, RepairKey, RepairResult, RepairState, SagaRepair,
+    ParticipantAnswer, RepairFacts, RepairForecast, RepairKey, RepairResult, RepairState,
+    SagaRepair, StepFacts,
 };
 use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::{command, quote};
@@ -46,9 +47,15 @@ pub struct RepairOptions {
     /// Those of these steps that were known to be done more than once.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) duplicates: Vec<String>,
-    /// What the planner was shown, and an approver is.
+    /// The sentences that describe the repair. They are empty if its preview was a refusal.
     #[serde(default)]
-    preview: String,
+    pub preview: String,
+    /// What the repair was decided on. Earlier versions didn't record that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub facts: Option<RepairFacts>,
+    /// The operation whose repair this one only confirms.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub confirms: Option<Uuid>,
     /// The messages that an approval allows it to hold.
     #[serde(default)]
     holds: Vec<Uuid>,
@@ -57,6 +64,19 @@ pub struct RepairOptions {
 impl RepairOptions {
     pub fn selection(&self) -> Value {
         json!({"saga": self.saga, "saga_id": self.saga_id})
+    }
+
+    /// Describes how `facts` differ from those of the plan, if it has any.
+    pub(super) fn describe_change(&self, facts: &RepairFacts) -> Option<String> {
+        self.facts.as_ref()?.describe_change(facts)
+    }
+
+    /// The warning for a plan that is not bound to an amount.
+    pub fn warn_about_missing_facts(&self) -> Option<&'static str> {
+        (self.facts.is_none() && self.confirms.is_none()).then_some(
+            "An earlier version stored this plan without the amount and the probes' details, so \
+             it runs even if they have changed.",
+        )
     }
 
     /// The policy of the job that planned the repair, or `None` if a person did.
@@ -91,6 +111,8 @@ impl RepairTask<'_> {
                 Some(_) => String::new(),
                 None => forecast.description.clone(),
             },
+            facts: forecast.facts.clone(),
+            confirms: forecast.confirms,
             holds: forecast.holds.clone(),
         }
     }
@@ -173,6 +195,7 @@ fn build_outcome(task: &RepairTask<'_>, key: &RepairKey, attempted: &AttemptResu
             "state": state.map(RepairState::name),
             "version": attempted.version,
             "probes": {"before": answers(&attempted.before), "after": answers(&attempted.after)},
+            "steps": {"before": StepFacts::list(&attempted.before), "after": StepFacts::list(&attempted.after)},
             "undone": attempted.judgement.as_ref().map(|judged| &judged.confirmed_probes),
             "remains": attempted.judgement.as_ref().map(|judged| &judged.remaining),
             "held_by": attempted.held.operations(),

@@ -15,6 +15,8 @@ use crate::domain::saga::repair::{
     RepairState, SagaRepair, steps_done,
 };
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
+use crate::sagas::probe::Prober;
+use crate::session::context::Context;
 use crate::store::operator::repairs::RepairRefusal;
 
 const AGAIN_FLAG: &str = "--again";
@@ -70,6 +72,17 @@ impl RepairTask<'_> {
     pub fn describe_saga(&self) -> String {
         let worth = MoneyTotals::of_sagas([Some(self.saga)]).worth_or_unknown();
         format!("the {} saga{worth}", self.definition.name)
+    }
+
+    /// Asks all participants about the saga.
+    pub(super) async fn probe(
+        &self,
+        context: &mut Context<'_>,
+        prober: &mut Prober,
+    ) -> crate::error::Result<Vec<ParticipantAnswer>> {
+        prober
+            .probe_all(context, self.definition, &self.saga.saga_id)
+            .await
     }
 
     /// The configured statement or command for this repair.
@@ -222,7 +235,11 @@ impl RepairTask<'_> {
                     own_record.actor, own_record.invariant
                 ),
             ),
-            NextRepairStep::Human if matches!(self.initiator, RepairInitiator::Job { .. }) => {
+            // A failed compensation stays open, so that a job can still confirm a late effect.
+            NextRepairStep::Human
+                if matches!(self.initiator, RepairInitiator::Job { .. })
+                    && !own_record.state.is_open() =>
+            {
                 let reason = own_record.why.as_deref().unwrap_or("it failed");
                 refused(
                     own_record.state.name(),

@@ -4,6 +4,7 @@ use super::{AuditItemRow, OperationRow, format_command_line};
 use crate::commands::audit::list::format_item_counts;
 use crate::commands::operation::describe::terms::OperationTerms;
 use crate::commands::operation::describe::{OperationFacts, approval_line};
+use crate::commands::saga::repair_screen;
 use crate::domain::change::ChangeAction;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
 use crate::store::operator::audit::AuditedOperation;
@@ -37,6 +38,13 @@ fn draw_operation(row: &OperationRow, layout: &Layout) -> Screen {
                 .gap()
                 .entries(item_entries(&row.items, layout));
         });
+
+    let after = row.items.first().and_then(|row| row.item.after.as_ref());
+    screen.append(repair_screen::draw_record(
+        &operation.parameters,
+        after,
+        layout,
+    ));
     screen
 }
 

@@ -29,6 +29,11 @@ impl<'a> ActionWords<'a> {
         }
     }
 
+    /// The words for an operation that only asks whether another one's repair has taken effect.
+    pub fn of_confirmation() -> Self {
+        Self::new("confirm the repair of", "confirmed the repair of", SAGAS).labelled("confirmed")
+    }
+
     fn of_known(action: ChangeAction) -> Self {
         let ask_service = Self::new(
             "ask the service to retry",

@@ -235,6 +235,10 @@ impl OperationFacts<'_> {
     }
 
     fn words(&self) -> ActionWords<'_> {
+        if self.parameters["confirms"].is_string() {
+            return ActionWords::of_confirmation();
+        }
+
         // `reconcile` records the repair that it chose.
         let action = match self.parameters["repair"].as_str() {
             Some(repair) if self.action == ChangeAction::Reconcile.name() => repair,

@@ -75,6 +75,8 @@ impl OperationTerms {
             // These identify a repair and the saga's state for whizbang, and its preview says the
             // rest.
             ("repair" | "repair_key" | "revision" | "follows" | "by", _) => {}
+            // A repair's facts are drawn separately, and include its steps.
+            ("facts" | "undoes" | "duplicates", Value::Object(_) | Value::Array(_)) => {}
             _ if is_default(key, value) => {}
 
             ("filter", Value::Object(conditions)) => {

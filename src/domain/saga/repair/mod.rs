@@ -3,6 +3,10 @@
 //! Age alone never justifies a repair. The participants' answers decide, and a missing answer
 //! decides nothing.
 
+mod details;
+mod facts;
+mod rejection;
+
 use std::fmt;
 use std::time::Duration;
 
@@ -10,6 +14,9 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
+pub use self::details::ProbeDetail;
+pub use self::facts::{RepairFacts, StepAnswer, StepFacts};
+pub use self::rejection::RepairRejection;
 use super::call::ProbeAnswer;
 use super::stuck::StuckCriterion;
 use super::{Saga, SagaDefinition, SagaStatus};
@@ -260,6 +267,8 @@ impl RecordedRepair {
 pub struct ParticipantAnswer {
     pub probe: String,
     pub answer: ProbeAnswer,
+    /// The other values that the participant returned, redacted.
+    pub details: Vec<ProbeDetail>,
 }
 
 /// The names of the probes that found their effect.
@@ -284,9 +293,16 @@ pub struct RepairForecast {
     pub description: String,
     /// The code of the refusal, if the repair would be refused.
     pub refusal_code: Option<String>,
-    /// Facts that may change the operator's decision.
+    /// The warnings of `facts`, where a requester of an earlier version looks for them.
     #[serde(default)]
     pub warnings: Vec<String>,
+    /// What the repair would be decided on. A confirmation has none, and nor has the forecast of an
+    /// earlier version's runner.
+    #[serde(default)]
+    pub facts: Option<RepairFacts>,
+    /// The operation whose repair this one would only confirm.
+    #[serde(default)]
+    pub confirms: Option<Uuid>,
     /// The revision of the saga that this describes.
     pub revision: String,
     /// The messages that it would hold first.
@@ -499,7 +515,7 @@ pub fn judge(
     let mut undone = Vec::new();
     let mut remains = Vec::new();
     let mut is_known_wrong = false;
-    for ParticipantAnswer { probe, answer } in answers {
+    for ParticipantAnswer { probe, answer, .. } in answers {
         if *answer == expected {
             undone.push(probe.clone());
         } else {
@@ -553,6 +569,16 @@ pub fn judge(
         remaining: remains,
         why: Some(why),
     }
+}
+
+/// Whether the saga's status and the participants' answers show that a repair has taken effect.
+pub fn has_taken_effect(
+    repair: SagaRepair,
+    status: SagaStatus,
+    answers: &[ParticipantAnswer],
+) -> bool {
+    let is_late = false;
+    judge(repair, &RepairEffect::Made, Some(status), answers, is_late).state == RepairState::Done
 }
 
 /// Whether a repair's settle time has passed.

@@ -8,6 +8,7 @@ fn participant_answers(answers: &[ProbeAnswer]) -> Vec<ParticipantAnswer> {
     let reply = |(number, answer): (usize, &ProbeAnswer)| ParticipantAnswer {
         probe: format!("p{number}"),
         answer: answer.clone(),
+        details: Vec::new(),
     };
     answers.iter().enumerate().map(reply).collect()
 }

@@ -14,7 +14,9 @@ use super::{RepairRefusal, is_in_effect};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::operation::OperationState;
 use crate::domain::saga::call::{SagaCall, SagaCallee};
-use crate::domain::saga::repair::{NextRepairStep, RecordedRepair, RepairKey, RepairResult};
+use crate::domain::saga::repair::{
+    NextRepairStep, RecordedRepair, RepairFacts, RepairKey, RepairResult,
+};
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::operator::bulk::{self, Attribution};
@@ -214,8 +216,10 @@ impl Store {
             match ending.outcome {
                 Some(outcome) if is_open => {
                     record_outcome(tx, outcome, ending.awaits_confirmation).await?;
-                    let probes = outcome.after["probes"].clone();
-                    bulk::append_audit(tx, &attribution.with_field("probes", probes)).await
+                    let attribution = attribution
+                        .with_field("probes", outcome.after["probes"].clone())
+                        .with_field("steps", outcome.after["steps"].clone());
+                    bulk::append_audit(tx, &attribution).await
                 }
                 _ => Ok(()),
             }
@@ -268,7 +272,8 @@ async fn refuse_if_outdated(
     refuse_if_changed(tx, attempt).await
 }
 
-/// Refuses if the saga's version, state or update time has changed since the repair was decided.
+/// Refuses if the saga's version, state, update time or amount has changed since the repair was
+/// decided.
 async fn refuse_if_changed(
     tx: &mut AuditedTx<'_>,
     attempt: RepairAttempt<'_>,
@@ -285,7 +290,13 @@ async fn refuse_if_changed(
             );
             return Ok(Some(RepairRefusal::new("ambiguous", why)));
         }
-        [current] if current.revision() == attempt.saga.revision() => return Ok(None),
+        [current] if current.revision() == attempt.saga.revision() => {
+            let facts = |saga| RepairFacts::new(saga, &[]);
+            match facts(attempt.saga).describe_change(&facts(current)) {
+                Some(change) => change,
+                None => return Ok(None),
+            }
+        }
         [current] => match (&attempt.saga.version, &current.version) {
             (Some(before), Some(current)) if before != current => {
                 format!("the saga has changed: it is at version {current}, not {before}")

@@ -11,13 +11,14 @@ use uuid::Uuid;
 
 pub use self::attempt::{RepairAttempt, RepairEnding, RepairUpdate};
 use crate::base::instant::Instant;
-use crate::domain::saga::repair::{self, RecordedRepair, RepairState};
+use crate::domain::saga::repair::{self, RecordedRepair, RepairRejection, RepairState};
 use crate::error::{Error, Result};
 use crate::store::postgres::read::{ReadTx, columns};
 use crate::store::postgres::statement::statement;
 
 queries! {
     LIST_FOR_SAGAS = [include_str!("of_sagas.sql")];
+    LIST_REJECTIONS = [include_str!("rejections.sql")];
     LIST_HOLDS = [include_str!("held.sql")];
     LIST_OPEN_OPERATIONS = [include_str!("open_operations.sql")];
 
@@ -110,6 +111,33 @@ pub async fn fetch_for_sagas(
         .bind(ids.map(<[String]>::to_vec));
     let rows: Vec<RepairRow> = tx.fetch_all("look up the repairs", query).await?;
     rows.into_iter().map(RepairRow::parse).collect()
+}
+
+columns!(RepairRejection {
+    saga_id,
+    repair,
+    revision,
+    version,
+    actor,
+    database_role,
+    reason,
+});
+
+/// Lists the rejected repairs of one saga, or of all sagas of its kind.
+pub async fn list_rejections(
+    tx: &mut ReadTx<'_>,
+    saga: &str,
+    saga_id: Option<&str>,
+) -> Result<Vec<RepairRejection>> {
+    if !tx.capabilities().has_repairs {
+        return Ok(Vec::new());
+    }
+
+    let query = statement(LIST_REJECTIONS)
+        .bind(tx.service())
+        .bind(saga.to_owned())
+        .bind(saga_id.map(str::to_owned));
+    tx.fetch_all("look up the rejected repairs", query).await
 }
 
 /// An operation that holds messages for a repair.

@@ -1,0 +1,121 @@
+//! Draws what a repair was decided on, in the same way for its planner, its approver and the audit
+//! log.
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::base::sentences::{Sentences, capitalize};
+use crate::base::text::counted;
+use crate::changes::report::preview_screen::draw_warnings;
+use crate::domain::saga::repair::{RepairFacts, StepAnswer, StepFacts};
+use crate::flags::recorded;
+use crate::output::format::{Entry, Layout, Screen, Text, Tone};
+use crate::sagas::repair::RepairOptions;
+
+/// How many of a probe's details are shown without `--wide`, unless more are binding.
+const MAX_DETAILS: usize = 4;
+
+/// Draws a repair that has yet to be made. Returns `None` if its plan has no preview.
+pub fn draw_plan(options: &RepairOptions, layout: &Layout) -> Option<Screen> {
+    let preview = Sentences::split(&options.preview);
+    let mut sentences = preview.iter();
+    let summary = sentences.next()?;
+
+    let Some(facts) = &options.facts else {
+        let mut screen = Screen::with_headline(summary);
+        screen.indented(|details| {
+            details.lines(sentences);
+        });
+        let warning = options.warn_about_missing_facts().map(str::to_owned);
+        screen.gap().append(draw_warnings(warning));
+        return Some(screen);
+    };
+
+    let verb = capitalize(&options.repair);
+    let mut screen =
+        Screen::with_headline(format!("{verb} {} saga {}.", options.saga, options.saga_id));
+    screen
+        .gap()
+        .append(draw_facts(facts, layout))
+        .gap()
+        .lines(sentences);
+    Some(screen)
+}
+
+/// Draws what a recorded repair was decided on, and what the probes said after it. The screen is
+/// empty for any other operation.
+pub fn draw_record(parameters: &Value, after: Option<&Value>, layout: &Layout) -> Screen {
+    let mut screen = Screen::default();
+    let options: Option<RepairOptions> = recorded::parse_options(parameters).ok();
+    if let Some(facts) = options.and_then(|options| options.facts) {
+        screen
+            .heading("When it was planned")
+            .append(draw_facts(&facts, layout));
+    }
+
+    let steps = after.and_then(|after| Vec::deserialize(&after["steps"]["after"]).ok());
+    if let Some(steps) = steps.filter(|steps| !steps.is_empty()) {
+        screen.heading("Afterwards").indented(|list| {
+            list.entries(step_entries(&steps, layout));
+        });
+    }
+    screen
+}
+
+/// Draws the saga's state and amount, the participants' answers, and the warnings.
+fn draw_facts(facts: &RepairFacts, layout: &Layout) -> Screen {
+    let state = facts.state.as_ref().map(|state| match facts.updated_at {
+        Some(at) => Text::data(format!("{state}, updated {}", layout.format_past(at))),
+        None => Text::data(state),
+    });
+    let amount = facts
+        .money()
+        .map_or_else(|| Text::from("unknown"), Text::data);
+    let fields = [
+        ("State", state),
+        ("Amount", Some(amount.toned(Tone::Strong))),
+    ];
+    let fields = fields
+        .into_iter()
+        .filter_map(|(label, value)| Some(Entry::new(Text::muted(label)).cell(value?)));
+
+    let mut screen = Screen::default();
+    screen.indented(|list| {
+        list.entries(fields.chain(step_entries(&facts.steps, layout)));
+    });
+    screen.gap().append(draw_warnings(facts.warnings.clone()));
+    screen
+}
+
+/// An entry for each step, such as `charge  done, captured 62.24`.
+fn step_entries(steps: &[StepFacts], layout: &Layout) -> Vec<Entry> {
+    let entry = |step: &StepFacts| {
+        let binding_count = step
+            .details
+            .iter()
+            .filter(|detail| detail.is_binding)
+            .count();
+        let shown_count = if layout.wide {
+            step.details.len()
+        } else {
+            binding_count.max(MAX_DETAILS).min(step.details.len())
+        };
+
+        let mut parts = vec![step.answer.label().to_owned()];
+        for detail in &step.details[..shown_count] {
+            parts.push(format!("{} {}", detail.name, detail.value));
+        }
+        if shown_count < step.details.len() {
+            let hidden_count = step.details.len() - shown_count;
+            parts.push(format!(
+                "and {}",
+                counted(hidden_count, "more value", "more values")
+            ));
+        }
+
+        let tone = (step.answer == StepAnswer::Repeated).then_some(Tone::Urgent);
+        Entry::new(Text::data(&step.probe).toned(Tone::Muted))
+            .cell(Text::data(parts.join(", ")).toned(tone))
+    };
+    steps.iter().map(entry).collect()
+}

@@ -1,0 +1,255 @@
+//! What a repair was decided on. Its plan stores this, everybody who agrees to it sees this, and
+//! it is refused if this has changed.
+
+use serde::{Deserialize, Serialize};
+
+use super::ParticipantAnswer;
+use super::details::{ProbeDetail, is_same_value};
+use crate::base::instant::Instant;
+use crate::domain::saga::Saga;
+use crate::domain::saga::call::ProbeAnswer;
+use crate::domain::saga::money::format_money;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+pub struct RepairFacts {
+    /// The saga's state, as the service names it.
+    pub state: Option<String>,
+    /// When the service last worked on the saga.
+    pub updated_at: Option<Instant>,
+    pub amount: Option<String>,
+    pub currency: Option<String>,
+    pub steps: Vec<StepFacts>,
+    /// Whole sentences, each of which may change the decision.
+    pub warnings: Vec<String>,
+}
+
+/// What a participant says about one step.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+pub struct StepFacts {
+    pub probe: String,
+    pub answer: StepAnswer,
+    pub details: Vec<ProbeDetail>,
+}
+
+/// A [`ProbeAnswer`] as it is recorded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum StepAnswer {
+    Durable,
+    Repeated,
+    NotDurable,
+    Unknown,
+}
+
+impl StepAnswer {
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::Durable => "done",
+            Self::Repeated => "done more than once",
+            Self::NotDurable => "not done",
+            Self::Unknown => "unknown",
+        }
+    }
+}
+
+impl From<&ProbeAnswer> for StepAnswer {
+    fn from(answer: &ProbeAnswer) -> Self {
+        match answer {
+            ProbeAnswer::Durable { .. } => Self::Durable,
+            ProbeAnswer::Repeated => Self::Repeated,
+            ProbeAnswer::NotDurable => Self::NotDurable,
+            ProbeAnswer::Unknown(_) => Self::Unknown,
+        }
+    }
+}
+
+impl StepFacts {
+    pub fn list(answers: &[ParticipantAnswer]) -> Vec<Self> {
+        let step = |reply: &ParticipantAnswer| Self {
+            probe: reply.probe.clone(),
+            answer: StepAnswer::from(&reply.answer),
+            details: reply.details.clone(),
+        };
+        answers.iter().map(step).collect()
+    }
+
+    fn detail(&self, name: &str) -> Option<&ProbeDetail> {
+        self.details.iter().find(|detail| detail.name == name)
+    }
+
+    fn value(&self, name: &str) -> Option<&str> {
+        self.detail(name).map(|detail| detail.value.as_str())
+    }
+
+    fn describe_change(&self, now: &Self) -> Option<String> {
+        let probe = &self.probe;
+        if self.answer != now.answer {
+            let (then, now) = (self.answer.label(), now.answer.label());
+            return Some(format!("the step {probe} was {then}, and is now {now}"));
+        }
+
+        // A binding value that has appeared, such as a second capture, counts too.
+        let added = now.details.iter();
+        let added = added.filter(|detail| self.detail(&detail.name).is_none());
+        let mut binding = self
+            .details
+            .iter()
+            .chain(added)
+            .filter(|detail| detail.is_binding);
+
+        binding.find_map(|ProbeDetail { name, .. }| {
+            let (then, now) = (self.value(name), now.value(name));
+            (!is_same_value(then, now))
+                .then(|| describe_change(&format!("{probe}'s {name}"), then, now))
+        })
+    }
+}
+
+impl RepairFacts {
+    pub fn new(saga: &Saga, answers: &[ParticipantAnswer]) -> Self {
+        Self {
+            state: saga.state.clone(),
+            updated_at: saga.updated_at.filter(|at| at.unix_micros().is_some()),
+            amount: saga.amount.map(|amount| amount.to_string()),
+            currency: saga.currency.clone(),
+            steps: StepFacts::list(answers),
+            warnings: Vec::new(),
+        }
+    }
+
+    /// The amount with its currency, if it is known.
+    pub fn money(&self) -> Option<String> {
+        Some(format_money(
+            self.amount.as_ref()?,
+            self.currency.as_deref(),
+        ))
+    }
+
+    /// Whether [`unbind_changed_details`](Self::unbind_changed_details) could have any effect.
+    pub fn needs_second_reading(&self) -> bool {
+        let mut details = self.steps.iter().flat_map(|step| &step.details);
+        details.any(ProbeDetail::may_change_by_itself)
+    }
+
+    /// Stops relying on the details that differ in a reading that was made right after this one.
+    pub fn unbind_changed_details(&mut self, second_reading: &[ParticipantAnswer]) {
+        for (step, again) in self.steps.iter_mut().zip(StepFacts::list(second_reading)) {
+            for detail in &mut step.details {
+                let has_changed = again
+                    .value(&detail.name)
+                    .is_some_and(|value| value != detail.value);
+                if has_changed && detail.may_change_by_itself() {
+                    detail.is_binding = false;
+                }
+            }
+        }
+    }
+
+    /// Describes the first difference that matters, if there is one.
+    pub fn describe_change(&self, now: &Self) -> Option<String> {
+        let is_same_money = self.currency == now.currency
+            && is_same_value(self.amount.as_deref(), now.amount.as_deref());
+        if !is_same_money {
+            let (then, now) = (self.money(), now.money());
+            return Some(describe_change(
+                "the amount",
+                then.as_deref(),
+                now.as_deref(),
+            ));
+        }
+
+        if self.state != now.state {
+            let (then, now) = (self.state.as_deref(), now.state.as_deref());
+            return Some(describe_change("the saga's state", then, now));
+        }
+
+        let probes = |facts: &Self| -> Vec<String> {
+            facts.steps.iter().map(|step| step.probe.clone()).collect()
+        };
+        if probes(self) != probes(now) {
+            return Some("the saga has other probes now".to_owned());
+        }
+
+        let mut steps = self.steps.iter().zip(&now.steps);
+        steps.find_map(|(then, now)| then.describe_change(now))
+    }
+}
+
+fn describe_change(subject: &str, then: Option<&str>, now: Option<&str>) -> String {
+    let (then, now) = (then.unwrap_or("missing"), now.unwrap_or("missing"));
+    format!("{subject} was {then}, and is now {now}")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn answers(output: &Value) -> [ParticipantAnswer; 1] {
+        [ParticipantAnswer {
+            probe: "charge".to_owned(),
+            answer: ProbeAnswer::from_json(&output.to_string()).0,
+            details: ProbeDetail::list(output),
+        }]
+    }
+
+    fn facts(amount: &str, output: &Value) -> RepairFacts {
+        let saga = Saga {
+            amount: amount.parse().ok(),
+            currency: Some("EUR".to_owned()),
+            ..Saga::from_id("a")
+        };
+        RepairFacts::new(&saga, &answers(output))
+    }
+
+    #[test]
+    fn only_what_matters_is_a_change() {
+        let captured = json!({"durable": true, "captured": "10", "at": 1});
+        let planned = facts("10", &captured);
+
+        for (amount, output, expected) in [
+            (
+                "10.00",
+                json!({"durable": true, "captured": 10.0, "at": 2}),
+                None,
+            ),
+            (
+                "900",
+                captured,
+                Some("the amount was 10 EUR, and is now 900 EUR"),
+            ),
+            (
+                "10",
+                json!({"durable": true, "captured": "520"}),
+                Some("charge's captured was 10, and is now 520"),
+            ),
+            (
+                "10",
+                json!({"durable": true, "captured": "10", "refunded": "4"}),
+                Some("charge's refunded was missing, and is now 4"),
+            ),
+            (
+                "10",
+                json!({"durable": false, "captured": "10"}),
+                Some("the step charge was done, and is now not done"),
+            ),
+        ] {
+            let change = planned.describe_change(&facts(amount, &output));
+            assert_eq!(change.as_deref(), expected);
+        }
+    }
+
+    #[test]
+    fn a_second_reading_unbinds_a_random_number_but_never_money() {
+        let reading = |n: u32| json!({"durable": true, "nonce": n, "captured": n});
+        let mut planned = facts("10", &reading(1));
+        assert!(planned.needs_second_reading());
+
+        planned.unbind_changed_details(&answers(&reading(2)));
+
+        let same_money = json!({"durable": true, "nonce": 3, "captured": 1});
+        assert_eq!(planned.describe_change(&facts("10", &same_money)), None);
+        assert!(planned.describe_change(&facts("10", &reading(2))).is_some());
+    }
+}

@@ -1,0 +1,21 @@
+-- The rejections of repairs, newest first. An approval of the same repair overrules one if it came later or is still open,
+-- and so does a person who has begun that repair since.
+-- $1 service  $2 kind of saga  $3 saga id (null: all)
+SELECT o.parameters ->> 'saga_id' AS saga_id, o.parameters ->> 'repair' AS repair, o.parameters ->> 'revision' AS revision,
+       o.parameters ->> 'version' AS version, coalesce(a.actor, a.database_role) AS actor, a.database_role, a.reason
+FROM whizbang_operator.approvals AS a
+JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
+WHERE a.decision = 'rejected' AND o.service = $1 AND o.action IN ('compensate', 'complete', 'reconcile')
+  AND o.parameters ->> 'saga' = $2 AND o.parameters ->> 'saga_id' = coalesce($3, o.parameters ->> 'saga_id')
+  AND NOT EXISTS (
+      SELECT FROM whizbang_operator.approvals AS approval
+      JOIN whizbang_operator.operations AS approved ON approved.operation_id = approval.operation_id
+      WHERE approval.decision = 'approved' AND approved.service = o.service AND approved.selection - 'runner' = o.selection - 'runner'
+        AND approved.parameters -> 'repair' = o.parameters -> 'repair' AND approved.state <> 'cancelled'
+        AND (approval.decided_at > a.decided_at OR approved.settled_at IS NULL AND approval.expires_at > now()))
+  AND NOT EXISTS (
+      SELECT FROM whizbang_operator.repairs AS r
+      JOIN whizbang_operator.operations AS maker ON maker.operation_id = r.operation_id
+      WHERE r.service = o.service AND r.saga = $2 AND r.saga_id = o.parameters ->> 'saga_id' AND r.action = o.parameters ->> 'repair'
+        AND r.started_at > a.decided_at AND maker.action <> 'reconcile' AND maker.state <> 'cancelled')
+ORDER BY a.decided_at DESC
