@@ -29,7 +29,7 @@ pub struct RunbookArgs {
     #[arg(value_name = "FILE", required_unless_present = "example")]
     file: Option<PathBuf>,
     /// Print a working example runbook
-    #[arg(long, exclusive = true)]
+    #[arg(long, conflicts_with_all = ["file", "check", "notify", "dry_run", "yes"])]
     example: bool,
     /// Validate the file and list its steps without running them
     #[arg(long, conflicts_with_all = ["dry_run", "yes"])]

@@ -74,6 +74,14 @@ pub fn objections(
         evidence,
         RerunRoute::Replay,
     ));
+
+    // A skipped item shows no warnings, and whoever adds the suggested flag must know of a hold.
+    if let Some(holder) = &facts.details.holder
+        && !(holder.is_imported || holder.is_promoted || rules.skip_held)
+        && let Some(last) = objections.last_mut()
+    {
+        last.about_one.extend(holder.description.about_one.iter());
+    }
     objections
 }
 

@@ -254,6 +254,13 @@ async fn an_unattended_replay_needs_the_suggested_limit(db: TestDatabase) {
         .await
         .expect_status(3);
     outage.assert_sent(|stream| stream.has_events() && !stream.is_overtaken);
+
+    // The next suggestion names the risk of the rest, and doesn't lead in a circle.
+    let groups = command(&db, "dlq groups").run();
+    let replay = groups.next_steps()[0];
+    assert!(replay.contains("--allow-unknown-order"), "{replay}");
+    let rest = outage.run_beside(change(&db, replay)).await;
+    assert_ne!(rest.json()["summary"]["done"], 0, "{rest:?}");
 }
 
 async fn a_prompt_skips_a_lasting_error_and_a_failed_replay(db: TestDatabase) {

@@ -109,7 +109,12 @@ impl DlqGroupsArgs {
         if context.console.layout().is_human_readable() {
             let is_count_exact =
                 is_narrowed && list.omitted_count() == 0 && context.store.omissions().is_empty();
-            let advisor = GroupAdvisor::new(&list.rows, &self.filter, is_count_exact);
+            let advisor = GroupAdvisor::new(
+                &list.rows,
+                &self.filter,
+                is_count_exact,
+                list.unlisted_count(),
+            );
             steps = advisor.suggest(context).await;
         }
 
@@ -180,6 +185,15 @@ fn choose_details(layout: &Layout) -> Result<GroupDetails> {
 impl GroupList {
     fn omitted_count(&self) -> u64 {
         self.group_count.unsigned_abs() - self.rows.len() as u64
+    }
+
+    /// The number of dead letters in the groups beyond the limit.
+    fn unlisted_count(&self) -> i64 {
+        let listed = self
+            .rows
+            .iter()
+            .filter_map(|line| line.dead_letters.as_ref());
+        self.dead_letter_count - listed.map(|group| group.count).sum::<i64>()
     }
 
     /// Drops the groups that need no decision, and those beyond `max_rows`.

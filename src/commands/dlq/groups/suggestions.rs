@@ -12,6 +12,7 @@ use crate::changes::engine::bulk::pace::{MAX_REPLAY_WITHOUT_CANARY, SUGGESTED_CA
 use crate::changes::verbs::replay::{ReplayOutlook, harmless_flag, predict_replays};
 use crate::domain::judgement::ErrorCause;
 use crate::domain::objection::SuggestedFlags;
+use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{InService, NextStep};
@@ -27,6 +28,8 @@ pub(super) struct GroupAdvisor<'a> {
     flags: &'a DeadLetterFilterArgs,
     /// Whether a replay matches exactly the dead letters that the groups count.
     is_count_exact: bool,
+    /// The number of dead letters in the groups beyond the limit.
+    unlisted_count: i64,
 }
 
 impl<'a> GroupAdvisor<'a> {
@@ -34,6 +37,7 @@ impl<'a> GroupAdvisor<'a> {
         rows: &'a [InService<ErrorLine>],
         flags: &'a DeadLetterFilterArgs,
         is_count_exact: bool,
+        unlisted_count: i64,
     ) -> Self {
         let first = rows.iter().find(|line| line.dead_letters.is_some());
         let service = first.map_or("", |line| line.service.as_str());
@@ -48,6 +52,7 @@ impl<'a> GroupAdvisor<'a> {
             groups,
             flags,
             is_count_exact,
+            unlisted_count,
         }
     }
 
@@ -111,14 +116,20 @@ impl<'a> GroupAdvisor<'a> {
 
         let count: i64 = groups().map(count_transient).sum();
         let will_prompt = context.console.is_interactive();
-        let harmless = harmless_flag(will_prompt);
-        let safe: Vec<(&ReplayOutlook, &SuggestedFlags)> = outlooks
-            .values()
-            .filter_map(|outlook| Some((outlook, outlook.flags_in_bulk.as_ref()?)))
-            .filter(|(outlook, flags)| !outlook.is_redundant && flags.is_at_most(harmless))
-            .collect();
+        let limits = self.required_limits(context, (count + self.unlisted_count).unsigned_abs());
+        let safe = needing_at_most(&outlooks, &[harmless_flag(will_prompt)]);
 
         if !is_sample && safe.iter().all(|(outlook, _)| outlook.follows_dead_letter) {
+            let at_risk = needing_at_most(&outlooks, &[MAX_INCARNATIONS, ALLOW_UNKNOWN_ORDER]);
+            if at_risk
+                .iter()
+                .any(|(outlook, _)| !outlook.follows_dead_letter)
+            {
+                let overrides = all_flags(&at_risk).as_suffix();
+                let purpose = "replay the transient ones, unless their order matters".to_owned();
+                return Some((command!("replay {selection}{overrides}{limits}"), purpose));
+            }
+
             let purpose = "see why the transient ones would be skipped".to_owned();
             let needs_decision = groups().any(|group| group.needs_decision > 0);
             return needs_decision.then(|| (command!("replay {selection} --dry-run"), purpose));
@@ -138,18 +149,18 @@ impl<'a> GroupAdvisor<'a> {
             _ => "replay the transient ones".to_owned(),
         };
 
-        let overrides = safe.iter().flat_map(|(_, flags)| flags.iter());
-        let overrides: SuggestedFlags = overrides.filter(|_| !will_prompt).collect();
-        let limits = self.required_limits(context, count.unsigned_abs());
-        let flags = overrides.as_suffix() + &limits;
+        let flags = if will_prompt {
+            limits
+        } else {
+            all_flags(&safe).as_suffix() + &limits
+        };
         Some((command!("replay {selection}{flags}"), purpose))
     }
 
-    /// The flags without which a replay of this size is refused.
+    /// The flags without which a replay of up to `count` dead letters is refused.
     fn required_limits(&self, context: &Context<'_>, count: u64) -> String {
         let mut flags = String::new();
-        if !context.console.is_interactive() && self.is_count_exact && count > MAX_UNATTENDED_ITEMS
-        {
+        if !context.console.is_interactive() && count > MAX_UNATTENDED_ITEMS {
             flags += &format!(" --max-items {count}");
         }
         if context.settings.is_production() && count > MAX_REPLAY_WITHOUT_CANARY {
@@ -206,6 +217,24 @@ impl<'a> GroupAdvisor<'a> {
         let other_flags = self.flags.format_flags(&["--group", "--signature"]);
         format!("--group {}{other_flags}", line.selector())
     }
+}
+
+/// The dead letters that a replay would run if it had these overrides, with the flags they need.
+fn needing_at_most<'o>(
+    outlooks: &'o BTreeMap<Uuid, ReplayOutlook>,
+    overrides: &[&str],
+) -> Vec<(&'o ReplayOutlook, &'o SuggestedFlags)> {
+    let is_allowed =
+        |flags: &SuggestedFlags| flags.iter().all(|flag| overrides.contains(&flag.name));
+    outlooks
+        .values()
+        .filter_map(|outlook| Some((outlook, outlook.flags_in_bulk.as_ref()?)))
+        .filter(|(outlook, flags)| !outlook.is_redundant && is_allowed(flags))
+        .collect()
+}
+
+fn all_flags(letters: &[(&ReplayOutlook, &SuggestedFlags)]) -> SuggestedFlags {
+    letters.iter().flat_map(|(_, flags)| flags.iter()).collect()
 }
 
 fn count_transient(group: &SignatureGroup) -> i64 {

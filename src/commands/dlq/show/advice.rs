@@ -79,14 +79,14 @@ fn advise_on_transient(replay: &ReplayOutlook, state: DeadLetterState) -> Option
         return None;
     }
 
-    Some(if replay.follows_dead_letter {
+    Some(if state == DeadLetterState::OnHold {
+        "Its error is transient, so you can replay it when the reason for the hold is gone."
+    } else if replay.follows_dead_letter {
         "You can replay it together with the earlier dead letters of its stream."
     } else if is_order_unknown {
         "You can replay it, unless its receiver depends on order."
     } else if !in_bulk.is_empty() {
         "You can replay it once the error has passed, although it has failed repeatedly."
-    } else if state == DeadLetterState::OnHold {
-        "You can replay it when the reason for the hold is gone."
     } else {
         "You can replay it."
     })

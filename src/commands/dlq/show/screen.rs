@@ -218,7 +218,7 @@ fn explain_decision(details: &DeadLetterDetails, layout: &Layout) -> String {
             let when = format_scan_time(at, layout);
             return format!("It has no retries left, so the service will give it up {when}.");
         }
-        (NextRecovery::HeldUntilCampaign, _) => "Only a canary campaign would retry it.",
+        (NextRecovery::HeldUntilCampaign, _) => "The service has stopped retrying it.",
         (NextRecovery::HeldUntilDeploy, PolicyStep::Recover { .. }) => {
             "The service won't retry it until its generation changes."
         }

@@ -27,6 +27,10 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         ));
         steps.push((command!("dlq hold {id}"), "hold it until the fix"));
     }
+    if needs_decision && details.cause == Some(ErrorCause::Rejected) {
+        let give_up = command!("dlq give-up {id}");
+        steps.push((give_up, "give it up if the rejection is final"));
+    }
     if details.payload.is_none() {
         steps.push((command!("dlq show {id} --payload"), "see its contents"));
     }
@@ -99,6 +103,11 @@ fn replay_step(
     }
 
     let stream = letter.stream().filter(|_| is_transient)?;
+    // A filter leaves out the dead letters on hold, unless it asks for them.
+    let flags = match details.state {
+        DeadLetterState::OnHold => format!(" --status on-hold --status undecided{flags}"),
+        _ => flags,
+    };
     Some((
         command!("replay --stream {stream}{flags}"),
         "replay its whole stream",
