@@ -3,6 +3,7 @@
 pub mod alert;
 pub mod approval;
 pub mod audit_chain;
+pub mod audit_record;
 pub mod backoff;
 pub mod campaign;
 pub mod cause;

@@ -630,6 +630,26 @@ fn tables_of(sql: &str) -> BTreeSet<String> {
 }
 
 #[test]
+fn sql_reads_only_the_fields_that_the_audit_records_have() {
+    let records = fs::read_to_string(root().join("domain/audit_record.rs")).unwrap();
+    let read_key = regex::Regex::new(r"\bafter (?:->>?|#>>?|\?) '(\w+|\{\w+,[\w,]+\})'").unwrap();
+
+    let mut key_count = 0;
+    for (name, sql) in statements() {
+        for path in read_key.captures_iter(&sql) {
+            for key in path[1].trim_matches(['{', '}']).split(',') {
+                assert!(
+                    records.contains(&format!("pub {key}: ")),
+                    "{name} reads {key}"
+                );
+                key_count += 1;
+            }
+        }
+    }
+    assert!(key_count > 20);
+}
+
+#[test]
 fn comments_name_only_files_that_exist() {
     let comment = Regex::new(r"(?m)^ *(//|--).*$").unwrap();
     let file_name = Regex::new(r"[ `(]([\w/]+\.(?:rs|sql))\b").unwrap();

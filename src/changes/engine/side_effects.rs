@@ -3,6 +3,7 @@
 
 use serde_json::{Value, json};
 
+use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::objection::Warning;
 use crate::error::Result;
@@ -41,8 +42,12 @@ pub(super) async fn observe(
         .filter(|outcome| outcome.result == ItemResult::Done)
     {
         outcome.warnings.push(Warning::general(warning.as_str()));
-        if let Some(after) = outcome.after.as_object_mut() {
-            after.insert("side_effects".to_owned(), recorded.clone());
+        if outcome.after.is_object() {
+            let fields = SharedFields {
+                side_effects: Some(&recorded),
+                ..SharedFields::default()
+            };
+            fields.add_to(&mut outcome.after);
         }
     }
 

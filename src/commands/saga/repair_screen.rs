@@ -7,6 +7,7 @@ use serde_json::Value;
 use crate::base::sentences::{Sentences, capitalize};
 use crate::base::text::counted;
 use crate::changes::report::preview_screen::draw_warnings;
+use crate::domain::audit_record::RepairRecord;
 use crate::domain::saga::repair::{RepairFacts, StepAnswer, StepFacts};
 use crate::flags::recorded;
 use crate::output::format::{Entry, Layout, Screen, Text, Tone};
@@ -53,8 +54,9 @@ pub fn draw_record(parameters: &Value, after: Option<&Value>, layout: &Layout) -
             .append(draw_facts(&facts, layout));
     }
 
-    let steps = after.and_then(|after| Vec::deserialize(&after["steps"]["after"]).ok());
-    if let Some(steps) = steps.filter(|steps| !steps.is_empty()) {
+    let record = after.and_then(|after| RepairRecord::deserialize(after).ok());
+    let steps = record.unwrap_or_default().steps.after;
+    if !steps.is_empty() {
         screen.heading("Afterwards").indented(|list| {
             list.entries(step_entries(&steps, layout));
         });

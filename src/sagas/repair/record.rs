@@ -1,7 +1,5 @@
 //! Builds the audit record and the report of a repair attempt.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -10,6 +8,7 @@ use super::RepairReport;
 use super::result::AttemptResult;
 use super::task::{RepairInitiator, RepairTask};
 use crate::base::sentences::{as_sentence, list_in_prose};
+use crate::domain::audit_record::{AroundEffect, RepairRecord};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::objection::Warning;
@@ -147,14 +146,6 @@ impl AttemptResult {
 }
 
 fn build_outcome(task: &RepairTask<'_>, key: &RepairKey, attempted: &AttemptResult) -> ItemOutcome {
-    let answers = |replies: &[ParticipantAnswer]| -> Value {
-        let answers: BTreeMap<&str, String> = replies
-            .iter()
-            .map(|reply| (reply.probe.as_str(), reply.answer.to_string()))
-            .collect();
-        json!(answers)
-    };
-
     let state = attempted.state();
     let result = match state {
         Some(RepairState::Done) => ItemResult::Done,
@@ -187,19 +178,37 @@ fn build_outcome(task: &RepairTask<'_>, key: &RepairKey, attempted: &AttemptResu
         message,
         objections: Vec::new(),
         warnings: attempted.warnings(),
-        after: json!({
-            "saga": key.saga,
-            "saga_id": key.saga_id,
-            "invariant": key.invariant,
-            "repair_key": key.id(),
-            "state": state.map(RepairState::name),
-            "version": attempted.version,
-            "probes": {"before": answers(&attempted.before), "after": answers(&attempted.after)},
-            "steps": {"before": StepFacts::list(&attempted.before), "after": StepFacts::list(&attempted.after)},
-            "undone": attempted.judgement.as_ref().map(|judged| &judged.confirmed_probes),
-            "remains": attempted.judgement.as_ref().map(|judged| &judged.remaining),
-            "held_by": attempted.held.operations(),
-        }),
+        after: json!(build_record(key, attempted)),
+    }
+}
+
+fn build_record(key: &RepairKey, attempted: &AttemptResult) -> RepairRecord {
+    let by_probe = |answers: &[ParticipantAnswer]| {
+        let answers = answers.iter();
+        answers
+            .map(|reply| (reply.probe.clone(), reply.answer.to_string()))
+            .collect()
+    };
+    let judgement = attempted.judgement.as_ref();
+
+    RepairRecord {
+        saga: key.saga.clone(),
+        saga_id: key.saga_id.clone(),
+        invariant: key.invariant.clone(),
+        repair_key: key.id(),
+        state: attempted.state().map(|state| state.name().to_owned()),
+        version: attempted.version.clone(),
+        probes: AroundEffect {
+            before: by_probe(&attempted.before),
+            after: by_probe(&attempted.after),
+        },
+        steps: AroundEffect {
+            before: StepFacts::list(&attempted.before),
+            after: StepFacts::list(&attempted.after),
+        },
+        undone: judgement.map(|judged| judged.confirmed_probes.clone()),
+        remains: judgement.map(|judged| judged.remaining.clone()),
+        held_by: attempted.held.operations(),
     }
 }
 

@@ -9,6 +9,7 @@ use super::verb::{ReplayVerb, to_requeue_message};
 use crate::base::sentences::Sentences;
 use crate::changes::verbs::work_rows::append_woken;
 use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
+use crate::domain::audit_record::{EditRecord, ReplayRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
@@ -161,13 +162,17 @@ impl EditVerb {
         let superseded = replay::supersede(tx, &other_ids, &replaced_by).await?;
         let notified = wakeups::wake_for_work(tx, table, &[item.message.stream_id]).await?;
 
-        let mut after = item.audit_after(&superseded);
-        after["status"] = json!(RecoveryStatus::GIVEN_UP.to_string());
-        after["message_id"] = json!(self.edit.message_id);
-        after["supersedes_message_id"] = json!(letter.source_id);
-        after["left"] = letter_state;
-        after["changed"] = json!(self.changed_paths);
-        after["event_data"] = serde_json::from_str(&self.edit.new_body).unwrap_or_default();
+        let after = json!(EditRecord {
+            copy: ReplayRecord {
+                status: RecoveryStatus::GIVEN_UP.to_string(),
+                message_id: self.edit.message_id,
+                left: Some(letter_state),
+                ..item.audit_record(&superseded)
+            },
+            supersedes_message_id: letter.source_id,
+            changed: &self.changed_paths,
+            event_data: serde_json::from_str(&self.edit.new_body).unwrap_or_default(),
+        });
 
         let mut message = append_woken(&planned.effect, Some(&notified));
         message.push(format!("The copy is message {}.", self.edit.message_id));

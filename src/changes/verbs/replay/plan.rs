@@ -14,6 +14,7 @@ use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::unreadable_rival_objection;
+use crate::domain::audit_record::ReplayRecord;
 use crate::domain::change::{ItemTarget, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::judgement::{ErrorCause, Judge};
@@ -621,7 +622,7 @@ impl ReplayItem {
 
     /// Builds the `after` value for the audit log. `superseded` holds the before-images of the
     /// message's other dead letters.
-    pub fn audit_after(&self, superseded: &BTreeMap<Uuid, Value>) -> Value {
+    pub fn audit_record<'a>(&'a self, superseded: &'a BTreeMap<Uuid, Value>) -> ReplayRecord<'a> {
         let facts = &self.message;
         let superseded: Vec<&Value> = facts
             .choice
@@ -630,22 +631,24 @@ impl ReplayItem {
             .filter_map(|other| superseded.get(&other.letter.dead_letter_id))
             .collect();
 
-        json!({
-            "handed_over": facts.is_delegated_to_service,
-            "status": RecoveryStatus::RECOVERED.to_string(),
-            "table": facts.table.map(WorkTable::name),
-            "message_id": facts.choice.chosen.letter.source_id,
-            "placed": facts.placement.name(),
-            "placed_at": facts.placement.created_at(),
-            "restored_from": self.restoration.source,
-            "inferred": self.restoration.inferred,
-            "lost": self.restoration.lost,
-            "owner": facts.choice.chosen.owner.name(),
-            "owner_evidence": facts.choice.chosen.owner_evidence,
-            "later_ran": facts.later_ran.0.name(),
-            "later_ran_evidence": facts.later_ran.1,
-            "superseded": superseded,
-        })
+        ReplayRecord {
+            handed_over: facts.is_delegated_to_service,
+            status: RecoveryStatus::RECOVERED.to_string(),
+            table: facts.table.map(WorkTable::name),
+            message_id: facts.choice.chosen.letter.source_id,
+            placed: facts.placement.name(),
+            placed_at: facts.placement.created_at(),
+            restored_from: self.restoration.source,
+            inferred: &self.restoration.inferred,
+            lost: &self.restoration.lost,
+            owner: facts.choice.chosen.owner.name(),
+            owner_evidence: &facts.choice.chosen.owner_evidence,
+            later_ran: facts.later_ran.0.name(),
+            later_ran_evidence: &facts.later_ran.1,
+            superseded,
+            observations: None,
+            left: None,
+        }
     }
 
     /// The columns inferred from live rows, by name.

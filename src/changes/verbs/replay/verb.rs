@@ -17,6 +17,7 @@ use crate::changes::engine::bulk;
 use crate::changes::verbs::dead_letters::save_before_images;
 use crate::changes::verbs::work_rows::append_woken;
 use crate::changes::{HANDED_OVER, ItemBatch, Locks, OnLocked, Verb, done, moved};
+use crate::domain::audit_record::ReplayRecord;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::Judge;
@@ -400,18 +401,19 @@ impl ReplayEffects {
         };
 
         outcome.code = handed_over.then(|| HANDED_OVER.to_owned());
-        outcome.after = self.audit_after(item);
-        outcome.after["status"] = json!(status.to_string());
-        outcome.after["left"] = json!(image);
+        outcome.after = json!(ReplayRecord {
+            status: status.to_string(),
+            left: Some(image.unwrap_or_default()),
+            ..self.audit_record(item)
+        });
     }
 
-    /// Builds an item's `after` value for the audit log.
-    fn audit_after(&self, item: &ReplayItem) -> Value {
-        let mut after = item.audit_after(&self.superseded);
-        if let Some(observed) = self.observed.get(&message_id(item)) {
-            after["observations"] = observed.to_json();
+    fn audit_record<'a>(&'a self, item: &'a ReplayItem) -> ReplayRecord<'a> {
+        let observed = self.observed.get(&message_id(item));
+        ReplayRecord {
+            observations: observed.map(|observed| observed.counts()),
+            ..item.audit_record(&self.superseded)
         }
-        after
     }
 }
 
@@ -584,7 +586,7 @@ async fn settle_dead_letters(
     let records_outcomes = recording == ReplayRecording::InOneStatement;
     for batch in requeued.chunks(RECORD_BATCH_SIZE) {
         for entry in batch {
-            outcomes[entry.outcome_index].after = effects.audit_after(entry.item);
+            outcomes[entry.outcome_index].after = json!(effects.audit_record(entry.item));
         }
 
         if records_outcomes {

@@ -9,6 +9,7 @@ use super::plan::{UndoItem, find, plan};
 use super::{UndoMethod, UndoSettings};
 use crate::changes::verbs::work_rows::{append_woken, attempt_limit, is_due};
 use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
+use crate::domain::audit_record::{RestoredRow, UndoRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -181,26 +182,29 @@ impl UndoVerb {
         }
 
         let row = facts.recorded.row_before.as_ref();
-        let mut after = json!({"undoes": self.settings.action.name(), "table": facts.table.name()});
-        if let Some(row) = row {
-            let attempts = if self.settings.reset_attempts {
-                0
-            } else {
-                row.attempts
-            };
-            after["scheduled_for"] = json!(row.scheduled_for);
-            after["attempts"] = json!(attempts);
-            after["placed_at"] = json!(facts.placed_at);
-        }
-
-        if self.settings.method.removes_work_row() {
-            let dead_letter_state = if facts.letter_exists {
-                "restored"
-            } else {
-                "made anew"
-            };
-            after["dead_letter"] = json!(dead_letter_state);
-        }
+        let dead_letter = if facts.letter_exists {
+            "restored"
+        } else {
+            "made anew"
+        };
+        let after = json!(UndoRecord {
+            undoes: self.settings.action.name(),
+            table: facts.table.name(),
+            row: row.map(|row| RestoredRow {
+                scheduled_for: row.scheduled_for,
+                attempts: if self.settings.reset_attempts {
+                    0
+                } else {
+                    row.attempts
+                },
+                placed_at: facts.placed_at,
+            }),
+            dead_letter: self
+                .settings
+                .method
+                .removes_work_row()
+                .then_some(dead_letter),
+        });
 
         let woken = if row.is_some() {
             results.woken.get(&facts.table)

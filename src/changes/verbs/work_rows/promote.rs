@@ -14,6 +14,7 @@ use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{followers, tails};
 use crate::changes::{self, done};
+use crate::domain::audit_record::PromoteRecord;
 use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, ScheduledWait};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::RecoveryRules;
@@ -460,7 +461,7 @@ impl WorkRowRule for PromoteRule {
     }
 
     fn predict_after(&self, facts: &PlannedRow) -> Value {
-        self.planned_after(&facts.row)
+        json!(self.planned_record(&facts.row))
     }
 
     async fn apply(
@@ -541,14 +542,16 @@ impl PromoteRule {
     }
 
     /// A row's `after` value, without what only its dead letter can tell.
-    fn planned_after(&self, row: &WorkRow) -> Value {
-        json!({
-            "dead_letter_id": null,
-            "failure_reason": self.failure_reason(row),
-            "generation": self.generation(),
-            "at_most_once": row.at_most_once_schedule.is_some(),
-            "left": null,
-        })
+    fn planned_record(&self, row: &WorkRow) -> PromoteRecord<'static> {
+        PromoteRecord {
+            dead_letter_id: None,
+            failure_reason: self.failure_reason(row),
+            generation: self.generation().to_owned(),
+            at_most_once: row.at_most_once_schedule.is_some(),
+            left: None,
+            others: Vec::new(),
+            followers: Vec::new(),
+        }
     }
 
     /// Builds the outcome of a row. It includes the dead letter's id only if `show_id` is set.
@@ -584,22 +587,15 @@ impl PromoteRule {
         }
         let message = work_rows::append_woken(&effect, moved.woken.get(&row.table));
 
-        let mut after = self.planned_after(row);
-        after["dead_letter_id"] = json!(shown_id);
-        after["left"] = json!(state);
-        let other_images: Vec<&Value> = moved
-            .other_images
-            .iter()
-            .filter(|(message_id, _)| *message_id == row.message_id)
-            .map(|(_, other)| other)
-            .collect();
-        if !other_images.is_empty() {
-            after["others"] = json!(other_images);
-        }
-        let followers = batch.queues.first_follower_ids(row, removed);
-        if !followers.is_empty() {
-            after["followers"] = json!(followers);
-        }
+        let other_images = moved.other_images.iter();
+        let other_images = other_images.filter(|(message_id, _)| *message_id == row.message_id);
+        let mut after = json!(PromoteRecord {
+            dead_letter_id: shown_id,
+            left: state,
+            others: other_images.map(|(_, image)| image).collect(),
+            followers: batch.queues.first_follower_ids(row, removed),
+            ..self.planned_record(row)
+        });
         moved
             .progress
             .record(progress::collective_event(row), &mut after);

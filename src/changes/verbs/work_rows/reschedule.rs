@@ -9,6 +9,7 @@ use super::rule::PlannedRow;
 use super::{append_woken, retention, rows_in_table};
 use crate::base::instant::Instant;
 use crate::changes::{done, moved};
+use crate::domain::audit_record::{ResetCounts, ScheduleColumns, ScheduleRecord};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
@@ -76,30 +77,28 @@ struct ScheduleChange {
 
 impl ScheduleChange {
     /// The new values of the columns that change.
-    fn assigned_values(&self, facts: &PlannedRow) -> Value {
-        let mut values = json!({
-            "scheduled_for": facts.new_schedule,
-            "instance_id": null,
-            "lease_expiry": null,
-        });
-        if self.reset_attempts {
-            values["attempts"] = json!(0);
-            values["failures"] = json!(facts.row.failures.map(|_| 0));
+    fn assigned_columns(&self, facts: &PlannedRow) -> ScheduleColumns {
+        ScheduleColumns {
+            scheduled_for: facts.new_schedule,
+            instance_id: (),
+            lease_expiry: (),
+            reset: self.reset_attempts.then(|| ResetCounts {
+                attempts: 0,
+                failures: facts.row.failures.map(|_| 0),
+            }),
+            received_at: facts.is_renewed.then_some(facts.batch.now),
         }
-        if facts.is_renewed {
-            values["received_at"] = json!(facts.batch.now);
-        }
-        values
     }
 
     /// Builds a row's `after` value for the audit log.
     fn audit_after(&self, facts: &PlannedRow) -> Value {
         let row = &facts.row;
-        let mut after = self.assigned_values(facts);
-        after["scheduled_for_before"] = json!(row.scheduled_for);
-        after["at_cap_before"] = json!(row.is_at_cap(DEFAULT_MAX_ATTEMPTS));
-        after["at_most_once"] = json!(row.at_most_once_schedule.is_some());
-        after
+        json!(ScheduleRecord {
+            columns: self.assigned_columns(facts),
+            scheduled_for_before: row.scheduled_for,
+            at_cap_before: row.is_at_cap(DEFAULT_MAX_ATTEMPTS),
+            at_most_once: row.at_most_once_schedule.is_some(),
+        })
     }
 
     /// Saves, changes and verifies the rows of one table. Returns the ids of those that changed.
@@ -118,7 +117,7 @@ impl ScheduleChange {
             .map(|&(ordinal, facts)| AssignedValues {
                 ordinal,
                 message_id: facts.row.message_id,
-                columns: self.assigned_values(facts),
+                columns: json!(self.assigned_columns(facts)),
             })
             .collect();
         let operation = tx.operation_id();
@@ -139,7 +138,7 @@ impl ScheduleChange {
 
         let updates = with_state
             .into_iter()
-            .map(|facts| (facts.row.message_id, self.assigned_values(facts)));
+            .map(|facts| (facts.row.message_id, json!(self.assigned_columns(facts))));
         let mut changed_ids = schedules::reschedule(tx, table, updates).await?;
 
         if !without_state.is_empty() {

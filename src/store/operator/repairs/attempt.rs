@@ -7,10 +7,12 @@
 //! A saga's lock can be lost with its connection, so each write also checks that the repair is
 //! still at the same try.
 
+use serde::Deserialize;
 use serde_json::json;
 use uuid::Uuid;
 
 use super::{RepairRefusal, is_in_effect};
+use crate::domain::audit_record::RepairRecord;
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::operation::OperationState;
 use crate::domain::saga::call::{SagaCall, SagaCallee};
@@ -216,9 +218,10 @@ impl Store {
             match ending.outcome {
                 Some(outcome) if is_open => {
                     record_outcome(tx, outcome, ending.awaits_confirmation).await?;
+                    let record = RepairRecord::deserialize(&outcome.after).unwrap_or_default();
                     let attribution = attribution
-                        .with_field("probes", outcome.after["probes"].clone())
-                        .with_field("steps", outcome.after["steps"].clone());
+                        .with_field("probes", json!(record.probes))
+                        .with_field("steps", json!(record.steps));
                     bulk::append_audit(tx, &attribution).await
                 }
                 _ => Ok(()),

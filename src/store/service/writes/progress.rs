@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use sqlx::types::Json;
 use uuid::Uuid;
 
+use crate::domain::audit_record::SharedFields;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
@@ -39,8 +40,6 @@ queries! {
     WRITE = [include_str!("progress/write.sql")], needs: ["wh_collective_apply_progress"];
 }
 
-/// The field of an item's `after` that holds the saved rows.
-const SAVED_ROWS_FIELD: &str = "progress";
 /// The key of the row that the trigger adds for handlers that have none.
 const ALL_HANDLERS: &str = "*";
 
@@ -98,9 +97,12 @@ impl CollectiveProgress {
 
     /// Saves an event's rows in an item's `after`.
     pub fn record(&self, event: Option<Uuid>, after: &mut Value) {
-        if let Some(rows) = event.and_then(|event| self.0.get(&event)) {
-            after[SAVED_ROWS_FIELD] = json!(rows);
-        }
+        let rows = event.and_then(|event| self.0.get(&event));
+        let fields = SharedFields {
+            progress: rows.map(Vec::as_slice),
+            ..SharedFields::default()
+        };
+        fields.add_to(after);
     }
 
     /// Whether a handler has applied the event to some rows but not to all.

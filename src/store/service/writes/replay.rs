@@ -13,6 +13,7 @@ use super::result_check;
 use super::rows::{self, InsertColumns};
 use super::undo::{DECISION_COLUMNS, REPLAY_COLUMNS};
 use crate::base::instant::Instant;
+use crate::domain::audit_record::ObservationCounts;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
@@ -275,9 +276,11 @@ pub struct ObservationChange {
 }
 
 impl ObservationChange {
-    /// The change as it is stored in the audit log.
-    pub fn to_json(self) -> Value {
-        json!({"before": self.before, "after": self.after})
+    pub fn counts(self) -> ObservationCounts {
+        ObservationCounts {
+            before: self.before,
+            after: self.after,
+        }
     }
 }
 

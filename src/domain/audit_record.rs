@@ -1,0 +1,173 @@
+//! What the audit log records about an item after its change, as `items.after`.
+//!
+//! Undo, the outcomes and the checks read these fields in SQL, also from the records of earlier
+//! versions. So a field can be added, but never renamed. `tests/properties/architecture.rs` checks
+//! that SQL reads no other key.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::failure_reason::FailureReason;
+use super::saga::repair::StepFacts;
+use crate::base::instant::Instant;
+
+/// A dead letter whose message was requeued, or handed to the service.
+#[derive(Serialize)]
+pub struct ReplayRecord<'a> {
+    pub handed_over: bool,
+    /// The dead letter's recovery status.
+    pub status: String,
+    pub table: Option<&'static str>,
+    pub message_id: Uuid,
+    pub placed: &'static str,
+    pub placed_at: Instant,
+    pub restored_from: &'a str,
+    pub inferred: &'a [&'static str],
+    pub lost: &'a [&'static str],
+    pub owner: &'static str,
+    pub owner_evidence: &'a str,
+    pub later_ran: &'static str,
+    pub later_ran_evidence: &'a str,
+    /// The message's other dead letters, which were closed.
+    pub superseded: Vec<&'a Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub observations: Option<ObservationCounts>,
+    /// The state of a dead letter that is left open. An undo compares it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub left: Option<Value>,
+}
+
+/// How often the service had seen an inbox message.
+#[derive(Clone, Copy, Serialize)]
+pub struct ObservationCounts {
+    pub before: i32,
+    pub after: i32,
+}
+
+/// A dead letter of whose message an edited copy was sent.
+#[derive(Serialize)]
+pub struct EditRecord<'a> {
+    #[serde(flatten)]
+    pub copy: ReplayRecord<'a>,
+    pub supersedes_message_id: Uuid,
+    /// The paths of the values that were changed.
+    pub changed: &'a [String],
+    pub event_data: Value,
+}
+
+/// A work row that was moved to the dead letters.
+#[derive(Serialize)]
+pub struct PromoteRecord<'a> {
+    pub dead_letter_id: Option<Uuid>,
+    pub failure_reason: FailureReason,
+    pub generation: String,
+    pub at_most_once: bool,
+    /// The state of the new dead letter. An undo compares it.
+    pub left: Option<&'a Value>,
+    /// The message's rows in other tables, which went with it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub others: Vec<&'a Value>,
+    /// The first messages that waited behind it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub followers: Vec<Uuid>,
+}
+
+/// The columns of a work row that were assigned to park, unpark or retry it.
+#[derive(Serialize)]
+pub struct ScheduleColumns {
+    pub scheduled_for: Option<Instant>,
+    pub instance_id: (),
+    pub lease_expiry: (),
+    #[serde(flatten)]
+    pub reset: Option<ResetCounts>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub received_at: Option<Instant>,
+}
+
+#[derive(Serialize)]
+pub struct ResetCounts {
+    pub attempts: i32,
+    pub failures: Option<i32>,
+}
+
+/// A work row that was parked, unparked or retried.
+#[derive(Serialize)]
+pub struct ScheduleRecord {
+    #[serde(flatten)]
+    pub columns: ScheduleColumns,
+    pub scheduled_for_before: Option<Instant>,
+    pub at_cap_before: bool,
+    pub at_most_once: bool,
+}
+
+/// An item whose change was undone.
+#[derive(Serialize)]
+pub struct UndoRecord {
+    /// The action that was undone.
+    pub undoes: &'static str,
+    pub table: &'static str,
+    #[serde(flatten)]
+    pub row: Option<RestoredRow>,
+    /// Whether the dead letter was restored or made anew.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dead_letter: Option<&'static str>,
+}
+
+#[derive(Serialize)]
+pub struct RestoredRow {
+    pub scheduled_for: Option<Instant>,
+    pub attempts: i32,
+    pub placed_at: Option<Instant>,
+}
+
+/// An attempt to repair a saga.
+#[derive(Default, Deserialize, Serialize)]
+#[serde(default)]
+pub struct RepairRecord {
+    pub saga: String,
+    pub saga_id: String,
+    pub invariant: String,
+    pub repair_key: Uuid,
+    pub state: Option<String>,
+    /// The saga's version afterwards.
+    pub version: Option<String>,
+    /// Each probe's answer.
+    pub probes: AroundEffect<BTreeMap<String, String>>,
+    /// The answers with their details.
+    pub steps: AroundEffect<Vec<StepFacts>>,
+    pub undone: Option<Vec<String>>,
+    pub remains: Option<Vec<String>>,
+    /// The operations that hold the saga's messages.
+    pub held_by: Vec<Uuid>,
+}
+
+/// What was read before the effect of a repair, and after it.
+#[derive(Default, Deserialize, Serialize)]
+pub struct AroundEffect<T> {
+    pub before: T,
+    pub after: T,
+}
+
+/// The fields that the record of any change can have.
+#[derive(Default, Serialize)]
+pub struct SharedFields<'a> {
+    /// The other tables that the database wrote to during the change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub side_effects: Option<&'a Value>,
+    /// The progress rows of a collective event.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub progress: Option<&'a [Value]>,
+}
+
+impl SharedFields<'_> {
+    pub fn add_to(&self, record: &mut Value) {
+        if let Value::Object(fields) = serde_json::json!(self) {
+            for (name, value) in fields {
+                record[name] = value;
+            }
+        }
+    }
+}
