@@ -214,7 +214,7 @@ impl RequestAttempt {
                 .read(async |tx| bulk::fetch_operation(tx, id).await)
                 .await?;
 
-            let is_busy = |operation: &OperationProgress| operation.is_being_repaired;
+            let is_busy = |operation: &OperationProgress| operation.is_busy;
             if !self.is_continuation || !operation.as_ref().is_some_and(is_busy) {
                 return Ok(operation);
             }

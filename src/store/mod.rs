@@ -55,8 +55,8 @@
 //! - `job_states`: what monitoring jobs remember between runs, or no rows if that is unreadable.
 //! - `dated_operations`, `plan_applications`: operations with when and by whom they ran, and the
 //!   records that say this for plans.
-//! - `operation_waits`, `busy_repairs`: the operations that are paused, and the repairs that a
-//!   session is working on.
+//! - `operation_waits`, `busy_operations`: the operations that are paused, and the repairs and
+//!   runbooks that a session is working on.
 //! - `registered_runners`: the runners, with `problem`.
 //! - `work`: the state of all three work tables.
 //! - `events`: stored events with their bodies. `event_rows` does not look for the bodies.

@@ -3,17 +3,20 @@
 use clap::Args;
 use uuid::Uuid;
 
-use super::show::{fetch_open_operation, inherit_reason};
+use super::show::{fetch_open_operation, fetch_operation, inherit_reason, require_open};
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk;
 use crate::changes::{OneStepChange, PromptPolicy, check_expected, print_follow_up, report};
+use crate::domain::change::ItemTally;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
+use crate::invocation::suggest::command;
 use crate::sagas::repair::hold;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::bulk::{OperationProgress, require_no_effect};
+use crate::store::operator::runbooks;
 
 /// The number of times to retry after a lock timeout, while waiting for running chunks to commit.
 const MAX_RETRIES: u32 = 30;
@@ -42,14 +45,25 @@ impl OperationCancelArgs {
             return Ok(ExitStatus::Ok.into());
         }
 
-        let operation = fetch_open_operation(context, self.id).await?;
+        let mut operation = fetch_operation(context, self.id).await?;
+        if !operation.is_stopped_runbook() {
+            operation = require_open(self.id, operation)?;
+        }
         inherit_reason(context, &mut self.change, &operation);
         let change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
 
         let is_abandoned = self.abandon_request(context, &operation).await?;
         let result = change
             .prompt(PromptPolicy::Never)
-            .run(context, cancel)
+            .run(
+                context,
+                async |context, spec| match operation.selection["runbook"].as_str() {
+                    Some(name) if operation.is_runbook() => {
+                        cancel_runbook(context, spec, name).await
+                    }
+                    _ => cancel(context, spec).await,
+                },
+            )
             .await;
         result.map_err(|error| match error.status() {
             ExitStatus::Unavailable if is_abandoned => {
@@ -74,6 +88,36 @@ impl OperationCancelArgs {
         check_expected(operation.tally().matched(), self.change.expect)?;
         context.store.abandon_request(self.id).await
     }
+}
+
+/// Ends a run whose process is gone, together with the operations that its steps left unfinished.
+async fn cancel_runbook(
+    context: &mut Context<'_>,
+    spec: &OperationSpec,
+    name: &str,
+) -> Result<Conclusion> {
+    let id = spec.operation_id;
+    let leftovers = context
+        .store
+        .read(async |tx| runbooks::list_leftovers(tx, name, Some(id)).await)
+        .await?;
+
+    for leftover in leftovers {
+        let by = bulk::attribution(spec);
+        context.store.cancel_leftover(&leftover, spec, &by).await?;
+        context
+            .console
+            .note(&format!("Cancelled operation {}.", leftover.operation_id));
+    }
+
+    if !context.console.layout().shows_screen() {
+        report::report_recorded(context, id, spec.action.name(), ItemTally::default()).await?;
+    }
+    context.suggest(
+        &command!("operation show {id}"),
+        "see what its steps changed",
+    );
+    Ok(ExitStatus::Ok.into())
 }
 
 async fn cancel(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Conclusion> {

@@ -8,6 +8,7 @@ use crate::base::text::counted;
 use crate::commands::saga::repair_screen;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Layout, Screen, Text};
+use crate::store::operator::audit::AuditedOperation;
 use crate::store::operator::bulk::OperationProgress;
 
 /// Draws who did what and why, and how far the operation has got.
@@ -66,6 +67,26 @@ pub(super) fn draw_plan(
         .indented(|screen| {
             screen.entries(plan_fields(operation, terms).chain(items));
         });
+    screen
+}
+
+/// Lists the operations that the steps of a runbook have recorded.
+pub(super) fn draw_changes_of_steps(changes: &[AuditedOperation], layout: &Layout) -> Screen {
+    let entry = |change: &AuditedOperation| {
+        let facts = OperationFacts::from(change);
+        Entry::new(change.operation_id.to_string())
+            .cell(facts.headline(layout))
+            .details(facts.status())
+    };
+
+    let mut screen = Screen::default();
+    if changes.is_empty() {
+        screen.line("Its steps have recorded no changes.");
+    } else {
+        screen.heading("Changes").indented(|list| {
+            list.entries(changes.iter().map(entry));
+        });
+    }
     screen
 }
 

@@ -10,13 +10,14 @@ use crate::changes::engine::bulk::PlanOptions;
 use crate::changes::engine::bulk::pace::runs_messages;
 use crate::changes::report;
 use crate::commands::audit::list::steps_to_finish;
-use crate::domain::change::ChangeAction;
 use crate::domain::scope::ServiceScope;
+use crate::domain::sort_order::TimeOrder;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::input::audit_text::AuditText;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
+use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::operator::bulk::{self, OperationProgress};
 use crate::store::operator::outcomes::fetch_item_fates;
 use crate::store::operator::{requests, retention};
@@ -42,11 +43,13 @@ impl OperationShowArgs {
 
         if self.outcomes {
             outcomes::report(context, &operation, id, self.each).await?;
+        } else if operation.is_runbook() {
+            show_runbook(context, id, &operation).await?;
         } else {
             report::report_recorded(context, id, &operation.action, operation.tally()).await?;
             if operation.is_open() {
                 let facts = OperationFacts::from(&operation);
-                let is_active = operation.wait.is_some() || operation.is_being_repaired;
+                let is_active = operation.wait.is_some() || operation.is_busy;
                 let steps = steps_to_finish(id, facts.state, is_active, !operation.is_in_effect);
                 context.console.suggest(steps);
             }
@@ -73,6 +76,44 @@ impl OperationShowArgs {
         }
         Ok(())
     }
+}
+
+/// Shows the results of a runbook's steps, and their changes. A run that was killed has recorded
+/// only the changes.
+async fn show_runbook(
+    context: &mut Context<'_>,
+    id: Uuid,
+    operation: &OperationProgress,
+) -> Result<()> {
+    let shows_screen = context.console.layout().shows_screen();
+    if operation.matched > 0 || !shows_screen {
+        report::report_recorded(context, id, &operation.action, operation.tally()).await?;
+    }
+
+    let filter = OperationFilter {
+        parent: Some(id),
+        ..OperationFilter::default()
+    };
+    let changes = context
+        .store
+        .read_without_service(async |tx| {
+            audit::list(tx, &filter, TimeOrder::Oldest, None, i64::MAX).await
+        })
+        .await?;
+
+    let ids = changes.iter().map(|change| change.operation_id);
+    context.console.abbreviate(IdSpace::Operations, ids);
+    let screen = screen::draw_changes_of_steps(&changes, context.console.layout());
+    if shows_screen {
+        context.console.show(&screen)?;
+    } else {
+        context.console.show_before_prompt(&screen);
+    }
+
+    if operation.is_stopped_runbook() {
+        context.suggest(&command!("operation cancel {id}"), "end it");
+    }
+    Ok(())
 }
 
 async fn note_changed_paces(
@@ -159,24 +200,27 @@ pub(in crate::commands) async fn fetch_open_operation(
     context: &mut Context<'_>,
     id: Uuid,
 ) -> Result<OperationProgress> {
-    let operation = fetch_operation(context, id).await?;
+    require_open(id, fetch_operation(context, id).await?)
+}
+
+pub(super) fn require_open(id: Uuid, operation: OperationProgress) -> Result<OperationProgress> {
     if operation.is_open() {
         return Ok(operation);
     }
 
-    if operation.action() == Some(ChangeAction::Runbook) && operation.state.is_open() {
-        return Err(Error::conflict(
-            "this runbook is still running or was stopped; the only way to resume it is to rerun \
-             it",
-        )
-        .hint(format!(
-            "run {} again; it won't start while another run is in progress",
-            command!("runbook FILE")
-        ))
-        .hint(format!(
-            "view its step results with {}",
-            command!("operation show {id}")
-        )));
+    if operation.is_stopped_runbook() {
+        return Err(
+            Error::conflict("this runbook was stopped, and can't be resumed")
+                .hint(format!("run it again with {}", command!("runbook FILE")))
+                .hint(format!(
+                    "or end it with {}",
+                    command!("operation cancel {id}")
+                )),
+        );
+    }
+    if operation.is_runbook() && operation.state.is_open() {
+        return Err(Error::conflict("this runbook is still running")
+            .hint("to stop it, press Ctrl-C in its terminal or send SIGTERM to its process"));
     }
 
     let message = format!("the operation has already ended ({})", operation.state);

@@ -127,6 +127,7 @@ impl RunbookArgs {
         }
 
         let runbook = self.with_reason_and_ticket(runbook, context)?;
+        // The shape `busy_operations` builds the same name.
         let lock_name = format!("runbook:{}", runbook.name);
         let Some(_lock) = self.alone.lock(context, &[lock_name]).await? else {
             return Ok(ExitStatus::Ok.into());
@@ -197,5 +198,9 @@ pub fn create_launcher(
     }
     flags.extend(std::iter::repeat_n("--verbose", output.verbose.into()));
 
-    StepLauncher::new(flags, child_process::build_environment(context, variables))
+    StepLauncher::new(
+        context,
+        flags,
+        child_process::build_environment(context, variables),
+    )
 }

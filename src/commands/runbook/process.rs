@@ -5,6 +5,7 @@
 
 use std::io;
 use std::process::{self, Stdio};
+use std::time::Duration;
 
 use serde_json::Value;
 use tokio::io::AsyncReadExt;
@@ -13,12 +14,15 @@ use tokio::process::{Child, Command};
 use crate::base::duration;
 use crate::changes::HANDED_OVER;
 use crate::domain::runbook::{RunbookStep, StepOutput};
+use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{ConnectionFlags, program_name};
 use crate::platform;
-use crate::platform::process::own_command;
+use crate::platform::process::{ask_to_stop, own_command};
 use crate::session::child_process::{ChildGuard, GRACE_PERIOD};
+use crate::session::context::Context;
 use crate::settings::{Env, PARENT_FLAGS, PARENT_OPERATION};
+use crate::store::ConnectionProgress;
 
 /// The maximum amount of a step's output that is kept. No report should come near this.
 const MAX_OUTPUT_BYTES: u64 = 16 * 1024 * 1024;
@@ -35,14 +39,27 @@ pub struct StepLauncher {
     /// Output flags, such as `--quiet`.
     flags: Vec<&'static str>,
     environment: Env,
+    /// How long a step gets to end after its timeout, or after the runbook is stopped.
+    grace_period: Duration,
+    progress: ConnectionProgress,
 }
 
 impl StepLauncher {
-    pub fn new(flags: Vec<&'static str>, environment: Env) -> Self {
-        Self { flags, environment }
+    pub fn new(context: &Context<'_>, flags: Vec<&'static str>, environment: Env) -> Self {
+        // A step finishes a repair whose effect has begun, as a direct command does.
+        let sagas = context.settings.sagas.require("how long a repair takes");
+        let sagas = sagas.iter().flat_map(|sagas| &sagas.value);
+        let longest_repair = sagas.map(SagaDefinition::max_repair_time).max();
+
+        Self {
+            flags,
+            environment,
+            grace_period: GRACE_PERIOD.saturating_add(longest_repair.unwrap_or_default()),
+            progress: context.store.progress(),
+        }
     }
 
-    /// Runs a step with extra flags until it ends or times out.
+    /// Runs a step with extra flags until it ends, times out or is stopped with the runbook.
     pub async fn run(&self, step: &RunbookStep, extra_flags: &[&str]) -> Result<FinishedStep> {
         let spawn_error = |cause: io::Error| {
             let message = format!("could not run step `{}`", step.name);
@@ -54,12 +71,12 @@ impl StepLauncher {
             .map_err(spawn_error)?;
         let mut guard = ChildGuard(child);
 
-        let wait = wait_with_output(&mut guard.0);
-        let result = match step.timeout {
-            Some(timeout) => tokio::time::timeout(timeout + GRACE_PERIOD, wait).await,
-            None => Ok(wait.await),
+        let process_id = guard.0.id();
+        let result = tokio::select! {
+            result = wait_with_output(&mut guard.0) => Some(result),
+            () = self.wait_until_overdue(step, process_id) => None,
         };
-        let Ok(result) = result else {
+        let Some(result) = result else {
             let output = StepOutput {
                 exit_code: ExitStatus::Timeout as u8,
                 ..StepOutput::default()
@@ -72,6 +89,24 @@ impl StepLauncher {
 
         let (status, stdout) = result.map_err(spawn_error)?;
         Ok(parse_output(step, status, &stdout))
+    }
+
+    /// Passes a stop of the runbook on to the step, and returns once the step should have ended.
+    async fn wait_until_overdue(&self, step: &RunbookStep, process_id: Option<u32>) {
+        let timed_out = async {
+            match step.timeout {
+                Some(timeout) => tokio::time::sleep(timeout).await,
+                None => std::future::pending().await,
+            }
+        };
+
+        tokio::select! {
+            () = timed_out => (),
+            () = self.progress.wait_for_postponed_stop() => {
+                process_id.into_iter().for_each(ask_to_stop);
+            }
+        }
+        tokio::time::sleep(self.grace_period).await;
     }
 
     fn build_command(&self, step: &RunbookStep, extra_flags: &[&str]) -> io::Result<Command> {

@@ -61,11 +61,15 @@ fn to_entry(step: &StepReport) -> Entry {
 /// The rows of a change's report are not its items, so a change is measured by its summary.
 fn describe_size(output: &StepOutput) -> Option<String> {
     let count = |key| output.summary.get(key).and_then(Value::as_i64);
-    match (count("matched"), count("skipped")) {
-        (Some(matched), Some(skipped @ 1..)) => {
-            Some(format!("{matched} matched, {skipped} skipped"))
+    let Some(matched) = count("matched") else {
+        return output.row_count.map(|count| counted(count, "row", "rows"));
+    };
+
+    Some(match (count("done"), count("skipped")) {
+        (Some(done @ 1..), Some(skipped @ 1..)) => {
+            format!("{matched} matched, {done} done, {skipped} skipped")
         }
-        (Some(matched), _) => Some(format!("{matched} matched")),
-        (None, _) => output.row_count.map(|count| counted(count, "row", "rows")),
-    }
+        (_, Some(skipped @ 1..)) => format!("{matched} matched, {skipped} skipped"),
+        _ => format!("{matched} matched"),
+    })
 }

@@ -11,6 +11,7 @@ use super::report::{KIND, StepReport};
 use super::screen;
 use crate::base::ids::IdSpace;
 use crate::base::text::counted;
+use crate::changes::engine::bulk::attribution;
 use crate::domain::alert::{Alert, AlertProblem};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::check::CheckState;
@@ -26,7 +27,8 @@ use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::invocation::{Flag, TypedCommand};
 use crate::output::format::{NextStep, Summary};
 use crate::session::context::Context;
-use crate::store::OperationSpec;
+use crate::store::operator::runbooks;
+use crate::store::{OperationSpec, UnfinishedWork};
 
 const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped messages. To continue \
                                anyway, set this in the step: allow_skipped = true";
@@ -70,7 +72,10 @@ impl RunbookRun<'_> {
         } else {
             None
         };
+        let progress = context.store.progress();
         if let Some(spec) = &spec {
+            self.cancel_leftovers(context, spec).await?;
+            progress.set_unfinished(Some(UnfinishedWork::Runbook(spec.operation_id)));
             context.store.begin_parent_operation(spec).await?;
         }
 
@@ -84,6 +89,10 @@ impl RunbookRun<'_> {
             Some(spec) => context.store.end_parent_operation(spec, &outcomes).await,
             None => Ok(()),
         };
+        progress.set_unfinished(None);
+
+        let stop = progress.postponed_stop();
+        let status = stop.unwrap_or(status);
         self.print_report(
             context,
             &reports,
@@ -93,10 +102,47 @@ impl RunbookRun<'_> {
         )?;
         record_result?;
 
-        Ok(Conclusion::from(status).with_alert(self.build_alert(context, &reports)))
+        match stop {
+            Some(ExitStatus::Timeout) => Err(Error::new(status, "the runbook timed out")),
+            Some(_) => Err(Error::new(status, "the runbook was interrupted")),
+            None => Ok(Conclusion::from(status).with_alert(self.build_alert(context, &reports))),
+        }
     }
 
-    /// Runs the steps until one fails. Returns a report for each step, and the worst exit status.
+    /// Cancels what earlier runs have left open. This run has the lock, so they have ended, and its
+    /// steps select their remaining messages again.
+    async fn cancel_leftovers(
+        &self,
+        context: &mut Context<'_>,
+        spec: &OperationSpec,
+    ) -> Result<()> {
+        let name = &self.runbook.name;
+        let leftovers = context
+            .store
+            .read(async |tx| runbooks::list_leftovers(tx, name, None).await)
+            .await?;
+
+        let by = attribution(&OperationSpec {
+            reason: format!("a new run of the runbook {name} has taken its place"),
+            ..spec.clone()
+        });
+        for leftover in leftovers {
+            let id = leftover.operation_id;
+            match context.store.cancel_leftover(&leftover, spec, &by).await {
+                Ok(()) => context.console.note(&format!(
+                    "Cancelled operation {id}, which an earlier run left unfinished."
+                )),
+                Err(error) => context.console.warn(&format!(
+                    "could not cancel operation {id} of an earlier run: {}",
+                    error.message_with_causes()
+                )),
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs the steps until one fails or the runbook is stopped. Returns a report for each step, and
+    /// the worst exit status.
     async fn run_steps(
         &self,
         context: &mut Context<'_>,
@@ -108,7 +154,8 @@ impl RunbookRun<'_> {
             let has_failed = reports
                 .iter()
                 .any(|report| report.result == StepResult::Failed);
-            let (report, status) = if has_failed {
+            let is_stopping = context.store.progress().is_stop_postponed();
+            let (report, status) = if has_failed || is_stopping {
                 (
                     self.step_report(step, StepResult::NotRun, None),
                     ExitStatus::Ok,

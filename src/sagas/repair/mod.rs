@@ -124,7 +124,7 @@ pub async fn run(
 /// Locks the saga for the whole attempt. This keeps other sessions out, and proves to the next
 /// holder of the lock that this attempt has ended.
 async fn lock_saga(context: &mut Context<'_>, key: &RepairKey) -> Result<LockAttempt> {
-    // The shape `busy_repairs` builds the same name.
+    // The shape `busy_operations` builds the same name.
     let name = format!("repair {} {} {}", key.service, key.saga, key.saga_id);
     context.store.try_lock(&[name]).await
 }

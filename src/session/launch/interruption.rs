@@ -23,7 +23,7 @@ pub(super) struct Interruption {
 ///
 /// An in-flight COMMIT and its report are awaited, because the outcome would otherwise be unknown.
 /// The remaining chunks of a bulk operation are not. A repair whose effect has begun may finish,
-/// unless the operator insists with Ctrl-C.
+/// and a runbook may record its result, unless the operator insists with Ctrl-C.
 pub(super) async fn run_interruptibly<T>(
     command: impl Future<Output = Result<T>>,
     timeout: Option<Duration>,
@@ -57,7 +57,9 @@ pub(super) async fn run_interruptibly<T>(
             .hint("raise `--timeout` or narrow the query"),
     };
 
-    if let Some(UnfinishedWork::RepairInEffect(_)) = progress.unfinished() {
+    if let Some(UnfinishedWork::RepairInEffect(_) | UnfinishedWork::Runbook(_)) =
+        progress.unfinished()
+    {
         progress.postpone_stop(error.status());
         tokio::select! {
             biased;
@@ -117,6 +119,10 @@ fn add_state_hints(error: Error, progress: &ConnectionProgress, operation: Optio
         (Some(UnfinishedWork::RepairInEffect(id)), _) => error.hint(format!(
             "the repair may have taken effect; {} asks the participants, and won't repeat it",
             command!("operation resume {id}")
+        )),
+        (Some(UnfinishedWork::Runbook(id)), _) => error.hint(format!(
+            "see what its steps have changed with {}",
+            command!("operation show {id}")
         )),
         (None, Some(operation)) if progress.phase() == TxPhase::Committing => error.hint(format!(
             "the change may or may not have been committed; run {} to check",

@@ -61,6 +61,8 @@ pub struct OperationFilter {
     pub idle: Option<bool>,
     /// Takes the newest operations of each actor in turn, instead of the newest overall.
     pub fair_to_actors: bool,
+    /// Selects the steps of this operation.
+    pub parent: Option<Uuid>,
 }
 
 /// An operation as it was recorded.
@@ -151,7 +153,8 @@ pub async fn list(
         ))
         .bind(order == TimeOrder::Newest)
         .bind(filter.idle)
-        .bind(filter.fair_to_actors);
+        .bind(filter.fair_to_actors)
+        .bind(filter.parent);
 
     tx.fetch_all("list the operations", query).await
 }

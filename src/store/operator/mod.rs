@@ -20,6 +20,7 @@ pub mod outcomes;
 pub mod repairs;
 pub mod requests;
 pub mod retention;
+pub mod runbooks;
 mod states;
 pub mod undo;
 mod view_log;

@@ -29,6 +29,8 @@ pub enum UnfinishedWork {
     Repair(Uuid),
     /// A repair whose effect has begun. Interrupting it could leave the effect half done.
     RepairInEffect(Uuid),
+    /// A runbook, which stops its step and then records the results.
+    Runbook(Uuid),
     /// A request, which a runner executes whether or not we wait for it.
     Request(Uuid),
 }
@@ -43,7 +45,7 @@ struct ProgressState {
     backend: Option<Backend>,
     operation: Option<Uuid>,
     unfinished: Option<UnfinishedWork>,
-    /// The exit status of a stop that waits for a repair.
+    /// The exit status of a stop that waits for a repair or a runbook.
     postponed_stop: watch::Sender<Option<ExitStatus>>,
     server: Option<ConnectTarget>,
     /// The command's other connections.
@@ -90,7 +92,7 @@ impl ConnectionProgress {
         self.with_state(|state| state.unfinished = unfinished);
     }
 
-    /// Whether the command was told to stop, and may finish its current repair first.
+    /// Whether the command was told to stop, and may finish its current repair or step first.
     pub fn is_stop_postponed(&self) -> bool {
         self.postponed_stop().is_some()
     }

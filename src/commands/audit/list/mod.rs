@@ -108,6 +108,7 @@ impl AuditListArgs {
             states: flags.states,
             idle: hides_idle.then_some(false),
             fair_to_actors: false,
+            parent: None,
         };
 
         let idle_filter = OperationFilter {
@@ -167,8 +168,11 @@ pub async fn list_operations_in_states(
         // The list doesn't know whether a repair that has begun can still be cancelled.
         let is_repair = unfinished.action.parse().is_ok_and(ChangeAction::is_repair);
         let can_cancel = !(is_repair && unfinished.state == OperationState::Running);
-        let steps = steps_to_finish(id, &unfinished.state, is_active, can_cancel);
-        context.console.suggest(steps);
+        // Nor does it know whether a runbook is still running.
+        if unfinished.action != ChangeAction::Runbook.name() {
+            let steps = steps_to_finish(id, &unfinished.state, is_active, can_cancel);
+            context.console.suggest(steps);
+        }
     } else if let Some(id) = operations.first_shown {
         context.suggest(&command!("operation show {id}"), "see its results");
     } else if hides_ended {

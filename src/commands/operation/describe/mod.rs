@@ -33,7 +33,7 @@ enum RepairProgress {
 
 impl RepairProgress {
     fn of(operation: &OperationProgress) -> Self {
-        if operation.is_being_repaired {
+        if operation.is_busy {
             Self::Active
         } else if operation.is_in_effect {
             Self::Unconfirmed
@@ -61,6 +61,7 @@ pub struct OperationFacts<'a> {
     wait: Option<OperationWait>,
     /// `None` unless it is a repair whose progress was read.
     repair: Option<RepairProgress>,
+    is_stopped_runbook: bool,
     /// The actor and their reason, if those were read.
     cancellation: Option<(&'a str, &'a str)>,
     planned_by: &'a str,
@@ -79,6 +80,7 @@ impl<'a> From<&'a AuditedOperation> for OperationFacts<'a> {
             state: &operation.state,
             wait: operation.wait,
             repair: None,
+            is_stopped_runbook: false,
             cancellation: None,
             planned_by: &operation.actor,
             planned_at: operation.started_at,
@@ -114,6 +116,7 @@ impl<'a> From<&'a OperationProgress> for OperationFacts<'a> {
                 .as_deref()
                 .zip(operation.cancelled_why.as_deref()),
             repair: operation.is_repair().then(|| RepairProgress::of(operation)),
+            is_stopped_runbook: operation.is_stopped_runbook(),
             planned_by: &operation.actor,
             planned_at: operation.started_at,
             ran_by: &operation.ran_by,
@@ -134,6 +137,10 @@ impl OperationFacts<'_> {
 
         let what = match (self.tally.done, self.state) {
             _ if self.is_view() => format!("{} {}", words.past, words.count(self.viewed_count())),
+            // A runbook records its steps only at its end.
+            _ if self.action == ChangeAction::Runbook.name() && matched == 0 => {
+                "started a runbook".to_owned()
+            }
             (
                 0,
                 OperationState::AwaitingApproval
@@ -212,6 +219,7 @@ impl OperationFacts<'_> {
         let left = counted(self.tally.pending, "item", "items");
         match (self.wait, self.repair) {
             (Some(wait), _) => format!("{} It has {left} left.", wait.describe()),
+            _ if self.is_stopped_runbook => "It was stopped before it finished.".to_owned(),
             (None, Some(repair)) => repair.describe().to_owned(),
             (None, None) if self.tally.pending > 0 => {
                 format!("It is still running or was interrupted, with {left} left.")

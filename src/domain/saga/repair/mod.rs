@@ -355,6 +355,17 @@ impl SagaDefinition {
         format!("{}:{name}", self.name)
     }
 
+    /// How long the effect of a repair and the probes after it can take.
+    pub fn max_repair_time(&self) -> Duration {
+        let effects = self.compensate.iter().chain(&self.complete);
+        let Some(effect) = effects.map(|call| call.timeout).max() else {
+            return Duration::ZERO;
+        };
+
+        let probes = self.probes.iter().map(|probe| probe.call.timeout);
+        probes.fold(effect, Duration::saturating_add)
+    }
+
     /// Whether there is too little data to tell if a saga is past its deadline.
     pub fn is_overdue_unknown(&self, saga: &Saga, now: Instant) -> bool {
         match self.judge(saga, now) {

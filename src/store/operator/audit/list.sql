@@ -2,7 +2,7 @@
 -- $1 after this time  $2 and this operation  $3 limit  $4 services  $5 since  $6 until  $7 actor (LIKE)
 -- $8 actions  $9 id of an operation, message, dead letter or stream  $10 ticket (LIKE)  $11 states
 -- $12 newest first  $13 only, or all but, unattended runs that changed nothing (null: both)
--- $14 let the actors take turns, so that a busy one doesn't use up the limit
+-- $14 let the actors take turns, so that a busy one doesn't use up the limit  $15 parent
 WITH selected AS NOT MATERIALIZED (
     SELECT o.*, current.state AS current_state
     FROM dated_operations AS o
@@ -34,6 +34,7 @@ WITH selected AS NOT MATERIALIZED (
           UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.named = $9::text AND i.message_id IS NULL
           UNION SELECT l.operation_id FROM whizbang_operator.operations AS l WHERE l.action = 'look' AND l.selection -> 'ids' ? $9::text
       )))
+      AND ($15::uuid IS NULL OR o.parent_id = $15)
       AND ($10::text IS NULL OR o.ticket LIKE $10)
       AND ($11::text[] IS NULL OR current.state = ANY ($11))
       AND ($13::boolean IS NULL OR $13 = (

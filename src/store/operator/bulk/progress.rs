@@ -128,8 +128,8 @@ pub struct OperationProgress {
     pub service: String,
     pub state: OperationState,
     pub wait: Option<OperationWait>,
-    /// Whether it is an open repair whose saga a session is working on.
-    pub is_being_repaired: bool,
+    /// Whether it is an open repair or runbook that a session is working on.
+    pub is_busy: bool,
     /// Whether it is an open repair that has taken effect, or may have.
     #[sqlx(skip)]
     pub is_in_effect: bool,
@@ -180,6 +180,15 @@ impl OperationProgress {
 
     pub fn is_repair(&self) -> bool {
         self.action().is_some_and(ChangeAction::is_repair)
+    }
+
+    pub fn is_runbook(&self) -> bool {
+        self.action() == Some(ChangeAction::Runbook)
+    }
+
+    /// Whether it is the run of a runbook whose process is gone, and that has no result.
+    pub fn is_stopped_runbook(&self) -> bool {
+        self.is_runbook() && self.state.is_open() && !self.is_busy
     }
 
     /// Whether a runner started it for a requester.

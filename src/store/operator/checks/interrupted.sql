@@ -21,7 +21,7 @@ WHERE o.service = $1 AND o.settled_at IS NULL AND o.state = 'running'
       ELSE interval '1 hour'
   END
   AND NOT EXISTS (SELECT FROM operation_waits AS w WHERE w.operation_id = o.operation_id)
-  AND NOT EXISTS (SELECT FROM busy_repairs AS b WHERE b.operation_id = o.operation_id)
+  AND NOT EXISTS (SELECT FROM busy_operations AS b WHERE b.operation_id = o.operation_id)
   AND NOT EXISTS (
       -- The lock that a running chunk holds; see LOCK_SHARED in bulk/mod.rs.
       SELECT FROM pg_locks AS l

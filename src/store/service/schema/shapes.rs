@@ -93,7 +93,7 @@ fn shape_definition(
             "whizbang_operator.runners".to_owned()
         }
         "registered_runners" => subquery(RUNNERS_WITHOUT_PROBLEMS),
-        "busy_repairs" => subquery(include_str!("shapes/busy_repairs.sql")),
+        "busy_operations" => subquery(include_str!("shapes/busy_operations.sql")),
         "dated_operations" => subquery(include_str!("shapes/dated_operations.sql")),
         "plan_applications" => subquery(include_str!("shapes/applications.sql")),
         _ => return optional_shape(name, schema),

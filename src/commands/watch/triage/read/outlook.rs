@@ -325,7 +325,7 @@ pub async fn for_operation(
     };
     let (role, is_requester) = context.store.read(read).await?;
     let is_own = role == operation.database_role;
-    let is_active = operation.wait.is_some() || operation.is_being_repaired;
+    let is_active = operation.wait.is_some() || operation.is_busy;
     let works = |effect: &str| KeyOutlook::Works(effect.to_owned());
     let refused = |reason: &str| KeyOutlook::Refused(reason.to_owned());
 

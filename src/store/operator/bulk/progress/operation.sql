@@ -3,7 +3,7 @@
 SELECT o.action, o.service, o.state, o.actor, o.database_role, o.reason, o.selection, o.parameters, o.started_at, o.judged, o.ready,
        o.matched, o.done, o.skipped, o.failed, o.pending, o.plan_digest, o.glass_broken_at,
        dated.ran_at, dated.ran_by, w.wait,
-       EXISTS (SELECT FROM busy_repairs AS b WHERE b.operation_id = $1) AS is_being_repaired,
+       EXISTS (SELECT FROM busy_operations AS b WHERE b.operation_id = $1) AS is_busy,
        o.settled_at IS NULL AND whizbang_operator.is_approved(o) IS FALSE AS awaits,
        a.decision, a.actor AS decided_by, a.reason AS decided_why, a.decided_at,
        cancellation.body #>> '{by,actor}' AS cancelled_by, cancellation.body #>> '{by,reason}' AS cancelled_why

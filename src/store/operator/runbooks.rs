@@ -1,0 +1,53 @@
+//! Ends what the stopped runs of a runbook have left open.
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use super::bulk::Attribution;
+use crate::error::Result;
+use crate::store::postgres::change::OperationSpec;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::session::Store;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    LEFTOVERS = [include_str!("runbooks/leftovers.sql")];
+}
+
+/// An open operation that is the run of a runbook, or belongs to one of its steps.
+#[derive(FromRow)]
+pub struct RunbookLeftover {
+    pub operation_id: Uuid,
+    action: String,
+}
+
+/// Lists what one run of a runbook, or else any, has left open.
+pub async fn list_leftovers(
+    tx: &mut ReadTx<'_>,
+    runbook: &str,
+    run: Option<Uuid>,
+) -> Result<Vec<RunbookLeftover>> {
+    tx.capabilities().require_approvals()?;
+    let query = statement(LEFTOVERS)
+        .bind(tx.service())
+        .bind(runbook.to_owned())
+        .bind(run);
+    tx.fetch_all("look for stopped runs", query).await
+}
+
+impl Store {
+    /// Cancels a leftover, with the actor and reason of `spec`.
+    pub async fn cancel_leftover(
+        &mut self,
+        leftover: &RunbookLeftover,
+        spec: &OperationSpec,
+        attribution: &Attribution,
+    ) -> Result<()> {
+        let spec = OperationSpec {
+            operation_id: leftover.operation_id,
+            action: leftover.action.parse().unwrap_or(spec.action),
+            ..spec.clone()
+        };
+        self.cancel_operation(&spec, attribution).await.map(drop)
+    }
+}
