@@ -4,6 +4,8 @@
 //! which may have to wait for approval, and is running from its first chunk or the start of its
 //! repair until it ends. An open operation can always be continued by `operation apply`.
 
+use serde::{Deserialize, Serialize};
+
 use std::fmt;
 
 #[derive(Clone, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr)]
@@ -90,5 +92,39 @@ pub enum ApprovalDecision {
 impl ApprovalDecision {
     pub fn name(self) -> &'static str {
         self.into()
+    }
+}
+
+/// Somebody who has had a part in an operation.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct Contributor {
+    /// The name that they gave, which nothing verifies.
+    pub actor: String,
+    /// The role that they logged in with.
+    pub role: String,
+}
+
+impl Contributor {
+    pub fn new(actor: &str, role: &str) -> Self {
+        Self {
+            actor: actor.to_owned(),
+            role: role.to_owned(),
+        }
+    }
+
+    /// Whether the name is that of the role, perhaps with a host.
+    pub fn is_named_after_role(&self) -> bool {
+        let rest = self.actor.strip_prefix(&self.role);
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('@'))
+    }
+}
+
+impl std::fmt::Display for Contributor {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if self.is_named_after_role() {
+            f.write_str(&self.actor)
+        } else {
+            write!(f, "{} (role {})", self.actor, self.role)
+        }
     }
 }

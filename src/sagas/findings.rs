@@ -11,8 +11,27 @@ use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::repair::RepairState;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
-use crate::store::operator::findings::{InvariantCheck, without_resolved};
+use crate::store::operator::findings::{
+    InvariantCheck, without_resolved, without_resolved_earlier,
+};
 use crate::store::operator::repairs;
+use crate::store::{CommitMode, ReadTx};
+
+/// The service whose findings a command works with, and whether it may change them.
+#[derive(Clone, Copy)]
+pub struct FindingScope<'s> {
+    pub service: &'s str,
+    pub mode: CommitMode,
+}
+
+impl<'s> FindingScope<'s> {
+    pub const fn recording(service: &'s str) -> Self {
+        Self {
+            service,
+            mode: CommitMode::Apply,
+        }
+    }
+}
 
 /// Records violations of one of the saga's built-in invariants, and returns the unresolved ones.
 ///
@@ -20,7 +39,7 @@ use crate::store::operator::repairs;
 pub async fn record(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
-    service: &str,
+    scope: FindingScope<'_>,
     invariant_name: &str,
     repair: RepairPolicy,
     violations: Vec<Violation>,
@@ -48,6 +67,13 @@ pub async fn record(
         }
     };
 
+    if scope.mode == CommitMode::DryRun {
+        let read = async |tx: &mut ReadTx<'_>| {
+            without_resolved_earlier(tx, &invariant.name, violations).await
+        };
+        return context.store.read(read).await;
+    }
+
     let verdict = if violations.is_empty() {
         InvariantVerdict::Holds
     } else {
@@ -62,7 +88,7 @@ pub async fn record(
         error: None,
     };
 
-    match context.store.record_check(service, &check).await {
+    match context.store.record_check(scope.service, &check).await {
         Ok(recorded) => Ok(without_resolved(violations, &recorded)),
         Err(error) if error.status() == ExitStatus::Forbidden => {
             context.console.warn(&format!(
@@ -104,7 +130,7 @@ pub async fn record_failed_compensations(
     record(
         context,
         definition,
-        service,
+        FindingScope::recording(service),
         invariant_name,
         RepairPolicy::Human,
         violations,

@@ -55,6 +55,7 @@
 //! - `job_states`: what monitoring jobs remember between runs, or no rows if that is unreadable.
 //! - `dated_operations`, `plan_applications`: operations with when and by whom they ran, and the
 //!   records that say this for plans.
+//! - `operation_resumers`: who else has worked on each operation.
 //! - `operation_waits`, `busy_operations`: the operations that are paused, and the repairs and
 //!   runbooks that a session is working on.
 //! - `registered_runners`: the runners, with `problem`.

@@ -21,6 +21,7 @@ pub fn draw_operation(operation: &OperationProgress, layout: &Layout) -> Screen 
     screen
         .lines(facts.status())
         .lines(approval_line(operation, layout))
+        .lines(facts.resumption().map(Text::data))
         .gap()
         .indented(|screen| {
             screen.entries(plan_fields(operation, terms).chain(planning));

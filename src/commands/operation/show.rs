@@ -150,6 +150,7 @@ fn print_heading(context: &mut Context<'_>, id: Uuid, operation: &OperationProgr
         Some(format!("State: {}", facts.state)),
         operation.wait.map(|wait| wait.describe().to_owned()),
         describe_approval(&format!("Operation {id}"), operation, layout),
+        facts.resumption(),
     ];
     for note in notes.iter().flatten() {
         console.note(note);

@@ -22,7 +22,7 @@ use crate::domain::saga::repair::{
 use crate::domain::saga::stuck::elapsed_suffix;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{Error, Result};
-use crate::sagas::findings;
+use crate::sagas::findings::{self, FindingScope};
 use crate::sagas::probe::Prober;
 use crate::sagas::repair::{PAST_DEADLINE, RepairReport};
 use crate::session::context::Context;
@@ -414,7 +414,7 @@ fn saga_violation(saga_id: &str, details: Value) -> Violation {
 pub(super) async fn find(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
-    service: &str,
+    scope: FindingScope<'_>,
     ledger: Option<ProviderLedger>,
 ) -> Result<Reconciliation> {
     let has_ledger = ledger.is_some();
@@ -424,7 +424,7 @@ pub(super) async fn find(
     let mut problems = record_findings(
         context,
         definition,
-        service,
+        scope,
         PAST_DEADLINE,
         definition.repair,
         scan.overdue,
@@ -435,7 +435,7 @@ pub(super) async fn find(
         let differences = record_findings(
             context,
             definition,
-            service,
+            scope,
             "ledger",
             policy,
             scan.differences,
@@ -447,7 +447,7 @@ pub(super) async fn find(
         check_invariants(
             context,
             definition,
-            service,
+            scope,
             &mut reconciliation.unchecked_invariants,
         )
         .await?,
@@ -492,7 +492,7 @@ fn into_sorted_cases(
 async fn record_findings(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
-    service: &str,
+    scope: FindingScope<'_>,
     check: &str,
     policy: Option<RepairPolicy>,
     described: DescribedViolations,
@@ -510,7 +510,7 @@ async fn record_findings(
     let unresolved = findings::record(
         context,
         definition,
-        service,
+        scope,
         check,
         recorded_policy,
         violations,
@@ -541,7 +541,7 @@ async fn record_findings(
 async fn check_invariants(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
-    service: &str,
+    scope: FindingScope<'_>,
     unchecked: &mut Vec<(String, Error)>,
 ) -> Result<Vec<(Violation, SagaProblem)>> {
     let mut problems = Vec::new();
@@ -570,7 +570,7 @@ async fn check_invariants(
                 InvariantSeverity::Warning => Urgency::Inconsistent,
             },
         };
-        match check_and_record(context, invariant, service).await? {
+        match check_and_record(context, invariant, scope).await? {
             Ok(violations) => {
                 for violation in violations {
                     problems.push((violation, problem.clone()));

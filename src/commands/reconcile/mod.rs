@@ -23,12 +23,13 @@ use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeArgs;
+use crate::sagas::findings::FindingScope;
 use crate::sagas::probe::Prober;
 use crate::sagas::{findings, repair};
 use crate::session::context::Context;
 use crate::session::single_run::SingleRunArgs;
-use crate::store::ReadTx;
 use crate::store::service::configured::explain_query_failure;
+use crate::store::{CommitMode, ReadTx};
 
 const DEFAULT_MAX_UNKNOWN: &str = "10%";
 const DEFAULT_LIMIT: u32 = 500;
@@ -38,7 +39,8 @@ const DEFAULT_LIMIT: u32 = 500;
     mut_arg("yes", |arg| {
         arg.help("Skip the confirmation prompt (--apply only prompts on a terminal)")
     }),
-    mut_arg("dry_run", |arg| arg.help("Only propose repairs, even with --apply")),
+    mut_arg("dry_run", |arg| arg.help("Only propose repairs, even with --apply, and record no \
+                                       findings")),
     mut_arg("expect", |arg| {
         arg.help("Repair nothing unless exactly this many repairs are proposed")
     })
@@ -141,7 +143,8 @@ impl ReconcileArgs {
             has_default_scope: ledger.is_none() && self.ids.is_empty() && self.has_default_limits(),
         };
         let limits = self.limits();
-        let mut result = cases::find(context, &definition, &service, ledger).await?;
+        let mut result =
+            cases::find(context, &definition, self.finding_scope(&service), ledger).await?;
         for id in result.narrow(&self.ids, limits.max_cases) {
             let id = escape_terminal(id);
             context.console.warn(&format!(
@@ -207,6 +210,15 @@ impl ReconcileArgs {
         Ok(())
     }
 
+    fn finding_scope<'s>(&self, service: &'s str) -> FindingScope<'s> {
+        let mode = if self.change.dry_run {
+            CommitMode::DryRun
+        } else {
+            CommitMode::Apply
+        };
+        FindingScope { service, mode }
+    }
+
     fn has_default_limits(&self) -> bool {
         self.limit == DEFAULT_LIMIT
             && parse_percent(DEFAULT_MAX_UNKNOWN).is_ok_and(|percent| percent == self.max_unknown)
@@ -266,7 +278,9 @@ pub(super) async fn refresh_findings(
     service: &str,
 ) {
     // Only the findings are needed, so there is no ledger.
-    if let Err(error) = cases::find(context, definition, service, None).await {
+    if let Err(error) =
+        cases::find(context, definition, FindingScope::recording(service), None).await
+    {
         let cause = error.message_with_causes();
         context.console.warn(&format!(
             "findings for repaired sagas stay open until the next check: {cause}"

@@ -141,8 +141,8 @@ impl RunbookRun<'_> {
         Ok(())
     }
 
-    /// Runs the steps until one fails or the runbook is stopped. Returns a report for each step, and
-    /// the worst exit status.
+    /// Runs the steps until one fails or the runbook is stopped. Returns a report for each step,
+    /// and the worst exit status.
     async fn run_steps(
         &self,
         context: &mut Context<'_>,

@@ -10,7 +10,7 @@ use crate::base::glob::Glob;
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
 use crate::domain::audit_chain::AuditLink;
-use crate::domain::operation::{OperationState, OperationWait};
+use crate::domain::operation::{Contributor, OperationState, OperationWait};
 use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
 use crate::store::postgres::prefetch::OPTIONAL_QUERY_TIMEOUT;
@@ -113,6 +113,11 @@ pub struct AuditedOperation {
     pub applied_at: Option<Instant>,
     pub applied_by: Option<String>,
     pub applied_by_role: Option<String>,
+    /// Who else has applied a part of it.
+    #[sqlx(json)]
+    pub resumers: Vec<Contributor>,
+    #[sqlx(json(nullable))]
+    pub approver: Option<Contributor>,
 }
 
 impl AuditedOperation {

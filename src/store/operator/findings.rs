@@ -409,3 +409,23 @@ pub fn without_resolved(
     });
     violations
 }
+
+/// Does what [`without_resolved`] does, for violations that were not recorded.
+pub async fn without_resolved_earlier(
+    tx: &mut ReadTx<'_>,
+    invariant: &str,
+    mut violations: Vec<Violation>,
+) -> Result<Vec<Violation>> {
+    let services = [tx.capabilities().service.clone()];
+    let keys = column(&violations, |violation| violation.key.clone());
+    let mut findings = look_up(tx, &services, &[], &keys).await?;
+    findings.retain(|finding| finding.invariant == invariant && finding.state == "resolved");
+
+    violations.retain(|violation| {
+        let is_same = |finding: &InvariantFinding| {
+            finding.key == violation.key && finding.digest == violation.digest()
+        };
+        !findings.iter().any(is_same)
+    });
+    Ok(violations)
+}

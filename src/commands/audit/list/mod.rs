@@ -7,6 +7,7 @@ mod table;
 
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
+use serde_json::json;
 use uuid::Uuid;
 
 use crate::base::glob::Glob;
@@ -14,12 +15,14 @@ use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::text::first_line;
 use crate::domain::change::ChangeAction;
+use crate::domain::operation::Contributor;
 use crate::domain::operation::{OperationState, OperationWait};
 use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::invocation::suggest::command;
+use crate::output::format::Cell;
 use crate::output::format::{
     Column, ColumnSelection, InService, NextStep, ReportKind, ReportShape,
 };
@@ -389,9 +392,7 @@ fn differing_role(operation: &AuditedOperation) -> Option<&str> {
         .applied_by_role
         .as_deref()
         .unwrap_or(&operation.database_role);
-    let rest = operation.ran_by().strip_prefix(role);
-    let is_named_after_role = rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('@'));
-    (!is_named_after_role).then_some(role)
+    (!Contributor::new(operation.ran_by(), role).is_named_after_role()).then_some(role)
 }
 
 /// The report of `audit list` and `operation list`.
@@ -493,6 +494,24 @@ pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
             "who first applied a stored plan; otherwise null",
         )
         .with_cell(|line| line.operation.applied_by.clone().into()),
+        Column::new(
+            "approved_by",
+            "the approver's name and database role; otherwise null",
+        )
+        .wide_only()
+        .with_cell(|line| {
+            line.operation
+                .approver
+                .as_ref()
+                .map(|approver| json!(approver))
+                .into()
+        }),
+        Column::new(
+            "resumed_by",
+            "the names and database roles of those who continued a plan",
+        )
+        .wide_only()
+        .with_cell(|line| Cell::Json(json!(line.operation.resumers))),
         Column::new(
             "details",
             "the reason, whether the change was undone, and the command to see more",

@@ -13,7 +13,12 @@ pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
         .short_ids(IdSpace::Operations)
         .with_cell(|line| line.operation.operation_id.into()),
     Column::titled("When").with_cell(|line| Cell::Time(line.operation.ran_at()).toned(Tone::Muted)),
-    Column::titled("Who").with_cell(|line| line.operation.ran_by().into()),
+    Column::titled("Who").with_cell(|line| {
+        OperationFacts::from(&line.operation)
+            .actors()
+            .join(", ")
+            .into()
+    }),
     Column::titled("Role")
         .low_priority()
         .with_cell(|line| Cell::from(differing_role(&line.operation)).toned(Tone::Muted)),

@@ -5,7 +5,7 @@ mod screen;
 use std::collections::BTreeSet;
 
 use clap::Args;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
 use super::row_changes::describe_changes;
@@ -141,7 +141,7 @@ impl AuditShowArgs {
         for row in rows {
             let id = row.operation.operation_id;
 
-            // The report has no field for the approval.
+            // The report has no field for a rejection, or for the approver's reason.
             if !layout.shows_screen()
                 && let Some(progress) = &row.progress
             {
@@ -507,6 +507,24 @@ pub static KIND: ReportKind<OperationRow> = ReportKind {
             "who first applied a stored plan; otherwise null",
         )
         .with_cell(|row| row.operation.applied_by.clone().into()),
+        Column::new(
+            "approved_by",
+            "the approver's name and database role; otherwise null",
+        )
+        .wide_only()
+        .with_cell(|row| {
+            row.operation
+                .approver
+                .as_ref()
+                .map(|approver| json!(approver))
+                .into()
+        }),
+        Column::new(
+            "resumed_by",
+            "the names and database roles of those who continued a plan",
+        )
+        .wide_only()
+        .with_cell(|row| Cell::Json(json!(row.operation.resumers))),
     ],
     id: "operation_id",
     shape: ReportShape::Record,

@@ -30,6 +30,7 @@ fn draw_operation(row: &OperationRow, layout: &Layout) -> Screen {
     screen
         .lines(facts.status())
         .lines(progress.and_then(|progress| approval_line(progress, layout)))
+        .lines(facts.resumption().map(Text::data))
         .lines(describe_undo(operation))
         .gap()
         .indented(|screen| {

@@ -18,11 +18,14 @@ use crate::domain::invariant::{
 };
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::format::{Cell, Column, ReportKind, ReportShape, Summary};
+use crate::sagas::findings::FindingScope;
 use crate::session::context::Context;
 use crate::session::single_run::SingleRunArgs;
 use crate::settings::Origin;
+use crate::store::operator::findings::without_resolved_earlier;
 use crate::store::operator::findings::{InvariantCheck, RecordedFinding, without_resolved};
 use crate::store::service::health::invariants::{self, InvariantOutcome};
+use crate::store::{CommitMode, ReadTx};
 
 /// The timeout for a query, unless the invariant or the user sets one.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -231,17 +234,20 @@ async fn check_invariant(
     }
 }
 
-/// Checks an invariant, records the findings, and returns the unresolved violations.
+/// Checks an invariant, records the findings except in a dry run, and returns the unresolved
+/// violations.
 ///
 /// The inner error means that the query failed. The outer one means that the database is gone or
 /// cannot store findings.
 pub(in crate::commands) async fn check_and_record(
     context: &mut Context<'_>,
     invariant: &Invariant,
-    service: &str,
+    scope: FindingScope<'_>,
 ) -> Result<Result<Vec<Violation>>> {
-    let mut result = check_invariant(context, invariant, service).await?;
-    result.try_record(context).await?;
+    let mut result = check_invariant(context, invariant, scope.service).await?;
+    if scope.mode == CommitMode::Apply {
+        result.try_record(context).await?;
+    }
     if let Some(error) = result.error {
         return Ok(Err(error));
     }
@@ -251,7 +257,15 @@ pub(in crate::commands) async fn check_and_record(
         .outcome
         .map(|outcome| outcome.violations)
         .unwrap_or_default();
-    Ok(Ok(without_resolved(violations, &recorded)))
+    Ok(Ok(match scope.mode {
+        CommitMode::Apply => without_resolved(violations, &recorded),
+        CommitMode::DryRun => {
+            let name = &invariant.name;
+            let read =
+                async |tx: &mut ReadTx<'_>| without_resolved_earlier(tx, name, violations).await;
+            context.store.read(read).await?
+        }
+    }))
 }
 
 impl InvariantResult {

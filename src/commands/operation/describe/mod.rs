@@ -13,7 +13,7 @@ use crate::base::instant::Instant;
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::change::{ChangeAction, ItemTally};
-use crate::domain::operation::{OperationState, OperationWait};
+use crate::domain::operation::{Contributor, OperationState, OperationWait};
 use crate::output::format::{Layout, Text, Tone};
 use crate::store::operator::audit::AuditedOperation;
 use crate::store::operator::bulk::OperationProgress;
@@ -63,10 +63,11 @@ pub struct OperationFacts<'a> {
     repair: Option<RepairProgress>,
     is_stopped_runbook: bool,
     /// The actor and their reason, if those were read.
-    cancellation: Option<(&'a str, &'a str)>,
+    cancellation: Option<(Contributor, &'a str)>,
     planned_by: &'a str,
     planned_at: Instant,
     ran_by: &'a str,
+    resumers: &'a [Contributor],
     ran_at: Instant,
     tally: ItemTally,
     selection: &'a Value,
@@ -85,6 +86,7 @@ impl<'a> From<&'a AuditedOperation> for OperationFacts<'a> {
             planned_by: &operation.actor,
             planned_at: operation.started_at,
             ran_by: operation.ran_by(),
+            resumers: &operation.resumers,
             ran_at: operation.ran_at(),
             tally: ItemTally {
                 done: operation.done.unsigned_abs(),
@@ -112,14 +114,14 @@ impl<'a> From<&'a OperationProgress> for OperationFacts<'a> {
             },
             wait: operation.wait,
             cancellation: operation
-                .cancelled_by
-                .as_deref()
+                .canceller()
                 .zip(operation.cancelled_why.as_deref()),
             repair: operation.is_repair().then(|| RepairProgress::of(operation)),
             is_stopped_runbook: operation.is_stopped_runbook(),
             planned_by: &operation.actor,
             planned_at: operation.started_at,
             ran_by: &operation.ran_by,
+            resumers: &operation.resumers,
             ran_at: operation.ran_at,
             tally: operation.tally(),
             selection: &operation.selection,
@@ -155,7 +157,26 @@ impl OperationFacts<'_> {
             (done, _) => format!("{} {done} of {items}", words.past),
         };
         let when = format_when(self.ran_at, layout);
-        format!("{} {what} {when}.", self.ran_by)
+        format!("{} {what} {when}.", list_in_prose(&self.actors()))
+    }
+
+    /// The names of those who made the change. Whoever resumes a repair usually only confirms it.
+    pub fn actors(&self) -> Vec<&str> {
+        let mut actors = vec![self.ran_by];
+        if !self.action.parse().is_ok_and(ChangeAction::is_repair) {
+            for resumer in self.resumers {
+                if !actors.contains(&resumer.actor.as_str()) {
+                    actors.push(&resumer.actor);
+                }
+            }
+        }
+        actors
+    }
+
+    /// A sentence that names those who continued the operation, if anybody did.
+    pub fn resumption(&self) -> Option<String> {
+        let resumers: Vec<String> = self.resumers.iter().map(ToString::to_string).collect();
+        (!resumers.is_empty()).then(|| format!("It was resumed by {}.", list_in_prose(&resumers)))
     }
 
     /// A sentence such as `maria planned to replay 3 dead letters 2m ago.`
@@ -207,7 +228,7 @@ impl OperationFacts<'_> {
     }
 
     fn describe_cancellation(&self) -> Text {
-        match self.cancellation {
+        match &self.cancellation {
             Some((actor, reason)) => {
                 Text::data(format!("It was cancelled by {actor} (\"{reason}\")."))
             }
@@ -281,7 +302,7 @@ pub fn describe_approval(
 
     let decision = operation.decision?.name();
     let when = format_when(operation.decided_at?, layout);
-    let approver = operation.decided_by.as_deref().unwrap_or("somebody");
+    let approver = operation.approver()?;
     let reason = operation.decided_why.as_deref().unwrap_or_default();
 
     let mut text = format!("{subject} was {decision} by {approver} {when} (\"{reason}\").");

@@ -1,6 +1,7 @@
 //! An approver's rejection of a repair, which keeps jobs from making it.
 
 use super::SagaRepair;
+use crate::domain::operation::Contributor;
 use crate::domain::saga::Saga;
 
 /// A rejection that nobody has overruled by approving or making the same repair.
@@ -28,11 +29,10 @@ impl RepairRejection {
     }
 
     pub fn describe(&self, repair: SagaRepair) -> String {
+        let approver = Contributor::new(&self.actor, &self.database_role);
         format!(
-            "the {} was rejected by {} (role {}) with the reason \"{}\"",
+            "the {} was rejected by {approver} (\"{}\")",
             repair.noun(),
-            self.actor,
-            self.database_role,
             self.reason
         )
     }

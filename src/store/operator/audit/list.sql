@@ -63,6 +63,9 @@ SELECT o.operation_id, o.action, o.service, o.current_state AS state, o.actor, o
        o.selection, o.parameters, o.argv, o.tool_version, o.era, o.started_at, o.settled_at,
        o.matched, o.done, o.skipped, o.failed, o.pending, o.error,
        o.applied_at, o.applied_by, o.applied_by_role,
+       (SELECT r.resumers FROM operation_resumers AS r WHERE r.operation_id = o.operation_id) AS resumers,
+       (SELECT jsonb_build_object('actor', coalesce(a.actor, a.database_role), 'role', a.database_role)
+        FROM whizbang_operator.approvals AS a WHERE a.operation_id = o.operation_id AND a.decision = 'approved') AS approver,
        o.glass_broken_at, (SELECT w.wait FROM operation_waits AS w WHERE w.operation_id = o.operation_id) AS wait,
        (SELECT sum(u.done)::bigint FROM whizbang_operator.operations AS u
         WHERE u.action = 'undo' AND u.parameters ->> 'operation' = o.operation_id::text AND u.done > 0) AS undone,

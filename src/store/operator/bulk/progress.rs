@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::change::{ChangeAction, ItemTally};
-use crate::domain::operation::{ApprovalDecision, OperationState, OperationWait};
+use crate::domain::operation::{ApprovalDecision, Contributor, OperationState, OperationWait};
 use crate::error::Result;
 use crate::store::operator::operations::OperationTotals;
 use crate::store::operator::repairs;
@@ -148,6 +148,9 @@ pub struct OperationProgress {
     /// When and by whom the operation was first applied or, until then, planned.
     pub ran_at: Instant,
     pub ran_by: String,
+    /// Who else has applied a part of it.
+    #[sqlx(json)]
+    pub resumers: Vec<Contributor>,
     /// How many items the plan judged, and how many of these it found ready.
     judged: Option<i64>,
     ready: Option<i64>,
@@ -163,11 +166,13 @@ pub struct OperationProgress {
     /// Whether the operation needs an approval, possibly a renewed one, before it may continue.
     pub awaits: bool,
     pub decision: Option<ApprovalDecision>,
-    pub decided_by: Option<String>,
+    decided_by: Option<String>,
+    decided_by_role: Option<String>,
     pub decided_why: Option<String>,
     pub decided_at: Option<Instant>,
     /// Who cancelled the operation and why, unless an approver's rejection did.
-    pub cancelled_by: Option<String>,
+    cancelled_by: Option<String>,
+    cancelled_by_role: Option<String>,
     pub cancelled_why: Option<String>,
 }
 
@@ -180,6 +185,23 @@ impl OperationProgress {
 
     pub fn is_repair(&self) -> bool {
         self.action().is_some_and(ChangeAction::is_repair)
+    }
+
+    /// Who has approved or rejected it.
+    pub fn approver(&self) -> Option<Contributor> {
+        let role = self.decided_by_role.as_deref()?;
+        Some(Contributor::new(
+            self.decided_by.as_deref().unwrap_or(role),
+            role,
+        ))
+    }
+
+    pub fn canceller(&self) -> Option<Contributor> {
+        let role = self.cancelled_by_role.as_deref()?;
+        Some(Contributor::new(
+            self.cancelled_by.as_deref().unwrap_or(role),
+            role,
+        ))
     }
 
     pub fn is_runbook(&self) -> bool {

@@ -95,6 +95,7 @@ fn shape_definition(
         "registered_runners" => subquery(RUNNERS_WITHOUT_PROBLEMS),
         "busy_operations" => subquery(include_str!("shapes/busy_operations.sql")),
         "dated_operations" => subquery(include_str!("shapes/dated_operations.sql")),
+        "operation_resumers" => subquery(include_str!("shapes/operation_resumers.sql")),
         "plan_applications" => subquery(include_str!("shapes/applications.sql")),
         _ => return optional_shape(name, schema),
     })
