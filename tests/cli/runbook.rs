@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::saga::repair::LOCKED_SQL;
+use crate::saga::repair::{self, LOCKED_SQL};
 use crate::support::command::{Output, Running, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -457,8 +457,7 @@ async fn killing_a_runbook_ends_its_step() {
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
-    let mut screens = Screens::new();
+async fn a_runbook_that_is_stopped_stops_its_step_and_records_the_result() {
     let db = TestDatabase::new(Era::C).await;
     let runbook = Runbook::new(HOLD);
     let (running, mut blocker) = start_blocked(&db, &runbook).await;
@@ -477,25 +476,87 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
         .await
         .unwrap();
 
-    let operation: Value = db
-        .scalar(
-            "SELECT to_jsonb(o) FROM whizbang_operator.operations AS o WHERE o.action = 'runbook'",
-        )
-        .await;
-    assert_eq!(operation["state"], "running");
-    assert_eq!(operation["settled_at"], Value::Null);
-
-    let id = operation["operation_id"].as_str().unwrap();
-    for verb in ["resume", "cancel"] {
-        let refused = Whizbang::new(&db)
-            .args(["operation", verb, id, "--reason", "go on"])
-            .run()
-            .expect_status(6);
-        screens.add(&refused);
-    }
+    let result_sql =
+        "SELECT concat_ws(' ', state, failed, pending) FROM whizbang_operator.operations";
+    assert_eq!(db.scalar::<String>(result_sql).await, "failed 1 3");
 
     // The lock was released when the runbook stopped.
     runbook.run(&db, &["--dry-run"]).expect_status(0);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_runbook_that_was_killed_shows_its_changes_and_is_ended_with_its_steps() {
+    const OPEN_SQL: &str =
+        "SELECT count(*) FROM whizbang_operator.operations WHERE settled_at IS NULL";
+    let runbook = Runbook::new(
+        "reason = 'r'\nyes = true\n[[step]]\nname = 'replay'\n\
+         run = ['replay', '--all', '--chunk', '1', '--rate', '1/m']",
+    );
+
+    for is_cancelled in [true, false] {
+        let db = TestDatabase::new(Era::C).await;
+        for _ in 0..2 {
+            db.insert(DeadLetter::outbox_without_stream()).await;
+        }
+        let command = runbook.command(&db, &[]);
+        let running = command.spawn();
+        db.wait_until("SELECT count(*) = 1 FROM wh_outbox").await;
+
+        let id_sql =
+            "SELECT operation_id::text FROM whizbang_operator.operations WHERE action = 'runbook'";
+        let id: String = db.scalar(id_sql).await;
+        let operation = |verb: &str| Whizbang::new(&db).args(["operation", verb, &id]).run();
+        operation("cancel").expect_status(6);
+
+        running.signal(nix::sys::signal::Signal::SIGKILL);
+        running.wait();
+        db.wait_until(&format!("SELECT NOT ({LOCKED_SQL})")).await;
+
+        let shown = operation("show").expect_status(0);
+        shown.assert_stdout_contains("It was stopped");
+        shown.assert_stdout_contains("replayed 1 of 2 dead letters");
+        assert_eq!(db.scalar::<i64>(OPEN_SQL).await, 2);
+
+        if is_cancelled {
+            operation("cancel").expect_status(0);
+        } else {
+            runbook.run(&db, &[]).expect_status(0);
+        }
+        assert_eq!(db.scalar::<i64>(OPEN_SQL).await, 0);
+        Whizbang::new(&db)
+            .args(["audit", "verify"])
+            .run()
+            .expect_status(0);
+    }
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_runbook_that_is_stopped_waits_for_a_refund() {
+    let (db, id) = repair::database_with_checkout("PAID").await;
+    let dir = tempfile::tempdir().unwrap();
+    let runbook = Runbook::new(&format!(
+        "reason = 'r'\nyes = true\n[[step]]\nname = 'refund'\nrun = ['saga', 'compensate', '{id}']"
+    ));
+    let command = runbook
+        .command(&db, &[])
+        .config(&repair::gated_config(dir.path()));
+    let mut running = command.spawn();
+    repair::wait_for_script(dir.path()).await;
+
+    // Any other step is killed after 15 seconds.
+    running.signal(nix::sys::signal::Signal::SIGTERM);
+    tokio::time::sleep(Duration::from_secs(17)).await;
+    assert!(running.is_running());
+    repair::confirm_refund(&db).await;
+    repair::open_gate(dir.path());
+
+    running.wait().expect_status(130);
+    assert_eq!(
+        repair::repair_operations(&db).await,
+        ["compensate settled 1"]
+    );
 }
 
 #[tokio::test]

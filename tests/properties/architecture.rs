@@ -632,7 +632,8 @@ fn tables_of(sql: &str) -> BTreeSet<String> {
 #[test]
 fn sql_reads_only_the_fields_that_the_audit_records_have() {
     let records = fs::read_to_string(root().join("domain/audit_record.rs")).unwrap();
-    let read_key = regex::Regex::new(r"\bafter (?:->>?|#>>?|\?) '(\w+|\{\w+,[\w,]+\})'").unwrap();
+    let read_key =
+        regex_lite::Regex::new(r"\bafter (?:->>?|#>>?|\?) '(\w+|\{\w+,[\w,]+\})'").unwrap();
 
     let mut key_count = 0;
     for (name, sql) in statements() {

@@ -13,8 +13,10 @@ use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::Summary;
 use crate::session::context::Context;
+use crate::store::Capabilities;
 use crate::store::operator::migrate;
 use crate::store::service::schema::capabilities::migration_hint;
+use crate::store::service::schema::privileges::ENABLE_SERVICE_BOUNDARY;
 
 #[derive(Args, Clone, Debug)]
 pub struct DoctorArgs {}
@@ -38,6 +40,7 @@ impl DoctorArgs {
             .read_without_service(async |tx| {
                 Ok(vec![check_operator_schema(
                     &migrate::fetch_status(tx).await?,
+                    tx.capabilities(),
                 )])
             })
             .await;
@@ -104,7 +107,10 @@ fn check_services(services: &[String]) -> DoctorFinding {
     }
 }
 
-fn check_operator_schema(status: &migrate::MigrationStatus) -> DoctorFinding {
+fn check_operator_schema(
+    status: &migrate::MigrationStatus,
+    capabilities: &Capabilities,
+) -> DoctorFinding {
     const CHECK: &str = "operator-schema";
 
     if let Err(error) = status.require_known() {
@@ -120,6 +126,12 @@ fn check_operator_schema(status: &migrate::MigrationStatus) -> DoctorFinding {
         let pending = counted(pending_count, "pending migration", "pending migrations");
         let text = format!("the whizbang_operator schema has {pending}");
         return DoctorFinding::warning(CHECK, text).with_remedy(migration_hint());
+    }
+
+    if capabilities.needs_service_boundary() {
+        let text = "the roles of one service can read the saved rows of the others";
+        let remedy = format!("as the schema's owner, run `{ENABLE_SERVICE_BOUNDARY}`");
+        return DoctorFinding::warning(CHECK, text).with_remedy(remedy);
     }
 
     let version = status

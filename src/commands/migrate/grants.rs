@@ -6,13 +6,15 @@ use crate::base::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::service::schema::privileges::{self, Privilege, RolePurpose, assertion};
+use crate::store::service::schema::privileges::{
+    self, ENABLE_SERVICE_BOUNDARY, Privilege, RolePurpose, assertion,
+};
 
-const DIRECT_ACCESS_WARNING: &str = "\
-    -- With these grants, the role can also insert, change and delete messages and dead letters \
-    with psql. The audit log\n\
-    -- doesn't record that. To avoid it, use --requester for people and --runner for one trusted \
-    process (docs/reference/access.md).\n";
+const DIRECT_ACCESS_WARNING: &str = "-- With these grants, the role can also insert, change and \
+                                     delete messages and dead letters with psql. The audit log\n-- \
+                                     doesn't record that. To avoid it, use --requester for people \
+                                     and --runner for one trusted process \
+                                     (docs/reference/access.md).\n";
 
 const NO_OPERATOR_SCHEMA: &str = "the whizbang_operator schema does not exist yet";
 
@@ -63,6 +65,17 @@ impl MigrateGrantsArgs {
                 "{NO_OPERATOR_SCHEMA}; run {}, then print the grants again",
                 command!("migrate run")
             ));
+        }
+
+        let needs_boundary = context
+            .store
+            .read_without_service(async |tx| Ok(tx.capabilities().needs_service_boundary()))
+            .await?;
+        if needs_boundary {
+            context.console.print(&format!(
+                "-- This database has several services. Keep each one's saved rows from the roles \
+                 of the others.\n{ENABLE_SERVICE_BOUNDARY};\n"
+            ))?;
         }
 
         context.console.print(&self.format_script(&required))?;

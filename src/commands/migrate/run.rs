@@ -8,6 +8,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
+use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::lock_holders::LockWaiter;
 use crate::store::operator::migrate::{self, MigrationStatus, StandAlonePlan};
@@ -48,7 +49,7 @@ impl MigrateRunArgs {
                 .note("The whizbang_operator schema is up to date.");
             Ok(())
         } else {
-            check_preconditions(context, planned.len() as u64, self.change.expect).await
+            check_preconditions(context, &status, planned.len() as u64, self.change.expect).await
         };
 
         let versions: Vec<_> = status
@@ -95,13 +96,27 @@ async fn explain_failure(store: &mut Store, error: Error) -> Error {
     }
 }
 
-/// Fails if `pending` differs from `--expect`, or if the connection goes through a pooler.
+/// Fails if `pending` differs from `--expect`, if this role can't alter our schema, or if the
+/// connection goes through a pooler.
 async fn check_preconditions(
     context: &mut Context<'_>,
+    status: &MigrationStatus,
     pending: u64,
     expected: Option<u64>,
 ) -> Result<()> {
     check_expected(pending, expected)?;
+
+    if let Some(owner) = &status.other_owner
+        && status.pending().next().is_some()
+    {
+        let message = format!(
+            "only the owner of the whizbang_operator schema can migrate it, which is role {owner}"
+        );
+        let plan = command!("migrate plan");
+        return Err(Error::new(ExitStatus::Forbidden, message).hint(format!(
+            "connect as that role, or give a DBA the output of {plan}"
+        )));
+    }
     context.store.require_direct().await
 }
 

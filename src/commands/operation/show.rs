@@ -3,9 +3,13 @@
 use clap::Args;
 use uuid::Uuid;
 
-use super::describe::{OperationFacts, describe_approval, describe_changed_pace, describe_pruning};
+use super::describe::{
+    OperationFacts, describe_approval, describe_changed_pace, describe_hidden_items,
+    describe_pruning,
+};
 use super::{outcomes, remaining, screen};
 use crate::base::ids::{IdSpace, parse_uuid};
+use crate::base::sentences::as_clause;
 use crate::changes::engine::bulk::PlanOptions;
 use crate::changes::engine::bulk::pace::runs_messages;
 use crate::changes::report;
@@ -40,6 +44,10 @@ impl OperationShowArgs {
         let id = self.id;
         let operation = fetch_operation(context, id).await?;
         print_heading(context, id, &operation)?;
+
+        if let Some(message) = describe_hidden_items(id, &operation) {
+            return Err(Error::new(ExitStatus::Forbidden, as_clause(&message)));
+        }
 
         if self.outcomes {
             outcomes::report(context, &operation, id, self.each).await?;

@@ -7,8 +7,8 @@ use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::domain::audit_chain::{AuditChain, AuditChainBreak};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
-use crate::store::ReadTx;
 use crate::store::operator::audit::{self, AuditRecord};
+use crate::store::{ReadTx, ServiceBoundary};
 
 /// How many of the latest records are verified.
 const TAIL_LENGTH: i32 = 200;
@@ -22,6 +22,16 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 };
 
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
+    let mut reading = verify_tail(tx).await?;
+
+    // This doesn't change the state, or an upgrade of whizbang would page somebody.
+    if tx.capabilities().service_boundary == ServiceBoundary::NotMigrated {
+        reading.message += ". A security migration is pending, which `migrate run` applies";
+    }
+    Ok(reading)
+}
+
+async fn verify_tail(tx: &mut ReadTx<'_>) -> Result<CheckReading> {
     let Some((head, records)) = audit::fetch_tail(tx, TAIL_LENGTH).await? else {
         return Ok(broken_reading(
             "the head of the audit chain is missing".to_owned(),

@@ -28,6 +28,9 @@ pub struct Capabilities {
     pub is_standby: bool,
     /// Row-level security applies to this transaction, so any result may be incomplete.
     pub has_partial_view: bool,
+    /// A policy would hide rows of the service's tables from this role.
+    pub has_filtered_tables: bool,
+    pub service_boundary: ServiceBoundary,
     /// The role may not use the service's schema.
     pub is_locked_out: bool,
     /// Our own schema `whizbang_operator` exists.
@@ -57,4 +60,45 @@ pub struct Capabilities {
     pub is_requester: bool,
     /// The service's tables that this role may read, and the functions that it may call.
     pub granted_objects: BTreeSet<String>,
+}
+
+/// Whether the audit log keeps the items of one service from the roles of another.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum ServiceBoundary {
+    /// Our schema lacks migration 19.
+    #[default]
+    NotMigrated,
+    /// Row-level security is not enabled, which is enough for a database with one service.
+    Off,
+    /// It is enabled, but not for this role.
+    Bypassed,
+    Applies {
+        /// The services whose items this role can't see.
+        hidden_services: Vec<String>,
+    },
+}
+
+impl Capabilities {
+    /// Whether our own statements run with `row_security` on only because the audit log needs it.
+    /// Elsewhere it is off, so that a policy raises an error instead of hiding rows.
+    pub(in crate::store) fn filters_only_audit_log(&self) -> bool {
+        matches!(self.service_boundary, ServiceBoundary::Applies { .. })
+            && !self.has_filtered_tables
+            && !self.has_partial_view
+    }
+
+    /// Whether the audit log hides the items of this service from this role.
+    pub fn hides_items_of(&self, service: &str) -> bool {
+        match &self.service_boundary {
+            ServiceBoundary::Applies { hidden_services } => {
+                hidden_services.iter().any(|hidden| hidden == service)
+            }
+            _ => false,
+        }
+    }
+
+    /// Whether several services share an audit log that could keep them apart, but doesn't yet.
+    pub fn needs_service_boundary(&self) -> bool {
+        self.service_boundary == ServiceBoundary::Off && self.services.len() > 1
+    }
 }

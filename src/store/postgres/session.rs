@@ -537,7 +537,7 @@ pub(in crate::store) fn queue_settings(
     capabilities: &Capabilities,
     timeouts: StoreTimeouts,
 ) -> CommandQueue {
-    let row_security = if capabilities.has_partial_view {
+    let row_security = if capabilities.has_partial_view || capabilities.filters_only_audit_log() {
         "on"
     } else {
         "off"

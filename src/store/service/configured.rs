@@ -17,7 +17,7 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::failure::ServerError;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::Statement;
+use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
     // Returns the rows of a configured query, which replaces the placeholder subquery, as text
@@ -29,6 +29,9 @@ queries! {
                             ELSE value END)
                    FROM jsonb_each_text(to_jsonb(q))), '{}') AS columns
           FROM (SELECT NULL) AS q"];
+
+    // $1 `on` or `off`
+    SET_ROW_SECURITY = ["SELECT set_config('row_security', $1, true) AS setting"];
 }
 
 /// A row as text values by column name. Numbers keep all their digits, times are formatted as in
@@ -81,10 +84,22 @@ pub async fn for_each_row(
         statement = statement.bind((*argument).to_owned());
     }
 
+    set_row_security(tx, "off").await?;
     tx.for_each_row(error_context, statement, |row: ColumnsRow| {
         on_row(row.columns.0);
     })
-    .await
+    .await?;
+    set_row_security(tx, "on").await
+}
+
+/// Sets `row_security` around configured SQL, if it is on for the sake of the audit log. A probe
+/// from which a policy hides a payment must fail, and not say that there is none.
+async fn set_row_security(tx: &mut ReadTx<'_>, setting: &'static str) -> Result<()> {
+    if tx.capabilities().filters_only_audit_log() {
+        let set = statement(SET_ROW_SECURITY).bind(setting);
+        tx.batch("set row-level security", [set]).await?;
+    }
+    Ok(())
 }
 
 /// Builds the error for a change that depends on a failed query. An invalid query is a
@@ -156,7 +171,10 @@ pub(in crate::store) async fn run_repair(
         statement = statement.bind((*argument).to_owned());
     }
 
-    tx.execute("run the repair", statement).await
+    set_row_security(tx, "off").await?;
+    let row_count = tx.execute("run the repair", statement).await?;
+    set_row_security(tx, "on").await?;
+    Ok(row_count)
 }
 
 /// Substitutes `query` for the text between `FROM (` and `) AS q` in `wrapper`. The query goes on

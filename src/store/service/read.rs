@@ -11,6 +11,7 @@ use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::settings::ConnectTarget;
+use crate::store::postgres::catalog::ServiceBoundary;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{SchemaProbe, Store, StoreTimeouts, TxAccess, WantedService};
 
@@ -214,6 +215,7 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
         has_operator_retention: exists("pruned"),
         has_operator_erasure: exists("erase_items()"),
         has_operation_lifecycle: exists("cancel_operation()"),
+        service_boundary: find_service_boundary(relations),
         may_cancel_operations: may_use("cancel_operation()"),
         operations_readable: may_use("operations") && may_use("items"),
         requests_readable: may_use("requests"),
@@ -221,6 +223,30 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
         is_requester: may_use("submit_request()")
             && find("operations").is_some_and(|operations| !operations.is_insertable),
         ..Capabilities::default()
+    }
+}
+
+fn find_service_boundary(relations: &[CatalogRelation]) -> ServiceBoundary {
+    let ours = |name: &str| {
+        let mut relations = relations.iter();
+        relations.find(|relation| relation.schema == OPERATOR_SCHEMA && relation.relation == name)
+    };
+    if ours("refuse_decision_of_outsider()").is_none() {
+        return ServiceBoundary::NotMigrated;
+    }
+
+    match ours("items") {
+        Some(items) if items.is_filtered => {
+            let outboxes = relations
+                .iter()
+                .filter(|relation| relation.relation == "wh_outbox");
+            let hidden = outboxes.filter(|outbox| !outbox.is_granted());
+            ServiceBoundary::Applies {
+                hidden_services: hidden.map(|outbox| outbox.schema.clone()).collect(),
+            }
+        }
+        Some(items) if items.has_row_security => ServiceBoundary::Bypassed,
+        _ => ServiceBoundary::Off,
     }
 }
 
@@ -269,6 +295,7 @@ fn add_relation_details(
             && relation.schema == "public"
             && relation.relation == DEAD_LETTERS;
         if is_own || is_shared_dead_letters {
+            capabilities.has_filtered_tables |= relation.is_filtered;
             capabilities
                 .unknown_objects
                 .extend(relation.unknown_objects());
@@ -298,6 +325,9 @@ struct CatalogRelation {
     is_usable: bool,
     is_readable: bool,
     is_insertable: bool,
+    has_row_security: bool,
+    /// Whether its row-level security applies to this role.
+    is_filtered: bool,
     columns: BTreeSet<String>,
     /// The columns that have a default or are NOT NULL.
     non_null_or_defaulted: BTreeSet<String>,
@@ -365,6 +395,8 @@ impl FromRow<'_, PgRow> for CatalogRelation {
             is_usable: row.try_get("usable")?,
             is_readable: row.try_get("readable")?,
             is_insertable: row.try_get("insertable")?,
+            has_row_security: row.try_get("secured")?,
+            is_filtered: row.try_get("filtered")?,
         })
     }
 }
@@ -388,6 +420,8 @@ mod tests {
             is_usable: true,
             is_readable: false,
             is_insertable: false,
+            has_row_security: false,
+            is_filtered: false,
             columns: BTreeSet::new(),
             non_null_or_defaulted: BTreeSet::new(),
             triggers: Vec::new(),

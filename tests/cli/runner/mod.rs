@@ -5,11 +5,15 @@ mod access;
 mod approved_repairs;
 mod cancel;
 mod confirmation;
+mod credit;
 mod deployment;
 mod failures;
 mod model;
+mod rejections;
+mod repair_facts;
 mod repairs;
 mod requests;
+mod service_boundary;
 mod untrusted;
 
 use sqlx::Connection;

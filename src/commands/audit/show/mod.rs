@@ -12,7 +12,7 @@ use super::row_changes::describe_changes;
 use crate::base::ids::IdSpace;
 use crate::base::text::counted;
 use crate::commands::operation::describe::{
-    describe_approval, describe_changed_pace, describe_pruning,
+    describe_approval, describe_changed_pace, describe_hidden_items, describe_pruning,
 };
 use crate::domain::change::ChangeAction;
 use crate::domain::sort_order::TimeOrder;
@@ -158,7 +158,10 @@ impl AuditShowArgs {
             }
 
             let hidden_count = self.count_matching(&row.operation) - row.items.len() as i64;
-            if hidden_count > 0 {
+            let progress = row.progress.as_ref();
+            if let Some(note) = progress.and_then(|progress| describe_hidden_items(id, progress)) {
+                notes.push(note);
+            } else if hidden_count > 0 {
                 let hidden = counted(hidden_count, "more item", "more items");
                 notes.push(format!(
                     "Operation {id} has {hidden}. Raise --items to see all."

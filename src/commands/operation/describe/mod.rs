@@ -318,6 +318,16 @@ pub fn approval_line(operation: &OperationProgress, layout: &Layout) -> Option<T
     Some(Text::data(sentence).toned(operation.glass_broken_at.map(|_| Tone::Warning)))
 }
 
+pub fn describe_hidden_items(id: Uuid, operation: &OperationProgress) -> Option<String> {
+    operation.has_hidden_items.then(|| {
+        let service = &operation.service;
+        format!(
+            "The items of operation {id} are hidden, because your role can't read service \
+             {service}."
+        )
+    })
+}
+
 pub fn describe_pruning(operation: Uuid, pruned: PruneSummary, layout: &Layout) -> String {
     format!(
         "The saved rows of {} of operation {operation} were pruned {} by operation {}.",

@@ -133,6 +133,9 @@ pub struct OperationProgress {
     /// Whether it is an open repair that has taken effect, or may have.
     #[sqlx(skip)]
     pub is_in_effect: bool,
+    /// Whether its items are hidden, because this role can't read its service.
+    #[sqlx(skip)]
+    pub has_hidden_items: bool,
     /// The actor who planned the operation.
     pub actor: String,
     /// The planner's database role.
@@ -250,11 +253,11 @@ pub async fn fetch_operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Ope
     let mut found: Option<OperationProgress> =
         tx.fetch_optional("read the operation", query).await?;
 
-    if let Some(operation) = &mut found
-        && operation.is_repair()
-        && operation.is_open()
-    {
-        operation.is_in_effect = repairs::is_in_effect(tx, id).await?;
+    if let Some(operation) = &mut found {
+        operation.has_hidden_items = tx.capabilities().hides_items_of(&operation.service);
+        if operation.is_repair() && operation.is_open() {
+            operation.is_in_effect = repairs::is_in_effect(tx, id).await?;
+        }
     }
     Ok(found)
 }

@@ -102,6 +102,8 @@ pub struct Migration {
 pub struct MigrationStatus {
     /// Whether schema `whizbang_operator` exists.
     pub schema_exists: bool,
+    /// The role that owns its tables, unless this role has its privileges.
+    pub other_owner: Option<String>,
     /// All migrations that whizbang or the database has, in their order.
     pub migrations: Vec<Migration>,
     /// Every Whizbang table of the database, with its schema, quoted.
@@ -199,6 +201,7 @@ pub async fn fetch_status(tx: &mut ReadTx<'_>) -> Result<MigrationStatus> {
 
     Ok(MigrationStatus {
         schema_exists: schemas.schema_exists,
+        other_owner: schemas.other_owner,
         migrations,
         whizbang_tables: schemas.whizbang_tables,
     })
@@ -208,6 +211,7 @@ pub async fn fetch_status(tx: &mut ReadTx<'_>) -> Result<MigrationStatus> {
 struct ExistingSchemas {
     schema_exists: bool,
     bookkeeping_exists: bool,
+    other_owner: Option<String>,
     whizbang_tables: Vec<String>,
 }
 

@@ -29,7 +29,8 @@ SELECT c.relnamespace::pg_catalog.regnamespace::text AS schema, c.relname::text 
        }'::name[]) THEN ARRAY(
            SELECT t.tgname FROM pg_catalog.pg_trigger AS t WHERE t.tgrelid = c.oid AND NOT t.tgisinternal
        ) END AS triggers,
-       c.reltuples, pg_catalog.has_table_privilege(c.oid, 'INSERT') AS insertable
+       c.reltuples, pg_catalog.has_table_privilege(c.oid, 'INSERT') AS insertable,
+       c.relrowsecurity AS secured, c.relrowsecurity AND pg_catalog.row_security_active(c.oid) AS filtered
 FROM pg_catalog.pg_class AS c
 WHERE c.relname = ANY ('{
     wh_outbox, wh_inbox, wh_inbox_state, wh_perspective_events, wh_perspective_cursors, wh_active_streams,
@@ -47,10 +48,10 @@ UNION ALL
 -- The service functions that whizbang adapts to.
 SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
        pg_catalog.has_schema_privilege(p.pronamespace, 'USAGE'), pg_catalog.has_function_privilege(p.oid, 'EXECUTE'),
-       NULL, NULL, NULL, false
+       NULL, NULL, NULL, false, false, false
 FROM pg_catalog.pg_proc AS p
 WHERE p.proname = ANY ('{
     wh_instance_may_claim, wh_role_is_held, wh_partition_map_is_valid,
     wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_drop_exhausted_inbox_rows,
-    erase_items, submit_request, cancel_operation
+    erase_items, submit_request, cancel_operation, refuse_decision_of_outsider
 }'::name[]);

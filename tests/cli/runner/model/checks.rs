@@ -11,11 +11,32 @@ const UNAPPROVED_SQL: &str = "
     FROM whizbang_operator.audit AS a
     JOIN whizbang_operator.operations AS o USING (operation_id)
     WHERE (a.body::jsonb -> 'by' ? 'begun' OR (a.body::jsonb ->> 'done')::int > 0)
-      AND NOT (o.action = 'reconcile' AND o.parameters -> 'holds' = '[]')
+      AND o.action <> 'runbook' AND NOT (o.action = 'reconcile' AND o.parameters -> 'holds' = '[]')
       AND NOT EXISTS (
           SELECT FROM whizbang_operator.audit AS earlier
-          WHERE earlier.operation_id = coalesce(o.parent_id, o.operation_id)
+          WHERE earlier.operation_id IN (o.parent_id, o.operation_id)
             AND earlier.sequence < a.sequence AND earlier.body::jsonb ->> 'decision' = 'approved')";
+
+/// The money of each saga, as the plan that began its repair showed it.
+const SHOWN_MONEY_SQL: &str = "
+    SELECT concat_ws(' ', r.saga_id, o.parameters #>> '{facts,amount}',
+                     o.parameters #>> '{facts,steps,0,details,0,value}') AS found
+    FROM whizbang_operator.repairs AS r
+    JOIN whizbang_operator.operations AS o USING (operation_id)";
+
+/// The plans of the job for a saga whose refund was rejected, and never approved.
+const REJECTED_AGAIN_SQL: &str = "
+    SELECT job.operation_id::text AS found
+    FROM whizbang_operator.operations AS job
+    JOIN whizbang_operator.operations AS o ON o.parameters -> 'revision' = job.parameters -> 'revision'
+        AND o.parameters -> 'saga_id' = job.parameters -> 'saga_id'
+    JOIN whizbang_operator.approvals AS a ON a.operation_id = o.operation_id
+    WHERE job.action = 'reconcile' AND job.parameters -> 'holds' <> '[]'
+    GROUP BY job.operation_id
+    HAVING bool_or(a.decision = 'rejected' AND a.decided_at < job.started_at - interval '1 second')
+       AND NOT EXISTS (SELECT FROM whizbang_operator.audit AS record
+                       WHERE record.body::jsonb ->> 'decision' = 'approved'
+                         AND record.body::jsonb #> '{parameters,saga_id}' = job.parameters -> 'saga_id')";
 
 /// The dead letters that were replayed more than once, or not as often as the audit log says.
 const MISCOUNTED_REPLAYS_SQL: &str = "
@@ -48,6 +69,14 @@ pub async fn assert_safety(world: &World) {
     let nothing = Vec::<String>::new();
     assert_eq!(find(world, UNAPPROVED_SQL).await, nothing);
     assert_eq!(find(world, MISCOUNTED_REPLAYS_SQL).await, nothing);
+    assert_eq!(find(world, REJECTED_AGAIN_SQL).await, nothing);
+
+    let paid = world.logged("paid");
+    let shown = find(world, SHOWN_MONEY_SQL).await;
+    assert!(
+        paid.iter().all(|money| shown.contains(money)),
+        "{paid:?} {shown:?}"
+    );
 
     // A script belongs to an operation that doesn't deny it.
     let admitting = sagas_with_operation_sql(
@@ -69,7 +98,8 @@ pub async fn assert_ended_truthfully(world: &World) {
     assert_eq!(world.open_operations().await, Vec::<String>::new());
     world.team.assert_audit_log_is_intact();
 
-    // Exactly one operation has the credit for each refund, and it is the one that began it.
+    // Exactly one operation has the credit for each refund. It is the one that began it, unless it
+    // says that it only confirmed a late one.
     let mut refunded = world.logged("refunded");
     refunded.sort();
     let credited = sagas_with_operation_sql("o.done > 0");
@@ -78,7 +108,8 @@ pub async fn assert_ended_truthfully(world: &World) {
     let credited_and_begun = sagas_with_operation_sql(
         "o.done > 0 AND EXISTS (
              SELECT FROM whizbang_operator.audit AS a
-             WHERE a.operation_id = o.operation_id AND a.body::jsonb -> 'by' ? 'begun')",
+             WHERE a.operation_id = coalesce((o.parameters ->> 'confirms')::uuid, o.operation_id)
+               AND a.body::jsonb -> 'by' ? 'begun')",
     );
     assert_eq!(find(world, &credited_and_begun).await, refunded);
 

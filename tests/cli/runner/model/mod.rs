@@ -1,23 +1,25 @@
 //! A model-based test of the lifecycle of operations.
 //!
-//! Requesters, an approver, runners and a nightly job act in a random order on three sagas and a
-//! bulk replay. A refund is a script that stands still while a gate is closed, so the other steps
-//! happen in the middle of it. Whatever the order:
+//! Requesters, an approver, runners, a nightly job and its runbook act in a random order on three
+//! sagas and a bulk replay. A refund is a script that waits while a gate is closed, so the other
+//! steps happen in the middle of it. Whatever the order:
 //!
 //! - Each effect happens at most once, and a signal other than SIGKILL never cuts one short.
-//! - Nothing runs that wasn't approved.
+//! - Nothing runs that wasn't approved, and a job doesn't ask again for what was rejected.
+//! - Nothing is paid on facts that nobody was shown.
 //! - Every operation reaches an end.
 //! - The audit log tells the truth.
 
 mod checks;
 mod world;
 
+use nix::sys::signal::Signal;
 use proptest::prelude::*;
 
 use self::world::{SAGA_COUNT, World};
 use crate::support::seeds::{generate, seeds};
 
-const STEP_COUNT: usize = 22;
+const STEP_COUNT: usize = 28;
 
 /// A step that acts on an operation picks one by an index into those that are open.
 #[derive(Clone, Copy, Debug)]
@@ -35,6 +37,16 @@ enum Step {
     /// Kills the runner, and starts another only if this is true.
     Kill(bool),
     Reconcile,
+    /// Runs the job as the step of a runbook.
+    StartRunbook,
+    /// Sends this signal to the runbook, if it is running.
+    StopRunbook(Signal),
+    /// Raises the amount of a saga, without any other change to it.
+    RaiseAmount(usize),
+    /// Captures the payment of a saga once more.
+    ChargeAgain(usize),
+    /// The settle time passes, so that the job fails the refunds that have not arrived.
+    Expire,
     ToggleGate,
     /// The service learns of the refunds, and ends their sagas.
     CatchUp,
@@ -53,7 +65,12 @@ fn step() -> impl Strategy<Value = Step> {
         2 => Just(Step::Deploy),
         3 => any::<bool>().prop_map(Step::Kill),
         2 => Just(Step::Reconcile),
-        1 => Just(Step::ToggleGate),
+        2 => Just(Step::StartRunbook),
+        1 => prop_oneof![Just(Signal::SIGTERM), Just(Signal::SIGKILL)].prop_map(Step::StopRunbook),
+        2 => (0..SAGA_COUNT).prop_map(Step::RaiseAmount),
+        2 => (0..SAGA_COUNT).prop_map(Step::ChargeAgain),
+        2 => Just(Step::Expire),
+        2 => Just(Step::ToggleGate),
         1 => Just(Step::CatchUp),
     ]
 }

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
 use serde_json::json;
+use sqlx::Connection;
 use tempfile::TempDir;
 
 use super::Step;
@@ -17,19 +18,24 @@ use crate::support::row::Row;
 pub const SAGA_COUNT: usize = 3;
 const DEAD_LETTER_COUNT: usize = 6;
 
-/// The exit codes of a requester: done, partly done, not approved, refused, and no runner.
-const EXPECTED_STATUSES: [i32; 5] = [0, 3, 5, 6, 8];
+/// The exit codes of a requester: done, too late, partly done, not approved, refused, and no runner.
+const EXPECTED_STATUSES: [i32; 6] = [0, 1, 3, 5, 6, 8];
+
+const RUNBOOK: &str = "reason = 'r'\nyes = true\n[[step]]\nname = 'job'\n\
+                       run = ['reconcile', 'checkout', '--apply', '--rate', '1000']";
 
 pub struct World {
     pub team: Team,
     approver: Role,
-    /// Has the gate, and the files `begun` and `refunded`, to which the script appends its saga.
+    /// Has the gate, and the files `begun` and `refunded`, to which the script appends its saga. It
+    /// also appends the file with the saga's current money to `paid`.
     dir: TempDir,
     /// The runner that accepts requests, if there is one.
     runner: Option<(Process, String)>,
     terminated_runners: Vec<Process>,
     /// The commands that may still be waiting for a script or a runner.
     commands: Vec<Process>,
+    runbooks: Vec<Process>,
     /// The operations whose cancellation or rejection was reported as successful.
     pub stopped_operations: Vec<String>,
 }
@@ -40,7 +46,7 @@ pub fn saga_id(index: usize) -> String {
 
 fn build_config(dir: &TempDir, job_repairs: bool) -> String {
     let script = format!(
-        r#"cd '{}' && echo "$1" >> begun
+        r#"cd '{}' && cat "$1" >> paid && echo "$1" >> begun
            while [ -e begun ] && [ ! -e gate ]; do sleep 0.05; done
            echo "$1" >> refunded"#,
         dir.path().display()
@@ -76,8 +82,13 @@ impl World {
             runner: None,
             terminated_runners: Vec::new(),
             commands: Vec::new(),
+            runbooks: Vec::new(),
             stopped_operations: Vec::new(),
         };
+        std::fs::write(world.dir.path().join("job.toml"), RUNBOOK).unwrap();
+        for saga in 0..SAGA_COUNT {
+            world.change_money(saga, "SELECT $1").await;
+        }
         world.start_runner().await;
         world
     }
@@ -110,7 +121,33 @@ impl World {
             Step::Cancel(index) => self.cancel(index).await,
             Step::Deploy => self.deploy().await,
             Step::Kill(is_replaced) => self.kill(is_replaced).await,
-            Step::Reconcile => self.run_in_background(self.job()).await,
+            Step::Reconcile => {
+                let job = self.run_in_background(self.job()).await;
+                self.commands.push(job);
+            }
+            Step::StartRunbook => {
+                let file = self.dir.path().join("job.toml");
+                let command = self.operator(&["runbook", file.to_str().unwrap()]);
+                let runbook = self.run_in_background(command).await;
+                self.runbooks.push(runbook);
+            }
+            Step::StopRunbook(signal) => {
+                for runbook in &mut self.runbooks {
+                    if runbook.running.is_running() {
+                        runbook.running.signal(signal);
+                    }
+                }
+            }
+            Step::RaiseAmount(saga) => {
+                let raise = "UPDATE checkouts SET amount = amount + 100 WHERE id = $1::uuid";
+                self.change_money(saga, raise).await;
+            }
+            Step::ChargeAgain(saga) => {
+                let charge =
+                    "INSERT INTO captures SELECT * FROM captures WHERE checkout = $1::uuid";
+                self.change_money(saga, charge).await;
+            }
+            Step::Expire => assert_expected(&self.impatient_job().run()),
             Step::ToggleGate => self.toggle_gate(),
             Step::CatchUp => self.catch_up().await,
         }
@@ -126,6 +163,9 @@ impl World {
         for command in self.commands.drain(..) {
             assert_expected(&command.running.wait());
         }
+        for runbook in self.runbooks.drain(..) {
+            runbook.running.wait();
+        }
         for runner in self.terminated_runners.drain(..) {
             runner.running.wait().expect_status(0);
         }
@@ -138,13 +178,7 @@ impl World {
         }
         self.catch_up().await;
 
-        // Without a timeout and a settle time, a repair that left no trace gets its verdict at
-        // once. Without a policy, the job starts nothing new.
-        let config = self.team.config.replace("repair = \"compensate\"", "");
-        self.team.config = config
-            .replace("\"1h\"", "\"1ms\"")
-            .replace("\"10m\"", "\"1ms\"");
-        self.job().run();
+        self.impatient_job().run();
 
         for id in self.open_operations().await {
             let cancel = self.operator(&["operation", "cancel", &id]);
@@ -173,14 +207,50 @@ impl World {
         self.operator(&["reconcile", "checkout", "--apply", "--rate", "1000"])
     }
 
+    /// Without a timeout and a settle time, a repair that left no trace gets its verdict at once.
+    /// Without a policy, the job starts nothing new.
+    fn impatient_job(&self) -> Whizbang {
+        let config = self.team.config.replace("repair = \"compensate\"", "");
+        let config = config
+            .replace("\"1h\"", "\"1ms\"")
+            .replace("\"10m\"", "\"1ms\"");
+        self.job().config(&config)
+    }
+
     async fn request(&mut self, args: &[&str]) {
         let command = self.team.change_command(args).args(["--yes"]);
-        self.run_in_background(command).await;
+        let request = self.run_in_background(command).await;
+        self.commands.push(request);
+    }
+
+    /// Changes a saga's money, and tells the script. It does nothing during a repair, because no
+    /// check can see a change between itself and the start of the script.
+    async fn change_money(&self, saga: usize, sql: &'static str) {
+        let id = saga_id(saga);
+        let mut connection = self.team.db.connect().await;
+        let mut tx = connection.begin().await.unwrap();
+
+        let lock_sql = "SELECT pg_try_advisory_xact_lock(hashtext('whizbang-cli'),
+                            hashtext('repair orders_svc checkout ' || $1))";
+        let lock = sqlx::query_scalar(lock_sql).bind(&id);
+        let is_locked: bool = lock.fetch_one(&mut *tx).await.unwrap();
+        if !is_locked {
+            return;
+        }
+
+        sqlx::query(sql).bind(&id).execute(&mut *tx).await.unwrap();
+        let money_sql = "SELECT concat_ws(' ', id, amount,
+                             (SELECT count(*) FROM captures WHERE checkout = id)) || E'\\n'
+                         FROM checkouts WHERE id = $1::uuid";
+        let money = sqlx::query_scalar(money_sql).bind(&id);
+        let money: String = money.fetch_one(&mut *tx).await.unwrap();
+        std::fs::write(self.dir.path().join(&id), money).unwrap();
+        tx.commit().await.unwrap();
     }
 
     /// Starts a command, and waits until it has ended, started a script or replayed a message, or
     /// is waiting for one of its role's slots.
-    async fn run_in_background(&mut self, command: Whizbang) {
+    async fn run_in_background(&self, command: Whizbang) -> Process {
         let signs_of_progress = async |world: &Self| {
             let replayed_sql = "SELECT coalesce(sum(done), 0)::bigint
                                 FROM whizbang_operator.operations WHERE action = 'replay'";
@@ -199,10 +269,10 @@ impl World {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
 
-        self.commands.push(Process {
+        Process {
             running,
             _home: command,
-        });
+        }
     }
 
     async fn decide(&mut self, verb: &str, index: usize) {
@@ -228,7 +298,8 @@ impl World {
             self.request(&["operation", "apply", &id]).await;
         } else {
             let apply = self.operator(&["operation", "apply", &id]);
-            self.run_in_background(apply).await;
+            let apply = self.run_in_background(apply).await;
+            self.commands.push(apply);
         }
     }
 

@@ -2,6 +2,7 @@
 
 mod failures;
 mod held_messages;
+mod late_effects;
 mod lifecycle;
 mod once;
 
