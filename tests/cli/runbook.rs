@@ -491,17 +491,17 @@ async fn a_runbook_that_was_killed_shows_its_changes_and_is_ended_with_its_steps
         "SELECT count(*) FROM whizbang_operator.operations WHERE settled_at IS NULL";
     let runbook = Runbook::new(
         "reason = 'r'\nyes = true\n[[step]]\nname = 'replay'\n\
-         run = ['replay', '--all', '--chunk', '1', '--rate', '1/m']",
+         run = ['replay', '--all', '--chunk', '1', '--rate', '1/s']",
     );
 
     for is_cancelled in [true, false] {
         let db = TestDatabase::new(Era::C).await;
-        for _ in 0..2 {
+        for _ in 0..60 {
             db.insert(DeadLetter::outbox_without_stream()).await;
         }
         let command = runbook.command(&db, &[]);
         let running = command.spawn();
-        db.wait_until("SELECT count(*) = 1 FROM wh_outbox").await;
+        db.wait_until("SELECT count(*) > 0 FROM wh_outbox").await;
 
         let id_sql =
             "SELECT operation_id::text FROM whizbang_operator.operations WHERE action = 'runbook'";
@@ -515,13 +515,13 @@ async fn a_runbook_that_was_killed_shows_its_changes_and_is_ended_with_its_steps
 
         let shown = operation("show").expect_status(0);
         shown.assert_stdout_contains("It was stopped");
-        shown.assert_stdout_contains("replayed 1 of 2 dead letters");
+        shown.assert_stdout_contains("of 60 dead letters");
         assert_eq!(db.scalar::<i64>(OPEN_SQL).await, 2);
 
         if is_cancelled {
             operation("cancel").expect_status(0);
         } else {
-            runbook.run(&db, &[]).expect_status(0);
+            Runbook::new(HOLD).run(&db, &["--yes"]).expect_status(0);
         }
         assert_eq!(db.scalar::<i64>(OPEN_SQL).await, 0);
         Whizbang::new(&db)

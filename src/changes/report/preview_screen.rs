@@ -374,7 +374,7 @@ fn describe_members(assessment: &Assessment, max_lines: usize) -> Vec<Entry> {
     [
         labelled("Types", Vec::from_iter(types)),
         labelled("Errors", errors.collect()),
-        labelled("Each", effects.collect()),
+        labelled("For each", effects.collect()),
     ]
     .into_iter()
     .flatten()

@@ -2,7 +2,6 @@
 
 use super::attempt::RepairSession;
 use super::history::RepairHistory;
-use crate::base::sentences::as_sentence;
 use crate::domain::saga::repair::{ParticipantAnswer, RepairFacts, steps_done, steps_duplicated};
 use crate::invocation::suggest::command;
 use crate::store::operator::repairs::RepairRefusal;
@@ -46,10 +45,7 @@ impl RepairSession<'_> {
 
         match self.describe_change(answers) {
             Some(change) => {
-                let why = format!(
-                    "The facts have changed since the repair was planned. {}",
-                    as_sentence(&change)
-                );
+                let why = format!("{change} since the repair was planned");
                 Err(RepairRefusal::new("moved", why))
             }
             None => Ok(()),

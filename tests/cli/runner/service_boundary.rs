@@ -44,7 +44,7 @@ async fn another_service_can_neither_read_nor_approve() {
     let operator = create_role_for(&db, SCHEMA, "", &[]).await;
     let outsider = create_role_for(&db, BILLING, "", &["--approver"]).await;
     let approver = create_role_for(&db, SCHEMA, "", &["--approver"]).await;
-    db.execute("INSERT INTO whizbang_operator.policy VALUES ('give-up', 'any', 0)")
+    db.execute("UPDATE whizbang_operator.policy SET over_items = 0 WHERE action = 'give-up'")
         .await;
 
     run(&operator, SCHEMA, "dlq hold --all --yes").expect_status(0);
@@ -127,8 +127,12 @@ async fn released_grants_keep_working_after_the_owner_has_migrated() {
     db.execute("CREATE SCHEMA billing; CREATE TABLE billing.wh_outbox (LIKE orders.wh_outbox)")
         .await;
     let (name, url) = db.create_role().await;
-    db.psql(&Release::FOURTH.grants("grants-operator.sql", &name))
-        .expect_status(0);
+    db.psql(
+        &Release::FOURTH
+            .grants("grants-operator.sql", &name)
+            .replace(SCHEMA, "orders"),
+    )
+    .expect_status(0);
     let operator = Role { name, url };
     let items_sql = "SELECT count(*)::text FROM whizbang_operator.items
                      JOIN whizbang_operator.operations USING (operation_id) WHERE action <> 'migrate'";

@@ -123,7 +123,7 @@ async fn a_compensation_warns_if_the_saga_could_be_completed_or_is_about_to_be()
         "r",
     ]);
     let mut terminal = compensate.spawn_on_terminal();
-    terminal.expect("every step succeeded");
+    terminal.expect("Every step succeeded");
     terminal.expect("[y/N]");
     terminal.send_line("n");
     terminal.finish().expect_status(5);

@@ -84,8 +84,8 @@ impl StepFacts {
     fn describe_change(&self, now: &Self) -> Option<String> {
         let probe = &self.probe;
         if self.answer != now.answer {
-            let (then, now) = (self.answer.label(), now.answer.label());
-            return Some(format!("the step {probe} was {then}, and is now {now}"));
+            let (then, now) = (Some(self.answer.label()), Some(now.answer.label()));
+            return Some(describe_change(&format!("the step {probe}"), then, now));
         }
 
         // A binding value that has appeared, such as a second capture, counts too.
@@ -99,8 +99,13 @@ impl StepFacts {
 
         binding.find_map(|ProbeDetail { name, .. }| {
             let (then, now) = (self.value(name), now.value(name));
-            (!is_same_value(then, now))
-                .then(|| describe_change(&format!("{probe}'s {name}"), then, now))
+            (!is_same_value(then, now)).then(|| {
+                describe_change(
+                    &format!("the value `{name}` of the step {probe}"),
+                    then,
+                    now,
+                )
+            })
         })
     }
 }
@@ -167,7 +172,7 @@ impl RepairFacts {
             facts.steps.iter().map(|step| step.probe.clone()).collect()
         };
         if probes(self) != probes(now) {
-            return Some("the saga has other probes now".to_owned());
+            return Some("the saga's probes have changed".to_owned());
         }
 
         let mut steps = self.steps.iter().zip(&now.steps);
@@ -176,8 +181,8 @@ impl RepairFacts {
 }
 
 fn describe_change(subject: &str, then: Option<&str>, now: Option<&str>) -> String {
-    let (then, now) = (then.unwrap_or("missing"), now.unwrap_or("missing"));
-    format!("{subject} was {then}, and is now {now}")
+    let (then, now) = (then.unwrap_or("nothing"), now.unwrap_or("nothing"));
+    format!("{subject} has changed from {then} to {now}")
 }
 
 #[cfg(test)]
@@ -217,22 +222,22 @@ mod tests {
             (
                 "900",
                 captured,
-                Some("the amount was 10 EUR, and is now 900 EUR"),
+                Some("the amount has changed from 10 EUR to 900 EUR"),
             ),
             (
                 "10",
                 json!({"durable": true, "captured": "520"}),
-                Some("charge's captured was 10, and is now 520"),
+                Some("the value `captured` of the step charge has changed from 10 to 520"),
             ),
             (
                 "10",
                 json!({"durable": true, "captured": "10", "refunded": "4"}),
-                Some("charge's refunded was missing, and is now 4"),
+                Some("the value `refunded` of the step charge has changed from nothing to 4"),
             ),
             (
                 "10",
                 json!({"durable": false, "captured": "10"}),
-                Some("the step charge was done, and is now not done"),
+                Some("the step charge has changed from done to not done"),
             ),
         ] {
             let change = planned.describe_change(&facts(amount, &output));
