@@ -98,7 +98,7 @@ enum RunMode {
     /// It asks the operator, and applies the change.
     AskAndApply,
     /// It applies a change that was confirmed elsewhere, with or without a preview.
-    ApplyConfirmed(Option<ConfirmedPreview>),
+    ApplyConfirmed(Option<Box<ConfirmedPreview>>),
 }
 
 impl RunMode {
@@ -107,7 +107,9 @@ impl RunMode {
             _ if flags.dry_run => Self::DryRun,
             ChangeRoute::ToRunner(_) => Self::Submit,
             _ if bulk.plan_only => Self::SavePlan,
-            ChangeRoute::Delegated(change) => Self::ApplyConfirmed(change.consent.preview.clone()),
+            ChangeRoute::Delegated(change) => {
+                Self::ApplyConfirmed(change.consent.preview.clone().map(Box::new))
+            }
             ChangeRoute::Direct => Self::AskAndApply,
         }
     }
@@ -153,7 +155,8 @@ pub async fn run(
         RunMode::AskAndApply => change.ask_and_apply(context).await,
         RunMode::ApplyConfirmed(preview) => {
             let named_ids = change.named_ids.unwrap_or_default();
-            let consent = Consent::given_elsewhere(verb, preview, named_ids);
+            let consent =
+                Consent::given_elsewhere(verb, preview.map(|preview| *preview), named_ids);
             change.apply(context, &consent).await
         }
     };

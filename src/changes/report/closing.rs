@@ -28,7 +28,7 @@ impl Subtotals {
         for (code, count) in codes {
             match code {
                 Some(code) if code == ObjectionCode::NotFound.name() => {
-                    subtotals.not_found += count
+                    subtotals.not_found += count;
                 }
                 Some(HANDED_OVER) => subtotals.handed_over += count,
                 _ => {}

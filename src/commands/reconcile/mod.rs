@@ -192,12 +192,7 @@ impl ReconcileArgs {
             refresh_findings(context, &definition, &service).await;
         }
         let status = report::print(context, run, &result, prober, RepairIntent::Apply)?;
-        if let Some(status) = context.store.progress().postponed_stop() {
-            return Err(
-                Error::new(status, "stopped after the repair that was in progress")
-                    .hint("the next run makes any others"),
-            );
-        }
+        fail_if_stopped(context)?;
         Ok(status)
     }
 
@@ -262,6 +257,17 @@ fn require_service(tx: &ReadTx<'_>, apply: bool) -> Result<String> {
     }
     capabilities.require_findings()?;
     Ok(capabilities.service.clone())
+}
+
+/// Fails with the exit status of a stop that was postponed for a repair.
+fn fail_if_stopped(context: &Context<'_>) -> Result<()> {
+    match context.store.progress().postponed_stop() {
+        Some(status) => Err(
+            Error::new(status, "stopped after the repair that was in progress")
+                .hint("the next run makes any others"),
+        ),
+        None => Ok(()),
+    }
 }
 
 fn unchecked_invariant_error(invariant: &str, error: Error) -> Error {

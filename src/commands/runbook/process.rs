@@ -101,11 +101,13 @@ impl StepLauncher {
         };
 
         tokio::select! {
-            () = timed_out => (),
-            () = self.progress.wait_for_postponed_stop() => {
-                process_id.into_iter().for_each(ask_to_stop);
-            }
+                   () = timed_out => (),
+                   () = self.progress.wait_for_postponed_stop() => {
+                       if let Some(id) = process_id {
+        ask_to_stop(id);
         }
+                   }
+               }
         tokio::time::sleep(self.grace_period).await;
     }
 

@@ -117,6 +117,14 @@ async fn closed_groups_never_hide_an_open_one(db: TestDatabase) {
     assert_eq!(list(&db, &["--status", "closed"]).len(), 4);
     run(&db, "dlq groups --limit 1 --wide").assert_stdout_contains("ledger is closed");
 
+    // A replay is never suggested for what somebody has put on hold.
+    insert(&db, TIMEOUT, json!({})).await;
+    run(&db, "dlq hold --all --reason r --yes").expect_status(0);
+    for line in ["dlq groups", "dlq groups --status on-hold"] {
+        assert!(!run(&db, line).stderr.contains("whizbang replay"), "{line}");
+    }
+    run(&db, "dlq groups").assert_stderr_contains("No dead letters need a decision.");
+
     let closed = run(&db, "dlq groups --status given-up").stdout;
     assert!(!closed.contains("(new)"), "{closed}");
     let report = run(&db, "dlq groups -o json").json();

@@ -87,7 +87,9 @@ impl DlqGroupsArgs {
         let filter = self.filter.clone().into_filter(&context.settings)?;
 
         let mut list = GroupList::default();
-        if context.console.layout().shows_screen() && filter.statuses.is_empty() && !self.work {
+        let shows_decisions =
+            context.console.layout().shows_screen() && filter.statuses.is_empty() && !self.work;
+        if shows_decisions {
             // A group counts those that will be retried too, because `--group` selects them.
             let undecided = DeadLetterFilter {
                 statuses: vec![
@@ -122,6 +124,12 @@ impl DlqGroupsArgs {
             list.keep_decisions(self.max_screen_rows(context.console.layout()));
             list.print_decisions(context, &filter).await?
         } else {
+            if shows_decisions && !list.rows.is_empty() && context.store.omissions().is_empty() {
+                context
+                    .console
+                    .note("No dead letters need a decision. These are the others.");
+                context.console.write_gap();
+            }
             list.print_all(context, &filter).await?
         };
         list.print_notes(context, &filter);

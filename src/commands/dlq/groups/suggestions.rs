@@ -99,8 +99,12 @@ impl<'a> GroupAdvisor<'a> {
             .iter()
             .filter(|(_, group)| group.is_open && count_transient(group) > 0)
             .collect();
+        // Somebody has decided about those on hold, and the service retries the others.
+        if transient.iter().all(|(_, group)| group.needs_decision == 0) {
+            return None;
+        }
+
         let selection = match transient[..] {
-            [] => return None,
             [(line, group)] if count_transient(group) == group.count => self.select_group(line),
             _ => {
                 let other_flags = self.flags.format_flags(&["--cause"]);
@@ -131,8 +135,7 @@ impl<'a> GroupAdvisor<'a> {
             }
 
             let purpose = "see why the transient ones would be skipped".to_owned();
-            let needs_decision = groups().any(|group| group.needs_decision > 0);
-            return needs_decision.then(|| (command!("replay {selection} --dry-run"), purpose));
+            return Some((command!("replay {selection} --dry-run"), purpose));
         }
 
         let purpose = match count {
@@ -195,7 +198,13 @@ impl<'a> GroupAdvisor<'a> {
         if count < group.count || self.flags.conditions_by_flag().contains_key("cause") {
             selection += &format!(" --cause {cause}");
         }
-        selection += " --status needs-decision";
+        // Another attempt by the service would fail too, so a hold until the fix prevents it.
+        let is_retried = group.needs_decision < group.count && self.is_count_exact;
+        selection += if cause == ErrorCause::NeedsAFix && is_retried {
+            " --status undecided"
+        } else {
+            " --status needs-decision"
+        };
 
         let letters = if group.needs_decision == group.count {
             count.to_string()

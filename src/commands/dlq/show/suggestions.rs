@@ -27,7 +27,8 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         ));
         steps.push((command!("dlq hold {id}"), "hold it until the fix"));
     }
-    if needs_decision && details.cause == Some(ErrorCause::Rejected) {
+    let is_left_to_operator = needs_decision || details.state == DeadLetterState::OnHold;
+    if is_left_to_operator && details.cause == Some(ErrorCause::Rejected) {
         let give_up = command!("dlq give-up {id}");
         steps.push((give_up, "give it up if the rejection is final"));
     }
@@ -39,10 +40,10 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         (_, None) | (Some(ErrorCause::Rejected), _) => {}
         (Some(ErrorCause::Transient), Some(step)) => steps.insert(0, step),
         (Some(ErrorCause::NeedsAFix), Some((replay, _))) => {
-            steps.push((replay, "run it again after a fix"))
+            steps.push((replay, "run it again after a fix"));
         }
         (Some(ErrorCause::CheckFirst), Some((replay, _))) => {
-            steps.push((replay, "run it again if it had no effect"))
+            steps.push((replay, "run it again if it had no effect"));
         }
         (Some(ErrorCause::Unknown) | None, Some(step)) => steps.push(step),
     }

@@ -195,7 +195,9 @@ impl ListedGroup {
             ..self.group.clone()
         };
         if group.classes.len() == 1 {
-            group.classes.values_mut().for_each(|only| *only = count);
+            for only in group.classes.values_mut() {
+                *only = count;
+            }
         }
 
         Some(Self {

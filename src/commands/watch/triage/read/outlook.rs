@@ -199,7 +199,7 @@ fn describe(assessment: &Assessment, action: ChangeAction, total: u64) -> Option
 
     match (refusal, judged - possible) {
         (Some(reason), count @ 1..) => {
-            sentences.push(format!("{count} would be skipped. {reason}"))
+            sentences.push(format!("{count} would be skipped. {reason}"));
         }
         _ if total == 1 => {
             let item = assessment.items.first()?;
