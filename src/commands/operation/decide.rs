@@ -1,6 +1,7 @@
 //! `whizbang operation approve` and `reject`: record an approver's decision on an operation.
 
 use clap::Args;
+use serde_json::json;
 use uuid::Uuid;
 
 use super::show::{fetch_open_operation, fetch_operation};
@@ -10,17 +11,20 @@ use crate::base::text::counted;
 use crate::changes::engine::bulk::{self, PlanOptions};
 use crate::changes::report::preview_screen::{ChangePreview, draw_warnings};
 use crate::changes::{self, OneStepChange, PromptPolicy, report};
+use crate::commands::saga::manual_repair::find_planned_saga;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::operation::ApprovalDecision;
+use crate::domain::saga::Saga;
+use crate::domain::saga::repair::SagaPosition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Mark, NextStep, Screen};
-use crate::sagas::repair::hold;
+use crate::sagas::repair::{RepairOptions, hold};
 use crate::session::context::Context;
 use crate::store::OperationSpec;
-use crate::store::operator::bulk::{OperationProgress, count_reserved};
+use crate::store::operator::bulk::{Attribution, OperationProgress, count_reserved};
 
 // Arguments of `operation approve` and `reject`.
 #[derive(Args, Clone, Debug)]
@@ -80,7 +84,14 @@ impl OperationDecideArgs {
         } else {
             remaining::draw_repair(&operation, context.console.layout())
         };
-        let plan = draw_plan(context, self.id, &operation, preview)?;
+        let mut plan = draw_plan(context, self.id, &operation, preview)?;
+        let mut saga = None;
+        if let Some(repair) = remaining::repair_to_make(&operation) {
+            saga = find_planned_saga(context, &repair).await;
+            plan.gap()
+                .append(draw_warnings(warn_if_outdated(&repair, saga.as_ref())));
+        }
+
         if will_prompt {
             change = change.screen(plan);
         } else {
@@ -90,7 +101,12 @@ impl OperationDecideArgs {
         change
             .prompt(prompt)
             .run(context, async |context, spec| {
-                record_decision(context, spec, digest, decision).await
+                // A rejection holds until the saga moves on from where it is now.
+                let mut by = bulk::attribution(spec);
+                if let Some(saga) = &saga {
+                    by = by.with_field("saga", json!(SagaPosition::of(saga)));
+                }
+                record_decision(context, spec, &by, digest, decision).await
             })
             .await
     }
@@ -113,6 +129,17 @@ fn draw_plan(
         plan.gap().append(draw_warnings(warnings));
     }
     Ok(plan)
+}
+
+/// Warns if the facts in the plan of a repair are not, or may not be, the current ones.
+fn warn_if_outdated(repair: &RepairOptions, saga: Option<&Saga>) -> Option<String> {
+    let Some(saga) = saga else {
+        return Some("The saga could not be read, so these facts may be out of date.".to_owned());
+    };
+    let change = repair.describe_saga_change(saga)?;
+    Some(format!(
+        "This plan can't be applied, because {change} since it was made."
+    ))
 }
 
 /// Names what a rejected operation leaves on hold, which an approver has no privilege to release.
@@ -143,6 +170,7 @@ async fn warn_about_holds(
 async fn record_decision(
     context: &mut Context<'_>,
     spec: &OperationSpec,
+    by: &Attribution,
     digest: &str,
     decision: ApprovalDecision,
 ) -> Result<Conclusion> {
@@ -158,10 +186,7 @@ async fn record_decision(
                 .await?
         }
     };
-    context
-        .store
-        .decide(spec, &bulk::attribution(spec), digest, decision)
-        .await?;
+    context.store.decide(spec, by, digest, decision).await?;
 
     let operation = fetch_operation(context, id).await?;
     let is_requested = operation.is_requested();
@@ -197,7 +222,11 @@ async fn record_decision(
         context.console.note(&sentence);
     }
 
-    if decision == ApprovalDecision::Approved && !is_requested {
+    let may_apply = context
+        .store
+        .read_without_service(async |tx| Ok(tx.capabilities().may_record_operations))
+        .await?;
+    if decision == ApprovalDecision::Approved && !is_requested && may_apply {
         let apply = NextStep::new(&command!("operation apply {id}"), "apply it");
         context.console.suggest_in_any_format(apply);
     }

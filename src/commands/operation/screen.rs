@@ -6,9 +6,10 @@ use super::describe::terms::OperationTerms;
 use super::describe::{OperationFacts, approval_line, format_when};
 use crate::base::text::counted;
 use crate::commands::saga::repair_screen;
+use crate::error::ExitStatus;
 use crate::invocation::suggest::command;
-use crate::output::format::{Entry, Layout, Screen, Text};
-use crate::store::operator::audit::AuditedOperation;
+use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
+use crate::store::operator::audit::{AuditedItem, AuditedOperation};
 use crate::store::operator::bulk::OperationProgress;
 
 /// Draws who did what and why, and how far the operation has got.
@@ -68,6 +69,38 @@ pub(super) fn draw_plan(
         .indented(|screen| {
             screen.entries(plan_fields(operation, terms).chain(items));
         });
+    screen
+}
+
+/// Lists the steps of a runbook that has ended. One that failed may still have made changes.
+pub(super) fn draw_steps(steps: &[AuditedItem]) -> Screen {
+    let entry = |step: &AuditedItem| {
+        let exit_code = step
+            .after
+            .as_ref()
+            .and_then(|after| after["exit_code"].as_u64());
+        let is = |status: ExitStatus| exit_code == Some(status as u64);
+        let (mark, result) = match (step.result.as_str(), exit_code) {
+            ("done", _) => (Mark::Done, "done".to_owned()),
+            ("skipped", _) => (Mark::Bullet, "skipped".to_owned()),
+            ("pending", _) => (Mark::Bullet, "not run".to_owned()),
+            _ if is(ExitStatus::Interrupted) => (Mark::Failed, "interrupted".to_owned()),
+            _ if is(ExitStatus::Timeout) => (Mark::Failed, "timed out".to_owned()),
+            (_, Some(code)) => (Mark::Failed, format!("exit code {code}")),
+            (_, None) => (Mark::Failed, "failed".to_owned()),
+        };
+        let message = Text::data(step.message.as_deref().unwrap_or_default());
+        Entry::marked(mark, Text::data(&step.requested_id))
+            .cell(result)
+            .cell(message.toned(Tone::Muted))
+    };
+
+    let mut screen = Screen::default();
+    if !steps.is_empty() {
+        screen.heading("Steps").indented(|list| {
+            list.entries(steps.iter().map(entry));
+        });
+    }
     screen
 }
 

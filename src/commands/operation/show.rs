@@ -21,6 +21,7 @@ use crate::flags::reason::ChangeArgs;
 use crate::input::audit_text::AuditText;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
+use crate::store::ReadTx;
 use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::operator::bulk::{self, OperationProgress};
 use crate::store::operator::outcomes::fetch_item_fates;
@@ -94,7 +95,7 @@ async fn show_runbook(
     operation: &OperationProgress,
 ) -> Result<()> {
     let shows_screen = context.console.layout().shows_screen();
-    if operation.matched > 0 || !shows_screen {
+    if !shows_screen {
         report::report_recorded(context, id, &operation.action, operation.tally()).await?;
     }
 
@@ -102,17 +103,19 @@ async fn show_runbook(
         parent: Some(id),
         ..OperationFilter::default()
     };
-    let changes = context
-        .store
-        .read_without_service(async |tx| {
-            audit::list(tx, &filter, TimeOrder::Oldest, None, i64::MAX).await
-        })
-        .await?;
+    let read = async |tx: &mut ReadTx<'_>| {
+        let include_bodies = false;
+        let steps = audit::fetch_items(tx, id, i64::MAX, include_bodies, &[]).await?;
+        let changes = audit::list(tx, &filter, TimeOrder::Oldest, None, i64::MAX).await?;
+        Ok((steps, changes))
+    };
+    let (steps, changes) = context.store.read_without_service(read).await?;
 
     let ids = changes.iter().map(|change| change.operation_id);
     context.console.abbreviate(IdSpace::Operations, ids);
     let screen = screen::draw_changes_of_steps(&changes, context.console.layout());
     if shows_screen {
+        context.console.show(&screen::draw_steps(&steps))?;
         context.console.show(&screen)?;
     } else {
         context.console.show_before_prompt(&screen);

@@ -13,6 +13,7 @@ use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::commands::invariant::check::check_and_record;
 use crate::domain::change::ItemResult;
 use crate::domain::invariant::{InvariantSeverity, RepairPolicy, Violation};
+use crate::domain::saga::call::ProbeAnswer;
 use crate::domain::saga::ledger::{self, LedgerDifference, ProviderLedger};
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
@@ -152,6 +153,22 @@ impl SagaCase {
             })
             .collect();
         (!sentences.is_empty()).then(|| sentences.join(" "))
+    }
+
+    /// Gives the values that a repair is bound to, if there are any: `payment: captured 62.24`.
+    pub fn describe_details(&self) -> Option<String> {
+        let describe = |reply: &ParticipantAnswer| {
+            let binding = reply.details.iter().filter(|detail| detail.is_binding);
+            let mut parts: Vec<String> = binding.map(ToString::to_string).collect();
+            if reply.answer == ProbeAnswer::Repeated {
+                parts.insert(0, reply.answer.label().to_owned());
+            }
+            (!parts.is_empty()).then(|| format!("{}: {}", reply.probe, parts.join(", ")))
+        };
+
+        let done = self.answers.iter().filter(|reply| reply.answer.is_done());
+        let steps: Vec<String> = done.filter_map(describe).collect();
+        (!steps.is_empty()).then(|| steps.join("  "))
     }
 
     /// An open repair that a job can resume.

@@ -8,14 +8,12 @@ use crate::base::text::counted;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion};
 use crate::changes::{reason_before_preview, resolve_reason};
 use crate::domain::change::ChangeAction;
+use crate::domain::saga::Saga;
 use crate::domain::saga::repair::{RepairProposal, SagaRepair};
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::format::{Entry, Screen, Text, Tone};
 use crate::session::context::Context;
-
-/// How many sagas to name for each kind of work. It is also the default of `--max-repairs`.
-const MAX_LISTED_SAGAS: usize = 10;
 
 /// The work of one run.
 pub(super) struct RepairPreview<'c> {
@@ -70,10 +68,10 @@ impl RepairPreview<'_> {
         }
         let entries = groups.into_iter().map(|((verb, effect), cases)| {
             let mut details = vec![effect];
-            let listed = cases.iter().take(MAX_LISTED_SAGAS);
-            details.extend(listed.map(|case| case.saga_id.clone()));
-            if cases.len() > MAX_LISTED_SAGAS {
-                details.push(format!("and {} more", cases.len() - MAX_LISTED_SAGAS));
+            for case in &cases {
+                let money = case.saga.as_ref().and_then(Saga::money);
+                let parts = [Some(case.saga_id.clone()), money, case.describe_details()];
+                details.push(Vec::from_iter(parts.into_iter().flatten()).join("  "));
             }
 
             Entry::new(format!("{verb} {}", cases.len()))

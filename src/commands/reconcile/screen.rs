@@ -185,8 +185,16 @@ fn add_cases(list: &mut Screen, standing: CaseStanding, cases: &[&SagaCase]) {
             .flatten()
             .collect();
 
+        let is_new_repair = matches!(
+            standing,
+            CaseStanding::Proposed(_) | CaseStanding::Repaired(Some(_))
+        );
+        let details = case.describe_details().filter(|_| is_new_repair);
+
         // Details begin under the second cell, where a whole id would leave them no room.
-        Entry::new(Text::data(cells.join("  "))).details(explain(standing, case))
+        Entry::new(Text::data(cells.join("  ")))
+            .details(explain(standing, case))
+            .details(details.map(Text::data))
     }));
 }
 

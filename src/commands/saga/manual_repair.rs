@@ -17,7 +17,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::parse_id_argument;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
-use crate::invocation::suggest::command;
+use crate::invocation::suggest::{command, quote};
 use crate::output::format::{Layout, NextStep};
 use crate::sagas::findings::record_failed_compensations;
 use crate::sagas::probe::Prober;
@@ -254,6 +254,17 @@ fn describe_change(
         .precondition(precondition)
 }
 
+/// Reads the saga of a stored plan as it is now, if this role and its configuration can.
+pub async fn find_planned_saga(context: &mut Context<'_>, options: &RepairOptions) -> Option<Saga> {
+    let flags = SagaFlags::from(options.saga.as_str());
+    let definitions = flags.load_definitions(context, Some(SagaSource::Configured));
+    let definitions = definitions.await.ok()?;
+
+    let ids = SagaIds::from(options.saga_id.as_str());
+    let mut matches = sources::find(context, &definitions, &ids).await.ok()?;
+    matches.sagas.pop().map(|found| found.saga)
+}
+
 /// Continues the stored operation of a repair.
 ///
 /// Fails with [`ExitStatus::Conflict`] if the saga or the participants' answers have changed since
@@ -316,10 +327,21 @@ async fn finish(
     let id = report.operation_id;
     if report.is_open && report.outcome.result == ItemResult::Skipped {
         let message = format!("nothing was changed: {}", report.outcome.message);
-        return Err(Error::conflict(message).hint(format!(
+        let mut error = Error::conflict(message).hint(format!(
             "the operation stays open in case that changes. To end it, run {}",
             command!("operation cancel {id}")
-        )));
+        ));
+        if report.outcome.code.as_deref() == Some("moved") {
+            let saga_id = quote(&report.outcome.requested_id);
+            let preview = match action {
+                ChangeAction::Complete => command!("saga complete {saga_id} --dry-run"),
+                _ => command!("saga compensate {saga_id} --dry-run"),
+            };
+            error = error.hint(format!(
+                "to plan it on the current facts, start with {preview}"
+            ));
+        }
+        return Err(error);
     }
 
     let service = context

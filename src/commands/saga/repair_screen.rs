@@ -104,9 +104,7 @@ fn step_entries(steps: &[StepFacts], layout: &Layout) -> Vec<Entry> {
         };
 
         let mut parts = vec![step.answer.label().to_owned()];
-        for detail in &step.details[..shown_count] {
-            parts.push(format!("{} {}", detail.name, detail.value));
-        }
+        parts.extend(step.details[..shown_count].iter().map(ToString::to_string));
         if shown_count < step.details.len() {
             let hidden_count = step.details.len() - shown_count;
             parts.push(format!(

@@ -17,9 +17,8 @@ impl RepairSession<'_> {
             return Err(RepairRefusal::new("other-repair", why));
         }
 
-        let planned = self.operation.options.revision.as_ref();
-        if planned.is_some_and(|planned| *planned != self.task.saga.revision()) {
-            let why = "the saga has changed since the repair was planned";
+        if let Some(change) = self.operation.options.describe_saga_change(self.task.saga) {
+            let why = format!("{change} since the repair was planned");
             return Err(RepairRefusal::new("moved", why));
         }
 

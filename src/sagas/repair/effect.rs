@@ -10,6 +10,7 @@ use crate::domain::saga::repair::RepairEffect;
 use crate::error::{Error, ExitStatus};
 use crate::sagas::process::{self, CommandResult, Termination};
 use crate::session::context::Context;
+use crate::settings::PARENT_OPERATION;
 use crate::store::operator::repairs::RepairAttempt;
 use crate::store::{OperationSpec, UnfinishedWork};
 
@@ -89,7 +90,8 @@ async fn run_command(
         () = progress.wait_for_postponed_stop() => (),
     }
 
-    if context.console.is_interactive() {
+    // The step of a runbook has no terminal of its own, but shares that of the runbook.
+    if context.console.is_interactive() || context.env.var(PARENT_OPERATION).is_some() {
         context
             .console
             .warn("waiting for the repair's command to finish (press Ctrl-C again to kill it)");

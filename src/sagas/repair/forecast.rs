@@ -178,6 +178,9 @@ pub fn find_warnings(
     let mut warnings = Vec::new();
     if task.repair == SagaRepair::Compensate {
         let is_all_done = first_unproved_answer(answers).is_none();
+        // A job's policy has already chosen between the two repairs.
+        let could_complete = task.definition.complete.is_some()
+            && matches!(task.initiator, RepairInitiator::Person { .. });
         warnings.extend(
             match task.definition.status(task.saga) {
                 SagaStatus::Succeeded => {
@@ -186,7 +189,7 @@ pub fn find_warnings(
                 SagaStatus::Ended if is_all_done => {
                     Some("The saga has ended and every step is done, so it may have succeeded.")
                 }
-                SagaStatus::Running if is_all_done && task.definition.complete.is_some() => {
+                SagaStatus::Running if is_all_done && could_complete => {
                     Some("Every step succeeded, so consider `saga complete` instead.")
                 }
                 _ => None,

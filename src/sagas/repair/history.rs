@@ -40,6 +40,22 @@ pub struct RepairOperation {
     pub(super) awaits: bool,
 }
 
+impl RepairOperation {
+    /// Whether this is a job's plan that takes the place of an older one with other facts.
+    pub(super) fn replaces(&self, plan: &Self) -> bool {
+        let facts = self.options.facts.as_ref();
+        let has_other_facts = plan.options.revision != self.options.revision
+            || facts.is_some_and(|facts| plan.options.describe_change(facts).is_some());
+
+        [self, plan]
+            .iter()
+            .all(|operation| operation.action == ChangeAction::Reconcile)
+            && plan.is_own
+            && plan.id < self.id
+            && has_other_facts
+    }
+}
+
 impl RepairHistory {
     pub async fn fetch(
         context: &mut Context<'_>,
@@ -162,12 +178,33 @@ impl RepairHistory {
         let plans = plans.filter(|plan| !plan.has_begun && Some(plan.id) != continued);
 
         let warning = |plan: &RepairOperation| {
-            format!(
-                "Operation {} is already planned to {} this saga. Only one of the two can run.",
-                plan.id, plan.options.repair
-            )
+            let (id, repair) = (plan.id, &plan.options.repair);
+            match plan.options.describe_change(facts) {
+                Some(change) => {
+                    format!("Operation {id} can no longer {repair} this saga, because {change}.")
+                }
+                None => format!(
+                    "Operation {id} is already planned to {repair} this saga. Only one of the two \
+                     can run."
+                ),
+            }
         };
         plans.map(warning).collect()
+    }
+
+    /// The other plans for the same repair that have not begun.
+    pub(super) fn rivals_of(&self, own: &RepairOperation) -> Vec<RepairOperation> {
+        let is_rival = |plan: &&RepairOperation| {
+            plan.id != own.id
+                && plan.options.repair == own.options.repair
+                && !plan.has_begun
+                && self.repair_of(plan.id).is_none()
+        };
+        self.open_operations
+            .iter()
+            .filter(is_rival)
+            .cloned()
+            .collect()
     }
 
     /// The open operation that the task continues instead of starting one of its own.

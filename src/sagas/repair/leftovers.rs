@@ -131,6 +131,26 @@ impl RepairSession<'_> {
     }
 }
 
+/// Cancels a plan that can no longer run, so that it doesn't wait for an approver indefinitely.
+pub(super) async fn cancel_obsolete_plan(
+    context: &mut Context<'_>,
+    plan: &RepairOperation,
+    successor: &OperationSpec,
+) {
+    let spec = OperationSpec {
+        operation_id: plan.id,
+        action: plan.action,
+        reason: format!("operation {} has taken its place", successor.operation_id),
+        ..successor.clone()
+    };
+
+    // This fails if it has just ended. Otherwise it stays in `operation list`, which is harmless.
+    let _ = context
+        .store
+        .cancel_operation(&spec, &attribution(&spec))
+        .await;
+}
+
 /// The refusal for an operation that stopped, and whose repair a later one has tried or will try.
 pub(super) fn superseded_refusal() -> RepairRefusal {
     let why = "it was interrupted, and a later operation has taken its place";

@@ -20,6 +20,7 @@ mod result;
 mod stop;
 mod task;
 
+use self::leftovers::cancel_obsolete_plan;
 use uuid::Uuid;
 
 use self::attempt::RepairSession;
@@ -97,6 +98,12 @@ pub async fn run(
         return Ok(refuse(RepairRefusal::new("moved", why)));
     };
 
+    // A job runs every night, and must not collect plans whose facts are out of date.
+    let rivals = history.rivals_of(&operation);
+    for plan in rivals.iter().filter(|plan| operation.replaces(plan)) {
+        cancel_obsolete_plan(context, plan, spec).await;
+    }
+
     if operation.awaits {
         if matches!(task.initiator, RepairInitiator::Person { .. }) {
             return Err(approver::awaiting_approval_error(id, spec.action.name()));
@@ -118,7 +125,14 @@ pub async fn run(
     };
     let report = session.run(context, history, prober).await;
     progress.set_unfinished(None);
-    report
+
+    let report = report?;
+    if report.state == Some(RepairState::Done) {
+        for plan in &rivals {
+            cancel_obsolete_plan(context, plan, spec).await;
+        }
+    }
+    Ok(report)
 }
 
 /// Locks the saga for the whole attempt. This keeps other sessions out, and proves to the next

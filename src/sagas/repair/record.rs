@@ -12,6 +12,7 @@ use crate::domain::audit_record::{AroundEffect, RepairRecord};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::objection::Warning;
+use crate::domain::saga::Saga;
 use crate::domain::saga::repair::{
     ParticipantAnswer, RepairFacts, RepairForecast, RepairKey, RepairResult, RepairState,
     SagaRepair, StepFacts,
@@ -68,6 +69,22 @@ impl RepairOptions {
     /// Describes how `facts` differ from those of the plan, if it has any.
     pub(super) fn describe_change(&self, facts: &RepairFacts) -> Option<String> {
         self.facts.as_ref()?.describe_change(facts)
+    }
+
+    /// Describes how the saga itself has changed since the plan, if it has.
+    pub fn describe_saga_change(&self, saga: &Saga) -> Option<String> {
+        let change = self.facts.as_ref().and_then(|planned| {
+            let steps = planned.steps.clone();
+            planned.describe_change(&RepairFacts {
+                steps,
+                ..RepairFacts::new(saga, &[])
+            })
+        });
+        let is_revised = self
+            .revision
+            .as_ref()
+            .is_some_and(|planned| *planned != saga.revision());
+        change.or_else(|| is_revised.then(|| "the saga has changed".to_owned()))
     }
 
     /// The warning for a plan that is not bound to an amount.
@@ -167,7 +184,10 @@ fn build_outcome(task: &RepairTask<'_>, key: &RepairKey, attempted: &AttemptResu
         (None, None) => String::new(),
     };
     if let Some((actor, operation)) = &attempted.made_by {
-        message += &format!(" The repair itself was made by {actor} in operation {operation}.");
+        message = format!(
+            "Nothing was run again. The repair was made by {actor} in operation {operation}. \
+             {message}"
+        );
     }
 
     ItemOutcome {

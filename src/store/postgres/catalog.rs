@@ -50,6 +50,8 @@ pub struct Capabilities {
     pub has_operation_lifecycle: bool,
     /// This role may call `cancel_operation`, which needs no write privilege.
     pub may_cancel_operations: bool,
+    /// This role may record changes of its own.
+    pub may_record_operations: bool,
     /// This role may read the operation records.
     pub operations_readable: bool,
     /// Our schema has `requests`, and this role may read it.

@@ -217,6 +217,8 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
         has_operation_lifecycle: exists("cancel_operation()"),
         service_boundary: find_service_boundary(relations),
         may_cancel_operations: may_use("cancel_operation()"),
+        may_record_operations: find("operations")
+            .is_some_and(|operations| operations.is_insertable),
         operations_readable: may_use("operations") && may_use("items"),
         requests_readable: may_use("requests"),
         job_states_readable: may_use("notifications"),

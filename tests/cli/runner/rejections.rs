@@ -14,6 +14,8 @@ async fn team_after_rejection() -> (Team, String) {
     let team = Team::for_database(db, &config).await;
 
     change(&team, &["saga", "compensate", &id]).expect_status(5);
+    // The rejection is about the saga as it is then, and not as it was planned.
+    team.db.execute("UPDATE checkouts SET version = 4").await;
     decide(&team, "reject").await;
     (team, id)
 }
@@ -47,7 +49,13 @@ async fn a_rejection_holds_until_the_saga_changes() {
     job.assert_stdout_contains("it shipped");
     assert_eq!(team.count_rows("refunds").await, 0);
 
-    team.db.execute("UPDATE checkouts SET version = 4").await;
+    team.db
+        .execute("UPDATE checkouts SET updated_at = now()")
+        .await;
+    run_job(&team);
+    assert_eq!(team.count_rows("refunds").await, 0);
+
+    team.db.execute("UPDATE checkouts SET version = 5").await;
     run_job(&team);
     assert_eq!(team.count_rows("refunds").await, 1);
 }
@@ -65,4 +73,8 @@ async fn a_new_request_warns_and_only_its_approval_ends_the_rejection() {
     decide(&team, "approve").await;
     run_job(&team);
     assert_eq!(team.count_rows("refunds").await, 1);
+
+    // The approved plan has nothing left to do.
+    let open = "whizbang_operator.operations WHERE settled_at IS NULL";
+    assert_eq!(team.count_rows(open).await, 0);
 }

@@ -3,8 +3,9 @@
 use serde_json::Value;
 
 use super::{Team, create_role};
-use crate::saga::repair::{database_with_checkout, sql_compensation_config};
+use crate::saga::repair::{database_with_checkout, repair_operations, sql_compensation_config};
 use crate::support::command::{Output, Whizbang};
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 /// A team whose probe also returns these columns. Returns the saga's id too.
@@ -168,4 +169,50 @@ async fn the_plan_of_an_earlier_version_applies_with_a_warning() {
 
     output.assert_stderr_contains("earlier version stored this plan without the amount");
     assert_eq!(team.count_rows("refunds").await, 1);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn an_approver_is_told_that_the_plan_is_out_of_date() {
+    let (team, id) = team_with_details("PAID", "sum(amount) AS captured").await;
+    let _runner = team.start_runner().await;
+    let operation = team.approved_compensation(&id).await;
+    team.db.execute("UPDATE checkouts SET amount = 900").await;
+
+    let approver = create_role(&team.db, &team.config, &["--approver"]).await;
+    let decision = ["operation", "reject", &operation, "--reason", "r"];
+    let review = team.command(&approver, &decision).run();
+
+    review.assert_stderr_contains("the amount has changed from 12.50 EUR to 900 EUR");
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_job_shows_the_details_and_replaces_its_plan_if_they_change() {
+    let (mut team, id) = team_with_details("PAID", "sum(amount) AS captured").await;
+    team.config = team
+        .config
+        .replace("settle =", "repair = 'compensate'\nsettle =");
+    team.db
+        .insert(Row::outbox().stream(id.parse().unwrap()))
+        .await;
+    team.db
+        .execute("INSERT INTO whizbang_operator.policy VALUES ('any', 'any', 0)")
+        .await;
+    let job = || operator(&team, &["reconcile", "checkout", "--apply"]);
+
+    let mut prompt = job().spawn_on_terminal();
+    prompt.expect("payment: captured 12.50");
+    prompt.expect("[y/N]");
+    prompt.send_line("y");
+    prompt.finish().expect_status(3);
+
+    team.db.execute("UPDATE captures SET amount = 510").await;
+    job()
+        .run()
+        .assert_stderr_contains("has changed from 12.50 to 510");
+    assert_eq!(
+        repair_operations(&team.db).await,
+        ["reconcile cancelled 0", "reconcile awaiting-approval 0"]
+    );
 }

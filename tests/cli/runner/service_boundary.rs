@@ -64,6 +64,8 @@ async fn another_service_can_neither_read_nor_approve() {
     record.assert_stderr_contains("your role can't read service");
     run(&outsider, BILLING, &format!("operation show {hold}")).expect_status(9);
     run(&outsider, BILLING, "audit verify").expect_status(0);
+    let doctor = run(&operator, SCHEMA, "doctor");
+    assert!(!doctor.stdout.contains("BYPASSRLS"), "{doctor:?}");
 
     run(&operator, SCHEMA, "dlq give-up --all --yes").expect_status(5);
     let decide_sql = "SELECT whizbang_operator.decide_operation(operation_id, plan_digest,

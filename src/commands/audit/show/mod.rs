@@ -126,6 +126,12 @@ impl AuditShowArgs {
         if let Some(id) = undoable_id {
             context.suggest(&command!("undo {id}"), "undo it");
         }
+        if let [OperationRow { operation, .. }] = &rows[..]
+            && operation.action == ChangeAction::Runbook.name()
+        {
+            let show = command!("operation show {}", operation.operation_id);
+            context.suggest(&show, "see what its steps changed");
+        }
 
         Ok(warn_about_unknown_ids(
             context,
@@ -305,6 +311,7 @@ async fn fetch_progress(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Operatio
 fn undoable_change(operations: &[RecordedOperation]) -> Option<Uuid> {
     let changes: Vec<&AuditedOperation> = operations
         .iter()
+        .filter(|recorded| !recorded.items.is_empty())
         .map(|recorded| &recorded.operation)
         .filter(|operation| operation.action != ChangeAction::Look.name())
         .collect();

@@ -139,10 +139,8 @@ impl OperationFacts<'_> {
 
         let what = match (self.tally.done, self.state) {
             _ if self.is_view() => format!("{} {}", words.past, words.count(self.viewed_count())),
-            // A runbook records its steps only at its end.
-            _ if self.action == ChangeAction::Runbook.name() && matched == 0 => {
-                "started a runbook".to_owned()
-            }
+            // A runbook can change things without finishing a step.
+            (0, _) if self.action == ChangeAction::Runbook.name() => "started a runbook".to_owned(),
             (
                 0,
                 OperationState::AwaitingApproval

@@ -98,6 +98,13 @@ impl OperationTerms {
             ("finished", _) => self.add("Only", "dead letters that were requeued or given up"),
             ("preview", Value::String(text)) if text.is_empty() => {}
             ("preview", text) => self.add("Preview", format_value(text)),
+            ("steps", Value::Array(steps)) => {
+                let names: Vec<&str> = steps
+                    .iter()
+                    .filter_map(|step| step["step"].as_str())
+                    .collect();
+                self.add("Steps", names.join(", "));
+            }
             ("holds", ids) => self.add("Holds messages", format_value(ids)),
             ("quarantine", stream) => self.add("Stream", format_value(stream)),
             ("sagas", names) => self.add("Sagas checked", format_value(names)),

@@ -10,11 +10,13 @@ use crate::base::text::{first_chars, split_words};
 const MAX_DETAILS: usize = 40;
 const MAX_VALUE_CHARS: usize = 100;
 
-/// Words in the name of a value that measures time or identifies the call.
-const TRANSIENT_WORDS: [&str; 24] = [
+/// Words in the name of a value that measures time, or that is about the call itself.
+const TRANSIENT_WORDS: &[&str] = &[
     "age",
     "ago",
     "at",
+    "attempt",
+    "attempts",
     "date",
     "days",
     "duration",
@@ -24,10 +26,16 @@ const TRANSIENT_WORDS: [&str; 24] = [
     "hours",
     "id",
     "latency",
+    "limit",
     "millis",
     "minutes",
     "ms",
     "now",
+    "quota",
+    "ratelimit",
+    "requests",
+    "retries",
+    "retry",
     "seconds",
     "secs",
     "since",
@@ -39,10 +47,13 @@ const TRANSIENT_WORDS: [&str; 24] = [
 ];
 
 /// The beginnings of words in the name of a sum of money or a number of payments.
-const MONEY_STEMS: [&str; 13] = [
-    "amount", "balance", "captur", "cent", "charge", "count", "currency", "paid", "payment",
-    "price", "refund", "sum", "total",
+const MONEY_STEMS: &[&str] = &[
+    "amount", "balance", "captur", "cent", "charge", "currency", "paid", "payment", "price",
+    "refund", "sum", "total",
 ];
+
+/// The last word in the name of a text that gives the status or the value of a payment.
+const STATUS_WORDS: &[&str] = &["state", "status", "value"];
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 pub struct ProbeDetail {
@@ -63,6 +74,8 @@ impl ProbeDetail {
             }
         }
 
+        // Nested text is mostly the customer's data, which doesn't belong in the audit log.
+        details.retain(|detail| detail.is_binding || !detail.name.contains('.'));
         details.sort_by_key(|detail| !detail.is_binding);
         details.truncate(MAX_DETAILS);
         details
@@ -86,33 +99,63 @@ impl ProbeDetail {
         }
     }
 
-    /// Numbers, flags and sums of money are binding. Other text is not, because it is often a time,
-    /// a message or the id of the call.
+    /// Numbers, flags, sums of money and statuses are binding. Other text is not, because it is
+    /// often a time, a message or the id of the call.
     fn new(name: &str, value: &str) -> Self {
-        let words = split_words(name);
-        let is_transient = words
-            .iter()
-            .any(|word| TRANSIENT_WORDS.contains(&word.as_str()));
+        let key = DetailKey::of(name);
         let is_countable = value.parse::<f64>().is_ok() || value.parse::<bool>().is_ok();
 
         Self {
             name: name.to_owned(),
             value: first_chars(value, MAX_VALUE_CHARS).to_owned(),
-            is_binding: !is_transient && (is_countable || is_about_money(name)),
+            is_binding: !key.is_transient() && (is_countable || key.names_binding_text()),
         }
     }
 
     /// Whether only a second reading can tell if it changes by itself, as a random number does.
     pub fn may_change_by_itself(&self) -> bool {
-        self.is_binding && !is_about_money(&self.name)
+        self.is_binding && !DetailKey::of(&self.name).is_about_money()
     }
 }
 
-/// Judges by the last word, so that `payment_attempt` and `charge.note` aren't about money.
-fn is_about_money(name: &str) -> bool {
-    let words = split_words(name);
-    let is_money = |word: &String| MONEY_STEMS.iter().any(|stem| word.starts_with(stem));
-    words.last().is_some_and(is_money)
+impl std::fmt::Display for ProbeDetail {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} {}", self.name, self.value)
+    }
+}
+
+/// The words of the innermost key of a detail's name.
+struct DetailKey(Vec<String>);
+
+impl DetailKey {
+    fn of(name: &str) -> Self {
+        let mut keys = name.rsplit('.').map(split_words);
+        Self(keys.find(|words| !words.is_empty()).unwrap_or_default())
+    }
+
+    fn is_about_money(&self) -> bool {
+        self.0.iter().any(|word| is_money_word(word))
+    }
+
+    /// `captured_at` is a time, but `amount_at_risk` is not.
+    fn is_transient(&self) -> bool {
+        let is_transient = |word: &String| TRANSIENT_WORDS.contains(&word.as_str());
+        if self.is_about_money() {
+            self.0.last().is_some_and(is_transient)
+        } else {
+            self.0.iter().any(is_transient)
+        }
+    }
+
+    fn names_binding_text(&self) -> bool {
+        let is_binding =
+            |word: &String| is_money_word(word) || STATUS_WORDS.contains(&word.as_str());
+        self.0.last().is_some_and(is_binding) || self.0.iter().any(|word| word == "currency")
+    }
+}
+
+fn is_money_word(word: &str) -> bool {
+    MONEY_STEMS.iter().any(|stem| word.starts_with(stem))
 }
 
 /// Compares two values, and numbers by what they are worth: `12.5` equals `12.50`.
@@ -131,29 +174,38 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sums_counts_and_flags_are_binding_but_times_and_text_are_not() {
-        let output = json!({
-            "durable": true,
+    fn sums_counts_flags_and_statuses_are_binding_but_times_and_other_text_are_not() {
+        let binding = json!({
             "captured": "62.24",
             "total": "EUR 62.24",
+            "amount_at_risk": 3,
             "disputed": false,
-            "captures": [{"eur": 31.12, "capturedAt": 1_798_552_800}],
-            "checked_at": "2026-12-29T14:00:00Z",
+            "refund_status": "pending",
+            "amount": {"currency_code": "EUR", "value": "40.00"},
+            "captures": [{"eur": 31.12}],
+        });
+        let others = json!({
+            "capturedAt": 1_798_552_800,
+            "checked": "2026-12-29T14:00:00Z",
             "elapsed_ms": 12,
             "request_id": 8812,
+            "rate_limit_remaining": 99,
+            "retry_count": 35,
             "note": "served by eu-2",
-            "refunded": null,
         });
 
-        let details = ProbeDetail::list(&output);
-        let mut binding: Vec<&str> = details
-            .iter()
-            .filter(|detail| detail.is_binding)
-            .map(|detail| detail.name.as_str())
-            .collect();
-        binding.sort_unstable();
+        for (output, is_binding, count) in [(binding, true, 8), (others, false, 7)] {
+            let details = ProbeDetail::list(&output);
+            assert_eq!(details.len(), count);
+            for detail in details {
+                assert_eq!(detail.is_binding, is_binding, "{detail:?}");
+            }
+        }
+    }
 
-        assert_eq!(binding, ["captured", "captures.1.eur", "disputed", "total"]);
-        assert_eq!(details.len(), 9);
+    #[test]
+    fn the_answer_nulls_and_nested_text_are_not_kept() {
+        let output = json!({"durable": true, "refunded": null, "billing": {"name": "Ann"}});
+        assert_eq!(ProbeDetail::list(&output), []);
     }
 }

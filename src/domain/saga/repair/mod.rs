@@ -16,7 +16,7 @@ use uuid::Uuid;
 
 pub use self::details::ProbeDetail;
 pub use self::facts::{RepairFacts, StepAnswer, StepFacts};
-pub use self::rejection::RepairRejection;
+pub use self::rejection::{RepairRejection, SagaPosition};
 use super::call::ProbeAnswer;
 use super::stuck::StuckCriterion;
 use super::{Saga, SagaDefinition, SagaStatus};

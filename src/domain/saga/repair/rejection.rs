@@ -1,39 +1,66 @@
 //! An approver's rejection of a repair, which keeps jobs from making it.
 
+use serde::{Deserialize, Serialize};
+
 use super::SagaRepair;
+use crate::base::instant::Instant;
 use crate::domain::operation::Contributor;
 use crate::domain::saga::Saga;
 
+/// How far a saga has got. A new update time alone is no progress, because any retry sets it.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+pub struct SagaPosition {
+    pub state: Option<String>,
+    pub version: Option<String>,
+}
+
+impl SagaPosition {
+    pub fn of(saga: &Saga) -> Self {
+        Self {
+            state: saga.state.clone(),
+            version: saga.version.clone(),
+        }
+    }
+
+    /// Whether the saga is known to have moved on from here.
+    fn is_left_by(&self, saga: &Saga) -> bool {
+        let differs = |then: &Option<String>, now: &Option<String>| then.is_some() && then != now;
+        differs(&self.state, &saga.state) || differs(&self.version, &saga.version)
+    }
+}
+
 /// A rejection that nobody has overruled by approving or making the same repair.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct RepairRejection {
     pub saga_id: String,
     /// The name of the [`SagaRepair`].
     pub repair: String,
-    /// The saga's revision in the plan. Earlier versions recorded only its version.
-    pub revision: Option<String>,
-    pub version: Option<String>,
-    pub actor: String,
-    pub database_role: String,
+    pub when_planned: SagaPosition,
+    /// `None` if the approver could not read the saga, or used an earlier version.
+    pub when_rejected: Option<SagaPosition>,
+    pub rejected_at: Instant,
+    pub approver: Contributor,
     pub reason: String,
 }
 
 impl RepairRejection {
-    /// Whether it is about this repair of the saga as it is now.
+    /// Whether it is about this repair, and the saga hasn't moved on since the rejection.
     pub fn applies_to(&self, saga: &Saga, repair: SagaRepair) -> bool {
-        let is_unchanged = match &self.revision {
-            Some(revision) => *revision == saga.revision(),
-            None => self.version == saga.version,
+        let has_moved_on = match &self.when_rejected {
+            Some(position) => position.is_left_by(saga),
+            None => {
+                let may_be_later = saga.updated_at.is_none_or(|at| at > self.rejected_at);
+                may_be_later && self.when_planned.is_left_by(saga)
+            }
         };
-        self.saga_id == saga.saga_id && self.repair == repair.name() && is_unchanged
+        self.saga_id == saga.saga_id && self.repair == repair.name() && !has_moved_on
     }
 
     pub fn describe(&self, repair: SagaRepair) -> String {
-        let approver = Contributor::new(&self.actor, &self.database_role);
+        let (approver, reason) = (&self.approver, &self.reason);
         format!(
-            "the {} was rejected by {approver} (\"{}\")",
-            repair.noun(),
-            self.reason
+            "the {} was rejected by {approver} (\"{reason}\")",
+            repair.noun()
         )
     }
 }

@@ -11,7 +11,10 @@ use uuid::Uuid;
 
 pub use self::attempt::{RepairAttempt, RepairEnding, RepairUpdate};
 use crate::base::instant::Instant;
-use crate::domain::saga::repair::{self, RecordedRepair, RepairRejection, RepairState};
+use crate::domain::operation::Contributor;
+use crate::domain::saga::repair::{
+    self, RecordedRepair, RepairRejection, RepairState, SagaPosition,
+};
 use crate::error::{Error, Result};
 use crate::store::postgres::read::{ReadTx, columns};
 use crate::store::postgres::statement::statement;
@@ -113,15 +116,39 @@ pub async fn fetch_for_sagas(
     rows.into_iter().map(RepairRow::parse).collect()
 }
 
-columns!(RepairRejection {
-    saga_id,
-    repair,
-    revision,
-    version,
-    actor,
-    database_role,
-    reason,
-});
+#[derive(FromRow)]
+struct RejectionRow {
+    saga_id: String,
+    repair: String,
+    state: Option<String>,
+    version: Option<String>,
+    #[sqlx(json(nullable))]
+    when_rejected: Option<Value>,
+    decided_at: Instant,
+    actor: String,
+    database_role: String,
+    reason: String,
+}
+
+impl From<RejectionRow> for RepairRejection {
+    fn from(row: RejectionRow) -> Self {
+        Self {
+            saga_id: row.saga_id,
+            repair: row.repair,
+            when_planned: SagaPosition {
+                state: row.state,
+                version: row.version,
+            },
+            // An approver can record anything here.
+            when_rejected: row
+                .when_rejected
+                .and_then(|position| serde_json::from_value(position).ok()),
+            rejected_at: row.decided_at,
+            approver: Contributor::new(&row.actor, &row.database_role),
+            reason: row.reason,
+        }
+    }
+}
 
 /// Lists the rejected repairs of one saga, or of all sagas of its kind.
 pub async fn list_rejections(
@@ -137,7 +164,8 @@ pub async fn list_rejections(
         .bind(tx.service())
         .bind(saga.to_owned())
         .bind(saga_id.map(str::to_owned));
-    tx.fetch_all("look up the rejected repairs", query).await
+    let rows: Vec<RejectionRow> = tx.fetch_all("look up the rejected repairs", query).await?;
+    Ok(rows.into_iter().map(RepairRejection::from).collect())
 }
 
 /// An operation that holds messages for a repair.

@@ -1,8 +1,11 @@
--- The rejections of repairs, newest first. An approval of the same repair overrules one if it came later or is still open,
--- and so does a person who has begun that repair since.
+-- The rejections of repairs, newest first. The approval of a newer or an equal plan overrules one if it came later or is
+-- still open, and so does a person who has begun that repair since.
 -- $1 service  $2 kind of saga  $3 saga id (null: all)
-SELECT o.parameters ->> 'saga_id' AS saga_id, o.parameters ->> 'repair' AS repair, o.parameters ->> 'revision' AS revision,
-       o.parameters ->> 'version' AS version, coalesce(a.actor, a.database_role) AS actor, a.database_role, a.reason
+SELECT o.parameters ->> 'saga_id' AS saga_id, o.parameters ->> 'repair' AS repair,
+       o.parameters #>> '{facts,state}' AS state, o.parameters ->> 'version' AS version,
+       (SELECT record.body::jsonb #> '{by,saga}' FROM whizbang_operator.audit AS record
+        WHERE record.operation_id = o.operation_id ORDER BY record.sequence DESC LIMIT 1) AS when_rejected,
+       a.decided_at, coalesce(a.actor, a.database_role) AS actor, a.database_role, a.reason
 FROM whizbang_operator.approvals AS a
 JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
 WHERE a.decision = 'rejected' AND o.service = $1 AND o.action IN ('compensate', 'complete', 'reconcile')
@@ -12,6 +15,7 @@ WHERE a.decision = 'rejected' AND o.service = $1 AND o.action IN ('compensate', 
       JOIN whizbang_operator.operations AS approved ON approved.operation_id = approval.operation_id
       WHERE approval.decision = 'approved' AND approved.service = o.service AND approved.selection - 'runner' = o.selection - 'runner'
         AND approved.parameters -> 'repair' = o.parameters -> 'repair' AND approved.state <> 'cancelled'
+        AND (approved.started_at > o.started_at OR approved.parameters -> 'revision' = o.parameters -> 'revision')
         AND (approval.decided_at > a.decided_at OR approved.settled_at IS NULL AND approval.expires_at > now()))
   AND NOT EXISTS (
       SELECT FROM whizbang_operator.repairs AS r

@@ -13,12 +13,14 @@ use crate::store::postgres::statement::{Statement, statement};
 queries! {
     STANDBY = [include_str!("visibility/standby.sql")];
 
+    // The policy on `items` is our own, and hides only other services.
     // $1 service  $2 its dead letters are in public
     FILTERED_TABLES = ["
         SELECT n.nspname || '.' || c.relname AS name
         FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
         WHERE (n.nspname IN ($1::text, 'whizbang_operator') OR $2::boolean AND n.nspname = 'public')
           AND c.relrowsecurity AND row_security_active(c.oid)
+          AND (n.nspname, c.relname) <> ('whizbang_operator', 'items')
         ORDER BY 1"];
 
     SQL_ASCII = ["SELECT getdatabaseencoding() = 'SQL_ASCII' AS unchecked"];
