@@ -13,12 +13,11 @@ use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::commands::invariant::check::check_and_record;
 use crate::domain::change::ItemResult;
 use crate::domain::invariant::{InvariantSeverity, RepairPolicy, Violation};
-use crate::domain::saga::call::ProbeAnswer;
 use crate::domain::saga::ledger::{self, LedgerDifference, ProviderLedger};
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
-    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairProposal, RepairRejection,
-    has_taken_effect,
+    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairProposal, RepairRejection, StepAnswer,
+    StepFacts, has_taken_effect,
 };
 use crate::domain::saga::stuck::elapsed_suffix;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
@@ -155,19 +154,23 @@ impl SagaCase {
         (!sentences.is_empty()).then(|| sentences.join(" "))
     }
 
-    /// Gives the values that a repair is bound to, if there are any: `payment: captured 62.24`.
+    /// Gives the main details of the steps that are done, if there are any:
+    /// `payment: captured 62.24`.
     pub fn describe_details(&self) -> Option<String> {
-        let describe = |reply: &ParticipantAnswer| {
-            let binding = reply.details.iter().filter(|detail| detail.is_binding);
-            let mut parts: Vec<String> = binding.map(ToString::to_string).collect();
-            if reply.answer == ProbeAnswer::Repeated {
-                parts.insert(0, reply.answer.label().to_owned());
+        const MAX_DETAILS: usize = 3;
+
+        let describe = |step: &StepFacts| {
+            let mut parts = step.describe_details(MAX_DETAILS);
+            match step.answer {
+                StepAnswer::Durable => {}
+                StepAnswer::Repeated => parts.insert(0, step.answer.label().to_owned()),
+                StepAnswer::NotDurable | StepAnswer::Unknown => return None,
             }
-            (!parts.is_empty()).then(|| format!("{}: {}", reply.probe, parts.join(", ")))
+            (!parts.is_empty()).then(|| format!("{}: {}", step.probe, parts.join(", ")))
         };
 
-        let done = self.answers.iter().filter(|reply| reply.answer.is_done());
-        let steps: Vec<String> = done.filter_map(describe).collect();
+        let steps = StepFacts::list(&self.answers);
+        let steps: Vec<String> = steps.iter().filter_map(describe).collect();
         (!steps.is_empty()).then(|| steps.join("  "))
     }
 
@@ -230,7 +233,7 @@ impl SagaCase {
                         why += &format!(" ({cause})");
                     }
                     if !open_repair.remaining.is_empty() {
-                        why += &format!(", which leaves {}", list_in_prose(&open_repair.remaining));
+                        why += &format!(", which left {}", list_in_prose(&open_repair.remaining));
                     }
                     return RepairProposal::Human(why);
                 }

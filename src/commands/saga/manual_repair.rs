@@ -331,7 +331,7 @@ async fn finish(
             "the operation stays open in case that changes. To end it, run {}",
             command!("operation cancel {id}")
         ));
-        if report.outcome.code.as_deref() == Some("moved") {
+        if matches!(report.outcome.code.as_deref(), Some("moved" | "rejected")) {
             let saga_id = quote(&report.outcome.requested_id);
             let preview = match action {
                 ChangeAction::Complete => command!("saga complete {saga_id} --dry-run"),

@@ -5,7 +5,6 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::base::sentences::{Sentences, capitalize};
-use crate::base::text::counted;
 use crate::changes::report::preview_screen::draw_warnings;
 use crate::domain::audit_record::RepairRecord;
 use crate::domain::saga::repair::{RepairFacts, StepAnswer, StepFacts};
@@ -13,8 +12,8 @@ use crate::flags::recorded;
 use crate::output::format::{Entry, Layout, Screen, Text, Tone};
 use crate::sagas::repair::RepairOptions;
 
-/// How many of a probe's details are shown without `--wide`, unless more are binding.
-const MAX_DETAILS: usize = 4;
+/// How many of a probe's details are shown without `--wide`, unless more are sums of money.
+const MAX_DETAILS: usize = 8;
 
 /// Draws a repair that has yet to be made. Returns `None` if its plan has no preview.
 pub fn draw_plan(options: &RepairOptions, layout: &Layout) -> Option<Screen> {
@@ -92,26 +91,9 @@ fn draw_facts(facts: &RepairFacts, layout: &Layout) -> Screen {
 /// An entry for each step, such as `charge  done, captured 62.24`.
 fn step_entries(steps: &[StepFacts], layout: &Layout) -> Vec<Entry> {
     let entry = |step: &StepFacts| {
-        let binding_count = step
-            .details
-            .iter()
-            .filter(|detail| detail.is_binding)
-            .count();
-        let shown_count = if layout.wide {
-            step.details.len()
-        } else {
-            binding_count.max(MAX_DETAILS).min(step.details.len())
-        };
-
+        let max_count = if layout.wide { usize::MAX } else { MAX_DETAILS };
         let mut parts = vec![step.answer.label().to_owned()];
-        parts.extend(step.details[..shown_count].iter().map(ToString::to_string));
-        if shown_count < step.details.len() {
-            let hidden_count = step.details.len() - shown_count;
-            parts.push(format!(
-                "and {}",
-                counted(hidden_count, "more value", "more values")
-            ));
-        }
+        parts.extend(step.describe_details(max_count));
 
         let tone = (step.answer == StepAnswer::Repeated).then_some(Tone::Urgent);
         Entry::new(Text::data(&step.probe).toned(Tone::Muted))

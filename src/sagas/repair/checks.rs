@@ -10,6 +10,7 @@ impl RepairSession<'_> {
     /// Checks the plan and the saga's other repairs for a reason to refuse.
     pub(super) fn check_records(&self, history: &RepairHistory) -> Result<(), RepairRefusal> {
         history.check_effect(self.task)?;
+        history.check_not_rejected_since(self.task, self.operation)?;
 
         if let Some(earlier) = history.repair_to_verify(self.task) {
             let resume = command!("operation resume {}", earlier.operation_id);

@@ -198,6 +198,16 @@ pub fn find_warnings(
         );
     }
 
+    let was_attempted = history
+        .attempts()
+        .any(|attempt| attempt.repair == task.repair);
+    if task.repair == SagaRepair::Compensate && was_attempted && steps_done(answers).is_empty() {
+        warnings.push(
+            "The earlier attempt has already undone every step, so a command that ignores the \
+             repair key would pay twice."
+                .to_owned(),
+        );
+    }
     for step in steps_duplicated(answers) {
         warnings.push(format!("The step {step} took effect more than once."));
     }

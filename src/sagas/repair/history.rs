@@ -29,6 +29,7 @@ pub struct RepairHistory {
 pub struct RepairOperation {
     pub id: Uuid,
     pub action: ChangeAction,
+    planned_at: Instant,
     pub(super) options: RepairOptions,
     /// Whether it belongs to the role that is asking.
     is_own: bool,
@@ -77,6 +78,7 @@ impl RepairHistory {
                     id: row.operation_id,
                     action: row.action.parse().unwrap_or(ChangeAction::Reconcile),
                     options: recorded::parse_options(&row.parameters)?,
+                    planned_at: row.started_at,
                     has_begun: row.has_begun,
                     has_approver: row.has_approver,
                     is_own: row.is_own,
@@ -118,12 +120,32 @@ impl RepairHistory {
         self.repairs.iter().find(|repair| repair.key == key)
     }
 
-    /// Says who has rejected the task's repair, if that still holds.
-    pub(super) fn describe_rejection(&self, task: &RepairTask<'_>) -> Option<String> {
+    /// The latest rejection of the task's repair that still holds.
+    fn rejection(&self, task: &RepairTask<'_>) -> Option<&RepairRejection> {
         let mut rejections = self.rejections.iter();
-        let rejection =
-            rejections.find(|rejection| rejection.applies_to(task.saga, task.repair))?;
-        Some(rejection.describe(task.repair))
+        rejections.find(|rejection| rejection.applies_to(task.saga, task.repair))
+    }
+
+    pub(super) fn describe_rejection(&self, task: &RepairTask<'_>) -> Option<String> {
+        Some(self.rejection(task)?.describe(task.repair))
+    }
+
+    /// Refuses a plan that is older than a rejection, because nobody who agreed to it knew of that.
+    pub(super) fn check_not_rejected_since(
+        &self,
+        task: &RepairTask<'_>,
+        plan: &RepairOperation,
+    ) -> Result<(), RepairRefusal> {
+        match self.rejection(task) {
+            Some(rejection) if rejection.rejected_at > plan.planned_at => {
+                let why = format!(
+                    "{} after this plan was made",
+                    rejection.describe(task.repair)
+                );
+                Err(RepairRefusal::new("rejected", why))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Checks the saga's repairs for a reason not to run the task's effect.

@@ -25,14 +25,15 @@ fn change(team: &Team, args: &[&str]) -> Output {
     program.args(["--reason", "r", "--yes"]).run()
 }
 
-/// Decides on the only open operation.
-async fn decide(team: &Team, verb: &str) {
+/// Decides on the newest operation, and returns its id.
+async fn decide(team: &Team, verb: &str) -> String {
     let id_sql = "SELECT operation_id::text FROM whizbang_operator.operations
-                  WHERE settled_at IS NULL";
+                  ORDER BY started_at DESC LIMIT 1";
     let id: String = team.db.scalar(id_sql).await;
     let approver = create_role(&team.db, &team.config, &["--approver"]).await;
     let args = ["operation", verb, &id, "--reason", "it shipped", "--yes"];
     team.command(&approver, &args).run().expect_status(0);
+    id
 }
 
 fn run_job(team: &Team) -> Output {
@@ -50,7 +51,7 @@ async fn a_rejection_holds_until_the_saga_changes() {
     assert_eq!(team.count_rows("refunds").await, 0);
 
     team.db
-        .execute("UPDATE checkouts SET updated_at = now()")
+        .execute("UPDATE checkouts SET updated_at = updated_at + '1 minute'")
         .await;
     run_job(&team);
     assert_eq!(team.count_rows("refunds").await, 0);
@@ -62,19 +63,37 @@ async fn a_rejection_holds_until_the_saga_changes() {
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn a_new_request_warns_and_only_its_approval_ends_the_rejection() {
+async fn a_new_plan_warns_and_only_a_person_can_apply_it() {
     let (team, id) = team_after_rejection().await;
 
     let request = change(&team, &["saga", "compensate", &id]).expect_status(5);
     request.assert_stderr_contains("was rejected by");
+    let plan = decide(&team, "approve").await;
     run_job(&team);
     assert_eq!(team.count_rows("refunds").await, 0);
 
-    decide(&team, "approve").await;
-    run_job(&team);
+    change(&team, &["operation", "apply", &plan]).expect_status(0);
     assert_eq!(team.count_rows("refunds").await, 1);
+}
 
-    // The approved plan has nothing left to do.
-    let open = "whizbang_operator.operations WHERE settled_at IS NULL";
-    assert_eq!(team.count_rows(open).await, 0);
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_rejection_stops_a_plan_that_was_approved_before() {
+    let (team, id) = team_after_rejection().await;
+    let plan = async |verb| {
+        change(&team, &["saga", "compensate", &id]).expect_status(5);
+        decide(&team, verb).await
+    };
+
+    let approved = plan("approve").await;
+    plan("reject").await;
+
+    let refused = change(&team, &["operation", "apply", &approved]).expect_status(6);
+    refused.assert_stderr_contains("after this plan was made");
+    assert_eq!(team.count_rows("refunds").await, 0);
+
+    // The plan that overrules the rejection leaves the older one nothing to do.
+    let newest = plan("approve").await;
+    change(&team, &["operation", "apply", &newest]).expect_status(0);
+    assert_eq!(team.state_of(&approved).await, "cancelled");
 }

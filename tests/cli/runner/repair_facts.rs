@@ -199,17 +199,16 @@ async fn a_job_shows_the_details_and_replaces_its_plan_if_they_change() {
     team.db
         .execute("INSERT INTO whizbang_operator.policy VALUES ('any', 'any', 0)")
         .await;
-    let job = || operator(&team, &["reconcile", "checkout", "--apply"]);
+    let job = operator(&team, &["reconcile", "checkout", "--apply"]);
 
-    let mut prompt = job().spawn_on_terminal();
+    let mut prompt = job.spawn_on_terminal();
     prompt.expect("payment: captured 12.50");
     prompt.expect("[y/N]");
     prompt.send_line("y");
     prompt.finish().expect_status(3);
 
     team.db.execute("UPDATE captures SET amount = 510").await;
-    job()
-        .run()
+    job.run()
         .assert_stderr_contains("has changed from 12.50 to 510");
     assert_eq!(
         repair_operations(&team.db).await,

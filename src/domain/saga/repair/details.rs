@@ -1,14 +1,22 @@
 //! The values that a probe returns besides its answer, and which of them a repair depends on.
+//!
+//! Nobody can list the names under which a provider reports a refund or a dispute. So every value
+//! is binding, unless it evidently changes by itself. A wrong guess then refuses a repair instead
+//! of paying it.
 
+use std::fmt;
+
+use chrono::NaiveDate;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use sha2::{Digest, Sha256};
 
 use crate::base::amount::Amount;
-use crate::base::text::{first_chars, split_words};
+use crate::base::text::split_words;
 
-/// Details are kept in the audit log indefinitely, so their size is limited.
-const MAX_DETAILS: usize = 40;
-const MAX_VALUE_CHARS: usize = 100;
+/// Details stay in the audit log indefinitely, so anything beyond these limits becomes a digest.
+const MAX_DETAILS: usize = 200;
+const MAX_VALUE_LENGTH: usize = 100;
 
 /// Words in the name of a value that measures time, or that is about the call itself.
 const TRANSIENT_WORDS: &[&str] = &[
@@ -17,22 +25,21 @@ const TRANSIENT_WORDS: &[&str] = &[
     "at",
     "attempt",
     "attempts",
-    "date",
+    "correlation",
+    "cursor",
     "days",
     "duration",
     "elapsed",
-    "epoch",
     "expires",
     "hours",
-    "id",
     "latency",
     "limit",
     "millis",
     "minutes",
     "ms",
-    "now",
     "quota",
     "ratelimit",
+    "request",
     "requests",
     "retries",
     "retry",
@@ -41,6 +48,7 @@ const TRANSIENT_WORDS: &[&str] = &[
     "since",
     "time",
     "timestamp",
+    "trace",
     "ts",
     "ttl",
     "uptime",
@@ -52,8 +60,8 @@ const MONEY_STEMS: &[&str] = &[
     "refund", "sum", "total",
 ];
 
-/// The last word in the name of a text that gives the status or the value of a payment.
-const STATUS_WORDS: &[&str] = &["state", "status", "value"];
+/// The last word in the name of a text that is no personal data.
+const STATUS_WORDS: &[&str] = &["currency", "state", "status", "type", "value"];
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 pub struct ProbeDetail {
@@ -62,10 +70,14 @@ pub struct ProbeDetail {
     pub value: String,
     /// Whether a repair is refused if the value has changed since it was planned.
     pub is_binding: bool,
+    /// Whether `value` is only a digest, which can be compared but not shown.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_digest: bool,
 }
 
 impl ProbeDetail {
-    /// Lists the details of a probe's row or output, without the answer itself and without nulls.
+    /// Lists the details of a probe's row or output, the most important first. The answer itself
+    /// and nulls are left out.
     pub fn list(output: &Value) -> Vec<Self> {
         let mut details = Vec::new();
         for (name, value) in output.as_object().into_iter().flatten() {
@@ -74,10 +86,29 @@ impl ProbeDetail {
             }
         }
 
-        // Nested text is mostly the customer's data, which doesn't belong in the audit log.
-        details.retain(|detail| detail.is_binding || !detail.name.contains('.'));
-        details.sort_by_key(|detail| !detail.is_binding);
-        details.truncate(MAX_DETAILS);
+        details.sort_by_cached_key(|detail| {
+            let is_status = DetailKey::of(&detail.name).is_status();
+            let depth = detail.name.matches('.').count();
+            (
+                !detail.is_binding,
+                detail.is_digest,
+                !(detail.is_money() || is_status),
+                depth,
+            )
+        });
+
+        if details.len() > MAX_DETAILS {
+            let rest = details
+                .drain(MAX_DETAILS..)
+                .filter(|detail| detail.is_binding);
+            let rest: String = rest.map(|detail| format!("{detail}\n")).collect();
+            details.push(Self {
+                name: "further values".to_owned(),
+                value: digest(&rest),
+                is_binding: true,
+                is_digest: true,
+            });
+        }
         details
     }
 
@@ -99,27 +130,46 @@ impl ProbeDetail {
         }
     }
 
-    /// Numbers, flags, sums of money and statuses are binding. Other text is not, because it is
-    /// often a time, a message or the id of the call.
     fn new(name: &str, value: &str) -> Self {
         let key = DetailKey::of(name);
-        let is_countable = value.parse::<f64>().is_ok() || value.parse::<bool>().is_ok();
+        let is_time = is_date(value) || (is_unix_time(value) && !key.is_about_money());
+
+        // Nested text is mostly the customer's data, which doesn't belong in the audit log.
+        let is_text = value.parse::<f64>().is_err() && value.parse::<bool>().is_err();
+        let may_be_personal =
+            is_text && name.contains('.') && !key.is_status() && !key.is_about_money();
+        let is_digest = may_be_personal || value.len() > MAX_VALUE_LENGTH;
 
         Self {
             name: name.to_owned(),
-            value: first_chars(value, MAX_VALUE_CHARS).to_owned(),
-            is_binding: !key.is_transient() && (is_countable || key.names_binding_text()),
+            value: if is_digest {
+                digest(value)
+            } else {
+                value.to_owned()
+            },
+            is_binding: !is_time && !key.is_transient(),
+            is_digest,
         }
+    }
+
+    /// Whether it is a sum of money, a currency or a number of payments.
+    pub fn is_money(&self) -> bool {
+        let key = DetailKey::of(&self.name);
+        let is_number = self.value.parse::<f64>().is_ok();
+        self.is_binding
+            && !self.is_digest
+            && key.is_about_money()
+            && (is_number || key.has("currency"))
     }
 
     /// Whether only a second reading can tell if it changes by itself, as a random number does.
     pub fn may_change_by_itself(&self) -> bool {
-        self.is_binding && !DetailKey::of(&self.name).is_about_money()
+        self.is_binding && !self.is_money()
     }
 }
 
-impl std::fmt::Display for ProbeDetail {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl fmt::Display for ProbeDetail {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.name, self.value)
     }
 }
@@ -133,29 +183,56 @@ impl DetailKey {
         Self(keys.find(|words| !words.is_empty()).unwrap_or_default())
     }
 
+    fn has(&self, wanted: &str) -> bool {
+        self.0.iter().any(|word| word == wanted)
+    }
+
+    fn ends_in(&self, words: &[&str]) -> bool {
+        self.0
+            .last()
+            .is_some_and(|last| words.contains(&last.as_str()))
+    }
+
     fn is_about_money(&self) -> bool {
-        self.0.iter().any(|word| is_money_word(word))
+        let is_money = |word: &String| MONEY_STEMS.iter().any(|stem| word.starts_with(stem));
+        self.0.iter().any(is_money)
+    }
+
+    fn is_status(&self) -> bool {
+        self.ends_in(STATUS_WORDS)
     }
 
     /// `captured_at` is a time, but `amount_at_risk` is not.
     fn is_transient(&self) -> bool {
-        let is_transient = |word: &String| TRANSIENT_WORDS.contains(&word.as_str());
-        if self.is_about_money() {
-            self.0.last().is_some_and(is_transient)
+        if self.is_about_money() || self.is_status() {
+            self.ends_in(TRANSIENT_WORDS)
         } else {
-            self.0.iter().any(is_transient)
+            TRANSIENT_WORDS.iter().any(|word| self.has(word))
         }
-    }
-
-    fn names_binding_text(&self) -> bool {
-        let is_binding =
-            |word: &String| is_money_word(word) || STATUS_WORDS.contains(&word.as_str());
-        self.0.last().is_some_and(is_binding) || self.0.iter().any(|word| word == "currency")
     }
 }
 
-fn is_money_word(word: &str) -> bool {
-    MONEY_STEMS.iter().any(|stem| word.starts_with(stem))
+fn is_date(value: &str) -> bool {
+    NaiveDate::parse_and_remainder(value, "%Y-%m-%d").is_ok()
+}
+
+/// Whether a number is a time between 2017 and 2096 in seconds, milliseconds or microseconds.
+fn is_unix_time(value: &str) -> bool {
+    let is_time = |number: f64| {
+        let units = [1.0, 1e3, 1e6];
+        units
+            .iter()
+            .any(|unit| (1.5e9..4e9).contains(&(number / unit)))
+    };
+    value.parse().is_ok_and(is_time)
+}
+
+fn digest(text: &str) -> String {
+    let digest = Sha256::digest(text.as_bytes());
+    digest[..8]
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }
 
 /// Compares two values, and numbers by what they are worth: `12.5` equals `12.50`.
@@ -174,29 +251,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sums_counts_flags_and_statuses_are_binding_but_times_and_other_text_are_not() {
+    fn everything_is_binding_but_times_and_what_describes_the_call() {
         let binding = json!({
             "captured": "62.24",
-            "total": "EUR 62.24",
             "amount_at_risk": 3,
-            "disputed": false,
-            "refund_status": "pending",
+            "refunded_to_date": 0,
+            "total": 1_798_552_800,
+            "dispute": "dp_1",
+            "resultCode": "Authorised",
             "amount": {"currency_code": "EUR", "value": "40.00"},
-            "captures": [{"eur": 31.12}],
         });
         let others = json!({
             "capturedAt": 1_798_552_800,
+            "updated": 1_798_552_800_123_u64,
             "checked": "2026-12-29T14:00:00Z",
             "elapsed_ms": 12,
-            "request_id": 8812,
+            "request_id": "req_1",
             "rate_limit_remaining": 99,
             "retry_count": 35,
-            "note": "served by eu-2",
+            "cursor": "77",
         });
 
-        for (output, is_binding, count) in [(binding, true, 8), (others, false, 7)] {
+        for (output, is_binding) in [(binding, true), (others, false)] {
             let details = ProbeDetail::list(&output);
-            assert_eq!(details.len(), count);
+            assert_eq!(details.len(), 8);
             for detail in details {
                 assert_eq!(detail.is_binding, is_binding, "{detail:?}");
             }
@@ -204,8 +282,23 @@ mod tests {
     }
 
     #[test]
-    fn the_answer_nulls_and_nested_text_are_not_kept() {
+    fn nested_text_is_kept_only_as_a_digest() {
         let output = json!({"durable": true, "refunded": null, "billing": {"name": "Ann"}});
-        assert_eq!(ProbeDetail::list(&output), []);
+
+        let [name] = &ProbeDetail::list(&output)[..] else {
+            panic!("only the name is a detail");
+        };
+        assert!(name.is_digest && name.is_binding && !name.value.contains("Ann"));
+    }
+
+    #[test]
+    fn a_value_beyond_the_limit_still_makes_a_difference() {
+        let list = |last: usize| {
+            let amounts: Vec<usize> = (0..MAX_DETAILS * 2).chain([last]).collect();
+            ProbeDetail::list(&json!({"amounts": amounts}))
+        };
+
+        assert_eq!(list(1).len(), MAX_DETAILS + 1);
+        assert_ne!(list(1), list(2));
     }
 }

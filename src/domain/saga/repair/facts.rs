@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::ParticipantAnswer;
 use super::details::{ProbeDetail, is_same_value};
 use crate::base::instant::Instant;
+use crate::base::text::counted;
 use crate::domain::saga::Saga;
 use crate::domain::saga::call::ProbeAnswer;
 use crate::domain::saga::money::format_money;
@@ -97,16 +98,34 @@ impl StepFacts {
             .chain(added)
             .filter(|detail| detail.is_binding);
 
-        binding.find_map(|ProbeDetail { name, .. }| {
-            let (then, now) = (self.value(name), now.value(name));
-            (!is_same_value(then, now)).then(|| {
-                describe_change(
-                    &format!("the value `{name}` of the step {probe}"),
-                    then,
-                    now,
-                )
-            })
+        let changed = binding
+            .find(|detail| !is_same_value(self.value(&detail.name), now.value(&detail.name)))?;
+        let subject = format!("the value `{}` of the step {probe}", changed.name);
+        Some(if changed.is_digest {
+            format!("{subject} has changed")
+        } else {
+            describe_change(
+                &subject,
+                self.value(&changed.name),
+                now.value(&changed.name),
+            )
         })
+    }
+
+    /// Lists the sums of money, and then other details up to `max_count` in all.
+    pub fn describe_details(&self, max_count: usize) -> Vec<String> {
+        let readable = self.details.iter().filter(|detail| !detail.is_digest);
+        let (shown, others): (Vec<_>, Vec<_>) = readable
+            .enumerate()
+            .partition(|(position, detail)| *position < max_count || detail.is_money());
+
+        let more = (!others.is_empty())
+            .then(|| format!("and {}", counted(others.len(), "more value", "more values")));
+        shown
+            .iter()
+            .map(|(_, detail)| detail.to_string())
+            .chain(more)
+            .collect()
     }
 }
 

@@ -1,4 +1,4 @@
-//! An approver's rejection of a repair, which keeps jobs from making it.
+//! An approver's rejection of a repair, which stops jobs and the plans that were made before it.
 
 use serde::{Deserialize, Serialize};
 
@@ -29,7 +29,7 @@ impl SagaPosition {
     }
 }
 
-/// A rejection that nobody has overruled by approving or making the same repair.
+/// A rejection that nobody has overruled by making the same repair.
 #[derive(Clone, Debug)]
 pub struct RepairRejection {
     pub saga_id: String,

@@ -191,6 +191,7 @@ pub async fn list_holds(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Repa
 pub struct OpenRepairOperation {
     pub operation_id: Uuid,
     pub action: String,
+    pub started_at: Instant,
     /// Whether it belongs to the role that is asking.
     pub is_own: bool,
     #[sqlx(json)]

@@ -1,6 +1,6 @@
 -- The open operations that repair a saga, oldest first.
 -- $1 service  $2 kind of saga  $3 saga id  $4 the role that is asking (null: the session's)
-SELECT o.operation_id, o.action, o.parameters, o.database_role = coalesce($4::text, session_user) AS is_own,
+SELECT o.operation_id, o.action, o.started_at, o.parameters, o.database_role = coalesce($4::text, session_user) AS is_own,
        o.state = 'running' OR a.used_at IS NOT NULL AS has_begun,
        a.operation_id IS NOT NULL AS has_approver,
        whizbang_operator.is_approved(o) IS FALSE AS awaits

@@ -1,5 +1,4 @@
--- The rejections of repairs, newest first. The approval of a newer or an equal plan overrules one if it came later or is
--- still open, and so does a person who has begun that repair since.
+-- The rejections of repairs, newest first. A person who has begun the same repair since has overruled one.
 -- $1 service  $2 kind of saga  $3 saga id (null: all)
 SELECT o.parameters ->> 'saga_id' AS saga_id, o.parameters ->> 'repair' AS repair,
        o.parameters #>> '{facts,state}' AS state, o.parameters ->> 'version' AS version,
@@ -10,13 +9,6 @@ FROM whizbang_operator.approvals AS a
 JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
 WHERE a.decision = 'rejected' AND o.service = $1 AND o.action IN ('compensate', 'complete', 'reconcile')
   AND o.parameters ->> 'saga' = $2 AND o.parameters ->> 'saga_id' = coalesce($3, o.parameters ->> 'saga_id')
-  AND NOT EXISTS (
-      SELECT FROM whizbang_operator.approvals AS approval
-      JOIN whizbang_operator.operations AS approved ON approved.operation_id = approval.operation_id
-      WHERE approval.decision = 'approved' AND approved.service = o.service AND approved.selection - 'runner' = o.selection - 'runner'
-        AND approved.parameters -> 'repair' = o.parameters -> 'repair' AND approved.state <> 'cancelled'
-        AND (approved.started_at > o.started_at OR approved.parameters -> 'revision' = o.parameters -> 'revision')
-        AND (approval.decided_at > a.decided_at OR approved.settled_at IS NULL AND approval.expires_at > now()))
   AND NOT EXISTS (
       SELECT FROM whizbang_operator.repairs AS r
       JOIN whizbang_operator.operations AS maker ON maker.operation_id = r.operation_id

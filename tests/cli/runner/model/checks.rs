@@ -24,19 +24,20 @@ const SHOWN_MONEY_SQL: &str = "
     FROM whizbang_operator.repairs AS r
     JOIN whizbang_operator.operations AS o USING (operation_id)";
 
-/// The plans of the job for a saga whose refund was rejected, and never approved.
-const REJECTED_AGAIN_SQL: &str = "
-    SELECT job.operation_id::text AS found
-    FROM whizbang_operator.operations AS job
-    JOIN whizbang_operator.operations AS o ON o.parameters -> 'revision' = job.parameters -> 'revision'
-        AND o.parameters -> 'saga_id' = job.parameters -> 'saga_id'
-    JOIN whizbang_operator.approvals AS a ON a.operation_id = o.operation_id
-    WHERE job.action = 'reconcile' AND job.parameters -> 'holds' <> '[]'
-    GROUP BY job.operation_id
-    HAVING bool_or(a.decision = 'rejected' AND a.decided_at < job.started_at - interval '1 second')
-       AND NOT EXISTS (SELECT FROM whizbang_operator.audit AS record
-                       WHERE record.body::jsonb ->> 'decision' = 'approved'
-                         AND record.body::jsonb #> '{parameters,saga_id}' = job.parameters -> 'saga_id')";
+/// The operations that began a refund although a plan for it was rejected after their own was made.
+/// The job may not begin one after any rejection. No saga gets a new version.
+const BEGUN_AFTER_REJECTION_SQL: &str = "
+    SELECT begun.operation_id::text AS found
+    FROM whizbang_operator.audit AS begun
+    JOIN whizbang_operator.operations AS own USING (operation_id)
+    JOIN whizbang_operator.operations AS other ON other.parameters -> 'saga_id' = own.parameters -> 'saga_id'
+    JOIN whizbang_operator.approvals AS a ON a.operation_id = other.operation_id AND a.decision = 'rejected'
+    WHERE begun.body::jsonb -> 'by' ? 'begun' AND a.decided_at < begun.recorded_at - interval '1 second'
+      AND (own.action = 'reconcile' OR own.started_at < a.decided_at)
+      AND NOT EXISTS (
+          SELECT FROM whizbang_operator.audit AS overruling
+          WHERE overruling.body::jsonb -> 'by' ? 'begun' AND overruling.sequence < begun.sequence
+            AND overruling.body::jsonb #> '{parameters,saga_id}' = own.parameters -> 'saga_id')";
 
 /// The dead letters that were replayed more than once, or not as often as the audit log says.
 const MISCOUNTED_REPLAYS_SQL: &str = "
@@ -69,7 +70,7 @@ pub async fn assert_safety(world: &World) {
     let nothing = Vec::<String>::new();
     assert_eq!(find(world, UNAPPROVED_SQL).await, nothing);
     assert_eq!(find(world, MISCOUNTED_REPLAYS_SQL).await, nothing);
-    assert_eq!(find(world, REJECTED_AGAIN_SQL).await, nothing);
+    assert_eq!(find(world, BEGUN_AFTER_REJECTION_SQL).await, nothing);
 
     let paid = world.logged("paid");
     let shown = find(world, SHOWN_MONEY_SQL).await;

@@ -5,7 +5,7 @@
 //! steps happen in the middle of it. Whatever the order:
 //!
 //! - Each effect happens at most once, and a signal other than SIGKILL never cuts one short.
-//! - Nothing runs that wasn't approved, and a job doesn't ask again for what was rejected.
+//! - Nothing runs that wasn't approved, or that was rejected since it was planned.
 //! - Nothing is paid on facts that nobody was shown.
 //! - Every operation reaches an end.
 //! - The audit log tells the truth.

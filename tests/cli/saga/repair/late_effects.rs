@@ -96,3 +96,17 @@ async fn a_dry_run_of_reconcile_changes_no_finding() {
         );
     }
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_repetition_warns_if_only_the_saga_has_yet_to_end() {
+    let refund = LateRefund::new().await;
+    refund
+        .db
+        .execute("UPDATE checkouts SET state = 'PAID'")
+        .await;
+
+    let repetition = compensate(&refund.db, &refund.config, &refund.id, &["--again"]);
+
+    repetition.assert_stderr_contains("has already undone every step");
+}
