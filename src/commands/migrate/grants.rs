@@ -16,6 +16,14 @@ const DIRECT_ACCESS_WARNING: &str = "-- With these grants, the role can also ins
                                      and --runner for one trusted process \
                                      (docs/reference/access.md).\n";
 
+const SERVICE_BOUNDARY_COMMENT: &str =
+    "-- This database has several services. Keep each one's saved rows from the others.\n";
+
+const SERVICE_BOUNDARY_WARNING: &str = "this script enables row-level security on the audit log, \
+                                        because the database has several services. Afterwards, \
+                                        pg_dump and whizbang 0.3.0 or earlier work only for the \
+                                        log's owner or a role with BYPASSRLS";
+
 const NO_OPERATOR_SCHEMA: &str = "the whizbang_operator schema does not exist yet";
 
 #[derive(Args, Clone, Debug)]
@@ -72,10 +80,9 @@ impl MigrateGrantsArgs {
             .read_without_service(async |tx| Ok(tx.capabilities().needs_service_boundary()))
             .await?;
         if needs_boundary {
-            context.console.print(&format!(
-                "-- This database has several services. Keep each one's saved rows from the roles \
-                 of the others.\n{ENABLE_SERVICE_BOUNDARY};\n"
-            ))?;
+            context.console.warn(SERVICE_BOUNDARY_WARNING);
+            let statement = format!("{SERVICE_BOUNDARY_COMMENT}{ENABLE_SERVICE_BOUNDARY};\n");
+            context.console.print(&statement)?;
         }
 
         context.console.print(&self.format_script(&required))?;

@@ -100,14 +100,14 @@ impl StepLauncher {
             }
         };
 
-        tokio::select! {
-                   () = timed_out => (),
-                   () = self.progress.wait_for_postponed_stop() => {
-                       if let Some(id) = process_id {
-        ask_to_stop(id);
+        let is_stopped = tokio::select! {
+            () = timed_out => false,
+            () = self.progress.wait_for_postponed_stop() => true,
+        };
+        if is_stopped && let Some(id) = process_id {
+            ask_to_stop(id);
         }
-                   }
-               }
+
         tokio::time::sleep(self.grace_period).await;
     }
 

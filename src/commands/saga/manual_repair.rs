@@ -84,8 +84,8 @@ impl ManualRepairArgs {
         let forecast = match self.forecast_on_runner(context, &saga).await? {
             Some(forecast) => forecast,
             None => {
-                task =
-                    repair::without_needless_repeat(context, task, &history, &mut prober).await?;
+                task = repair::confirm_instead_of_repeating(context, task, &history, &mut prober)
+                    .await?;
                 repair::forecast(context, &task, &history, &mut prober).await?
             }
         };

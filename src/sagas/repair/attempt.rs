@@ -30,9 +30,9 @@ pub(super) struct RepairSession<'s> {
     pub operation: &'s RepairOperation,
 }
 
-/// How far a try got that was not refused.
+/// The result of a try that was not refused.
 enum CarriedOut {
-    /// The effect was run by a try that began at this time, and has yet to be judged.
+    /// The effect has run, and is not judged yet. The time is the start of the try.
     Effect(RepairEffect, Instant),
     /// There was nothing to run.
     Verdict(RepairResult),
@@ -160,6 +160,10 @@ impl RepairSession<'_> {
             result.before = task.probe(context, prober).await?;
             self.check_answers(&result.before)?;
         }
+
+        // The probes and holds take time, in which an approver may have rejected another plan.
+        let latest = RepairHistory::fetch(context, task.definition, &self.key.saga_id).await?;
+        latest.check_not_rejected_since(task, self.operation)?;
 
         let effect = effect::apply(context, attempt, call, self.spec).await?;
         result.parked_ids = pending.parked_ids;

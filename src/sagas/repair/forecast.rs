@@ -1,5 +1,7 @@
 //! Works out what a repair would do, without changing anything.
 
+use std::time::Duration;
+
 use serde_json::json;
 use uuid::Uuid;
 
@@ -22,9 +24,11 @@ use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::approvals;
 
-/// Turns the repetition of a repair into its confirmation, if the earlier try has taken effect
-/// after all.
-pub async fn without_needless_repeat<'t>(
+/// Long enough for a value that counts seconds to change between two readings of the probes.
+const READING_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Turns `--again` into a confirmation if the earlier attempt has taken effect.
+pub async fn confirm_instead_of_repeating<'t>(
     context: &mut Context<'_>,
     task: RepairTask<'t>,
     history: &RepairHistory,
@@ -138,8 +142,10 @@ async fn forecast_from_answers(
                 forecast.duplicates = duplicates.map(str::to_owned).collect();
             }
 
-            if facts.needs_second_reading() {
-                facts.unbind_changed_details(&task.probe(context, prober).await?);
+            if facts.needs_further_readings() {
+                let first = task.probe(context, prober).await?;
+                tokio::time::sleep(READING_INTERVAL).await;
+                facts.unbind_changed_details(&first, &task.probe(context, prober).await?);
             }
             facts.warnings = find_warnings(task, history, answers);
             forecast.warnings.clone_from(&facts.warnings);

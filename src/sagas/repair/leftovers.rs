@@ -144,7 +144,7 @@ pub(super) async fn cancel_obsolete_plan(
         ..successor.clone()
     };
 
-    // This fails if it has just ended. Otherwise it stays in `operation list`, which is harmless.
+    // Ignore a failure. The plan has either just ended or stays open, which is harmless.
     let _ = context
         .store
         .cancel_operation(&spec, &attribution(&spec))

@@ -20,12 +20,12 @@ mod result;
 mod stop;
 mod task;
 
-use self::leftovers::cancel_obsolete_plan;
 use uuid::Uuid;
 
 use self::attempt::RepairSession;
-pub use self::forecast::{find_warnings, forecast, plan_for_job, without_needless_repeat};
+pub use self::forecast::{confirm_instead_of_repeating, find_warnings, forecast, plan_for_job};
 pub use self::history::RepairHistory;
+use self::leftovers::cancel_obsolete_plan;
 pub use self::record::{RepairOptions, exit_status, no_unique_saga_error};
 use self::result::AttemptResult;
 pub use self::task::{RepairInitiator, RepairTask};

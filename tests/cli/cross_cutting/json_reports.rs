@@ -244,16 +244,19 @@ async fn add_work_rows(db: &TestDatabase) -> Placeholders {
 async fn add_stuck_saga(db: &TestDatabase) -> Placeholders {
     saga::create_tables(db).await;
     saga::repair::create_refunds_table(db).await;
-    let stuck = saga::checkout(1, "PAID")
-        .times("-2h", "-1h")
-        .insert(db)
-        .await;
-    db.execute(&format!("INSERT INTO captures VALUES ('{stuck}', 5)"))
+    let insert = async |number| {
+        saga::checkout(number, "PAID")
+            .times("-2h", "-1h")
+            .insert(db)
+            .await
+    };
+    let (stuck, planned) = (insert(1).await, insert(2).await);
+    db.execute("INSERT INTO captures SELECT id, 5 FROM checkouts")
         .await;
 
     Whizbang::new(db)
         .config(&saga::repair::sql_compensation_config())
-        .args(["saga", "complete", &stuck, "--reason", "r", "--yes"])
+        .args(["saga", "complete", &planned, "--reason", "r", "--yes"])
         .run()
         .expect_status(5);
     let awaiting_approval: Uuid = db

@@ -1,7 +1,7 @@
 //! A job doesn't make a repair that an approver has rejected.
 
 use super::{Team, create_role};
-use crate::saga::repair::{database_with_checkout, sql_compensation_config};
+use crate::saga::repair::{REFUND, database_with_checkout, sql_compensation_config};
 use crate::support::command::{Output, Whizbang};
 
 /// A team whose job would compensate a saga, if an approver hadn't just rejected that. Returns the
@@ -74,6 +74,21 @@ async fn a_new_plan_warns_and_only_a_person_can_apply_it() {
 
     change(&team, &["operation", "apply", &plan]).expect_status(0);
     assert_eq!(team.count_rows("refunds").await, 1);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn an_attempt_without_an_effect_overrules_nothing() {
+    let (mut team, id) = team_after_rejection().await;
+    let config = team.config.clone();
+    let missing_script = "command = ['/nonexistent/refund', '{saga_id}', '{key}']";
+    team.config = config.replace(&format!("sql = \"{REFUND}\""), missing_script);
+    change(&team, &["saga", "compensate", &id, "--break-glass"]).expect_status(6);
+
+    team.config = config;
+    run_job(&team);
+
+    assert_eq!(team.count_rows("refunds").await, 0);
 }
 
 #[tokio::test]

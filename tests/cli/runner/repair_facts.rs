@@ -11,6 +11,8 @@ use crate::support::screens::Screens;
 /// A team whose probe also returns these columns. Returns the saga's id too.
 async fn team_with_details(state: &str, columns: &str) -> (Team, String) {
     let (db, id) = database_with_checkout(state).await;
+    db.execute("ALTER TABLE captures ADD dispute text DEFAULT 'none'")
+        .await;
     let config = sql_compensation_config().replace("count(*) AS captures", columns);
     (Team::for_database(db, &config).await, id)
 }
@@ -214,4 +216,24 @@ async fn a_job_shows_the_details_and_replaces_its_plan_if_they_change() {
         repair_operations(&team.db).await,
         ["reconcile cancelled 0", "reconcile awaiting-approval 0"]
     );
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_change_during_the_prompt_of_a_job_is_not_taken_for_noise() {
+    let (mut team, _) = team_with_details("PAID", "max(dispute) AS dispute").await;
+    team.config = team
+        .config
+        .replace("settle =", "repair = 'compensate'\nsettle =");
+    let job = operator(&team, &["reconcile", "checkout", "--apply"]);
+
+    let mut prompt = job.spawn_on_terminal();
+    prompt.expect("[y/N]");
+    team.db
+        .execute("UPDATE captures SET dispute = 'dp_1'")
+        .await;
+    prompt.send_line("y");
+
+    prompt.finish().expect_status(3);
+    assert_eq!(team.count_rows("refunds").await, 0);
 }

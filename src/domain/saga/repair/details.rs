@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use chrono::NaiveDate;
+use chrono::{DateTime, NaiveDate};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -18,40 +18,44 @@ use crate::base::text::split_words;
 const MAX_DETAILS: usize = 200;
 const MAX_VALUE_LENGTH: usize = 100;
 
-/// Words in the name of a value that measures time, or that is about the call itself.
-const TRANSIENT_WORDS: &[&str] = &[
+/// Words in the name of a time or a duration.
+const TIME_WORDS: &[&str] = &[
     "age",
     "ago",
     "at",
-    "attempt",
-    "attempts",
-    "correlation",
-    "cursor",
     "days",
     "duration",
     "elapsed",
     "expires",
     "hours",
     "latency",
-    "limit",
     "millis",
     "minutes",
     "ms",
+    "seconds",
+    "secs",
+    "since",
+    "time",
+    "timestamp",
+    "ts",
+    "ttl",
+    "uptime",
+];
+
+/// Words in the name of a value that is about the call itself.
+const CALL_WORDS: &[&str] = &[
+    "attempt",
+    "attempts",
+    "correlation",
+    "cursor",
+    "limit",
     "quota",
     "ratelimit",
     "request",
     "requests",
     "retries",
     "retry",
-    "seconds",
-    "secs",
-    "since",
-    "time",
-    "timestamp",
     "trace",
-    "ts",
-    "ttl",
-    "uptime",
 ];
 
 /// The beginnings of words in the name of a sum of money or a number of payments.
@@ -59,6 +63,9 @@ const MONEY_STEMS: &[&str] = &[
     "amount", "balance", "captur", "cent", "charge", "currency", "paid", "payment", "price",
     "refund", "sum", "total",
 ];
+
+/// Words for money that also begin unrelated words, as `net` does.
+const MONEY_WORDS: &[&str] = &["cost", "fee", "fees", "gross", "net"];
 
 /// The last word in the name of a text that is no personal data.
 const STATUS_WORDS: &[&str] = &["currency", "state", "status", "type", "value"];
@@ -132,13 +139,13 @@ impl ProbeDetail {
 
     fn new(name: &str, value: &str) -> Self {
         let key = DetailKey::of(name);
-        let is_time = is_date(value) || (is_unix_time(value) && !key.is_about_money());
+        let is_time = is_time(&key, value);
 
         // Nested text is mostly the customer's data, which doesn't belong in the audit log.
         let is_text = value.parse::<f64>().is_err() && value.parse::<bool>().is_err();
         let may_be_personal =
             is_text && name.contains('.') && !key.is_status() && !key.is_about_money();
-        let is_digest = may_be_personal || value.len() > MAX_VALUE_LENGTH;
+        let is_digest = (may_be_personal && !is_time) || value.len() > MAX_VALUE_LENGTH;
 
         Self {
             name: name.to_owned(),
@@ -162,9 +169,17 @@ impl ProbeDetail {
             && (is_number || key.has("currency"))
     }
 
-    /// Whether only a second reading can tell if it changes by itself, as a random number does.
+    /// Whether it is a point in time. One that appears, such as `refunded_at`, reports an event.
+    pub(super) fn is_time(&self) -> bool {
+        is_time(&DetailKey::of(&self.name), &self.value)
+    }
+
+    /// Whether only further readings can tell if it changes by itself, as a random number does.
+    /// Money, flags and statuses never do.
     pub fn may_change_by_itself(&self) -> bool {
-        self.is_binding && !self.is_money()
+        let is_flag = self.value.parse::<bool>().is_ok();
+        let is_status = DetailKey::of(&self.name).ends_in(&["state", "status"]);
+        self.is_binding && !(self.is_money() || is_flag || is_status)
     }
 }
 
@@ -174,13 +189,19 @@ impl fmt::Display for ProbeDetail {
     }
 }
 
-/// The words of the innermost key of a detail's name.
+/// The words of the innermost key of a detail's name. `amount.value` needs both of its keys.
 struct DetailKey(Vec<String>);
 
 impl DetailKey {
     fn of(name: &str) -> Self {
-        let mut keys = name.rsplit('.').map(split_words);
-        Self(keys.find(|words| !words.is_empty()).unwrap_or_default())
+        let keys = name.rsplit('.').map(split_words);
+        let mut keys = keys.filter(|words| !words.is_empty());
+
+        let innermost = keys.next().unwrap_or_default();
+        match keys.next() {
+            Some(parent) if innermost == ["value"] => Self([parent, innermost].concat()),
+            _ => Self(innermost),
+        }
     }
 
     fn has(&self, wanted: &str) -> bool {
@@ -195,25 +216,32 @@ impl DetailKey {
 
     fn is_about_money(&self) -> bool {
         let is_money = |word: &String| MONEY_STEMS.iter().any(|stem| word.starts_with(stem));
-        self.0.iter().any(is_money)
+        self.0.iter().any(is_money) || MONEY_WORDS.iter().any(|word| self.has(word))
     }
 
     fn is_status(&self) -> bool {
         self.ends_in(STATUS_WORDS)
     }
 
-    /// `captured_at` is a time, but `amount_at_risk` is not.
+    /// `captured_at` and `retry_count` are transient, but `amount_at_risk` and `refund_attempts`
+    /// are not.
     fn is_transient(&self) -> bool {
         if self.is_about_money() || self.is_status() {
-            self.ends_in(TRANSIENT_WORDS)
+            self.ends_in(TIME_WORDS)
         } else {
-            TRANSIENT_WORDS.iter().any(|word| self.has(word))
+            TIME_WORDS
+                .iter()
+                .chain(CALL_WORDS)
+                .any(|word| self.has(word))
         }
     }
 }
 
-fn is_date(value: &str) -> bool {
+fn is_time(key: &DetailKey, value: &str) -> bool {
+    let may_be_amount = key.is_about_money() && !key.ends_in(TIME_WORDS);
     NaiveDate::parse_and_remainder(value, "%Y-%m-%d").is_ok()
+        || DateTime::parse_from_rfc2822(value).is_ok()
+        || (is_unix_time(value) && !may_be_amount)
 }
 
 /// Whether a number is a time between 2017 and 2096 in seconds, milliseconds or microseconds.
@@ -258,13 +286,15 @@ mod tests {
             "refunded_to_date": 0,
             "total": 1_798_552_800,
             "dispute": "dp_1",
+            "refund_attempts": 0,
             "resultCode": "Authorised",
-            "amount": {"currency_code": "EUR", "value": "40.00"},
+            "amount": {"currency_code": "EUR", "value": 2_000_000_000},
         });
         let others = json!({
             "capturedAt": 1_798_552_800,
             "updated": 1_798_552_800_123_u64,
             "checked": "2026-12-29T14:00:00Z",
+            "headers": {"date": "Tue, 29 Dec 2026 14:53:29 GMT"},
             "elapsed_ms": 12,
             "request_id": "req_1",
             "rate_limit_remaining": 99,
@@ -274,7 +304,7 @@ mod tests {
 
         for (output, is_binding) in [(binding, true), (others, false)] {
             let details = ProbeDetail::list(&output);
-            assert_eq!(details.len(), 8);
+            assert_eq!(details.len(), 9);
             for detail in details {
                 assert_eq!(detail.is_binding, is_binding, "{detail:?}");
             }

@@ -7,6 +7,7 @@ use super::ParticipantAnswer;
 use super::details::{ProbeDetail, is_same_value};
 use crate::base::instant::Instant;
 use crate::base::text::counted;
+use crate::domain::redact::REDACTED;
 use crate::domain::saga::Saga;
 use crate::domain::saga::call::ProbeAnswer;
 use crate::domain::saga::money::format_money;
@@ -89,17 +90,19 @@ impl StepFacts {
             return Some(describe_change(&format!("the step {probe}"), then, now));
         }
 
-        // A binding value that has appeared, such as a second capture, counts too.
         let added = now.details.iter();
         let added = added.filter(|detail| self.detail(&detail.name).is_none());
-        let mut binding = self
-            .details
-            .iter()
-            .chain(added)
-            .filter(|detail| detail.is_binding);
+        let has_changed =
+            |detail: &&ProbeDetail| match (self.value(&detail.name), now.value(&detail.name)) {
+                // The two readings may have been redacted with different settings.
+                (Some(then), Some(now)) if then.contains(REDACTED) || now.contains(REDACTED) => {
+                    false
+                }
+                (then @ Some(_), now @ Some(_)) => detail.is_binding && !is_same_value(then, now),
+                _ => detail.is_binding || detail.is_time(),
+            };
 
-        let changed = binding
-            .find(|detail| !is_same_value(self.value(&detail.name), now.value(&detail.name)))?;
+        let changed = self.details.iter().chain(added).find(has_changed)?;
         let subject = format!("the value `{}` of the step {probe}", changed.name);
         Some(if changed.is_digest {
             format!("{subject} has changed")
@@ -150,19 +153,27 @@ impl RepairFacts {
     }
 
     /// Whether [`unbind_changed_details`](Self::unbind_changed_details) could have any effect.
-    pub fn needs_second_reading(&self) -> bool {
+    pub fn needs_further_readings(&self) -> bool {
         let mut details = self.steps.iter().flat_map(|step| &step.details);
         details.any(ProbeDetail::may_change_by_itself)
     }
 
-    /// Stops relying on the details that differ in a reading that was made right after this one.
-    pub fn unbind_changed_details(&mut self, second_reading: &[ParticipantAnswer]) {
-        for (step, again) in self.steps.iter_mut().zip(StepFacts::list(second_reading)) {
+    /// Stops relying on the details that differ between two readings that were made a moment apart.
+    ///
+    /// The reading of these facts can't be one of the two. It may be minutes old, and so differ
+    /// because of a real change.
+    pub fn unbind_changed_details(
+        &mut self,
+        first: &[ParticipantAnswer],
+        second: &[ParticipantAnswer],
+    ) {
+        let readings = StepFacts::list(first)
+            .into_iter()
+            .zip(StepFacts::list(second));
+        for (step, (first, second)) in self.steps.iter_mut().zip(readings) {
             for detail in &mut step.details {
-                let has_changed = again
-                    .value(&detail.name)
-                    .is_some_and(|value| value != detail.value);
-                if has_changed && detail.may_change_by_itself() {
+                let values = first.value(&detail.name).zip(second.value(&detail.name));
+                if values.is_some_and(|(a, b)| a != b) && detail.may_change_by_itself() {
                     detail.is_binding = false;
                 }
             }
@@ -255,6 +266,14 @@ mod tests {
             ),
             (
                 "10",
+                json!({"durable": true, "captured": "10", "disputed_at": "2026-12-29"}),
+                Some(
+                    "the value `disputed_at` of the step charge has changed from nothing to \
+                     2026-12-29",
+                ),
+            ),
+            (
+                "10",
                 json!({"durable": false, "captured": "10"}),
                 Some("the step charge has changed from done to not done"),
             ),
@@ -265,12 +284,12 @@ mod tests {
     }
 
     #[test]
-    fn a_second_reading_unbinds_a_random_number_but_never_money() {
+    fn further_readings_unbind_a_random_number_but_never_money() {
         let reading = |n: u32| json!({"durable": true, "nonce": n, "captured": n});
         let mut planned = facts("10", &reading(1));
-        assert!(planned.needs_second_reading());
+        assert!(planned.needs_further_readings());
 
-        planned.unbind_changed_details(&answers(&reading(2)));
+        planned.unbind_changed_details(&answers(&reading(2)), &answers(&reading(3)));
 
         let same_money = json!({"durable": true, "nonce": 3, "captured": 1});
         assert_eq!(planned.describe_change(&facts("10", &same_money)), None);

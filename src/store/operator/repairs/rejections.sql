@@ -1,4 +1,4 @@
--- The rejections of repairs, newest first. A person who has begun the same repair since has overruled one.
+-- The rejections of repairs, newest first. A person who has made the same repair since, or may have, has overruled one.
 -- $1 service  $2 kind of saga  $3 saga id (null: all)
 SELECT o.parameters ->> 'saga_id' AS saga_id, o.parameters ->> 'repair' AS repair,
        o.parameters #>> '{facts,state}' AS state, o.parameters ->> 'version' AS version,
@@ -13,5 +13,6 @@ WHERE a.decision = 'rejected' AND o.service = $1 AND o.action IN ('compensate', 
       SELECT FROM whizbang_operator.repairs AS r
       JOIN whizbang_operator.operations AS maker ON maker.operation_id = r.operation_id
       WHERE r.service = o.service AND r.saga = $2 AND r.saga_id = o.parameters ->> 'saga_id' AND r.action = o.parameters ->> 'repair'
-        AND r.started_at > a.decided_at AND maker.action <> 'reconcile' AND maker.state <> 'cancelled')
+        AND r.started_at > a.decided_at AND maker.action <> 'reconcile'
+        AND r.state <> 'refused' AND (r.state <> 'started' OR r.outside))
 ORDER BY a.decided_at DESC

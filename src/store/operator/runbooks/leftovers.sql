@@ -9,4 +9,14 @@ WHERE o.settled_at IS NULL AND o.state = 'running' AND o.action NOT IN ('compens
   AND run.action = 'runbook' AND run.service = $1 AND run.selection ->> 'runbook' = $2 AND ($3::uuid IS NULL OR run.operation_id = $3)
   AND NOT EXISTS (SELECT FROM whizbang_operator.approvals AS a WHERE a.operation_id = o.operation_id)
   AND NOT EXISTS (SELECT FROM whizbang_operator.audit AS a WHERE a.operation_id = o.operation_id AND a.recorded_at > run.settled_at)
+  -- A run that was killed has no end, so a resumption shows only by who makes it, or by a chunk or a pause in progress.
+  AND ($3 IS NOT NULL OR NOT EXISTS (SELECT FROM operation_waits AS w WHERE w.operation_id = o.operation_id)
+      AND NOT EXISTS (
+          SELECT FROM plan_applications AS a
+          WHERE a.operation_id = o.operation_id AND (a.actor, a.database_role) <> (o.actor, o.database_role))
+      AND NOT EXISTS (
+          SELECT FROM pg_locks AS l
+          WHERE l.locktype = 'advisory' AND l.objsubid = 2
+            AND l.classid::bigint = hashtext('whizbang_operator.operation')::bigint & 4294967295
+            AND l.objid::bigint = hashtext(o.operation_id::text)::bigint & 4294967295))
 ORDER BY o.action = 'runbook', o.started_at
