@@ -51,6 +51,8 @@ pub struct ServiceCircumstances {
     /// Whether projection items have a partition at all (facts §1.4).
     pub has_projection_partitions: bool,
     pub promotion: PromotionSupport,
+    /// Whether there is an audit log that this role can't read, so that parks are unknown.
+    pub is_audit_log_hidden: bool,
 }
 
 /// Outbox messages that the service has held back for longer than usual.

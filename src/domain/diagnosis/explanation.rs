@@ -22,6 +22,9 @@ pub(super) fn explain_cause(
     let now = circumstances.now();
     let clauses = match cause {
         WaitCause::RetryScheduled(at) => explain_schedule(facts, *at, now),
+        WaitCause::Parked if circumstances.is_audit_log_hidden => {
+            vec!["your role can't read the audit log, which says who parked it and why".to_owned()]
+        }
         WaitCause::Parked => vec![describe_parking(facts, now).unwrap_or_else(|| {
             "it is scheduled for infinity, but whizbang has no record of parking it".to_owned()
         })],

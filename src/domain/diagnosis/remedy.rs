@@ -70,7 +70,11 @@ pub(super) fn suggest_remedies(
         circumstances,
         service,
     };
-    if facts.row.processed_at.is_some() || inputs.is_only_service_at_fault() {
+    // Nobody should end a colleague's park without knowing its reason.
+    let is_park_unexplained =
+        matches!(cause, WaitCause::Parked) && circumstances.is_audit_log_hidden;
+    if facts.row.processed_at.is_some() || is_park_unexplained || inputs.is_only_service_at_fault()
+    {
         return vec![inputs.wait()];
     }
 

@@ -14,6 +14,7 @@ mod outbox;
 mod perspective;
 mod screens;
 mod show;
+mod without_audit_log;
 
 use std::collections::BTreeSet;
 

@@ -86,6 +86,7 @@ impl Board {
                     problem: selection.problem.id,
                     problem_label: selection.problem.label.clone(),
                     items: selection.items.iter().map(|item| item.key()).collect(),
+                    topics: selection.items.iter().map(|item| item.topic()).collect(),
                     ids: selection
                         .items
                         .iter()

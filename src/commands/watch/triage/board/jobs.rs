@@ -3,6 +3,8 @@
 //! A job stays in its dialog until the operator confirms it. It then continues in the background,
 //! and is listed under "Your changes".
 
+use std::collections::BTreeSet;
+
 use super::dialog::{DialogContent, PendingAction};
 use super::form::FormState;
 use super::offers::READ_ONLY_REFUSAL;
@@ -10,6 +12,7 @@ use super::{Board, BoardEffect, JobEvent};
 use crate::base::sentences::capitalize;
 use crate::commands::watch::triage::model::action::{ActionKey, KeyCommand};
 use crate::commands::watch::triage::model::change::ChangeSummary;
+use crate::commands::watch::triage::model::item::ItemTopic;
 use crate::commands::watch::triage::model::job::{Job, JobId, JobOrigin};
 use crate::commands::watch::triage::model::problem::ProblemId;
 use crate::invocation::shell::{parse_arguments, quote_argument};
@@ -28,11 +31,20 @@ const NEED_THE_TERMINAL: [CommandId; 6] = [
     CommandId::Watch,
 ];
 
-/// The reason for the last change, which is offered again for the same key on the same problem.
+/// The reason for the last change, which is offered again for the same key on similar items.
 pub(super) struct LastReason {
     key: ActionKey,
     problem: ProblemId,
+    topics: BTreeSet<ItemTopic>,
     text: String,
+}
+
+impl LastReason {
+    fn applies_to(&self, origin: &JobOrigin) -> bool {
+        origin.key == self.key
+            && origin.problem == self.problem
+            && origin.topics.is_subset(&self.topics)
+    }
 }
 
 impl Board {
@@ -176,6 +188,7 @@ impl Board {
             self.last_reason = Some(LastReason {
                 key: origin.key,
                 problem: origin.problem,
+                topics: origin.topics.clone(),
                 text,
             });
         }
@@ -221,9 +234,10 @@ impl Board {
         }
 
         let origin = self.job(id)?.origin.as_ref();
-        let last_reason = self.last_reason.as_ref().filter(|last| {
-            origin.is_some_and(|origin| origin.key == last.key && origin.problem == last.problem)
-        });
+        let last_reason = self
+            .last_reason
+            .as_ref()
+            .filter(|last| origin.is_some_and(|origin| last.applies_to(origin)));
         let reason = last_reason
             .map(|last| &last.text)
             .or(self.settings.incident_reason.as_ref());

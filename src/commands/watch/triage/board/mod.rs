@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use crossterm::event::KeyCode;
 use ratatui::layout::Size;
 use uuid::Uuid;
 
@@ -93,6 +94,8 @@ pub struct BoardSettings {
 pub struct Notice {
     pub text: String,
     pub tone: Option<Tone>,
+    /// Whether it says why the last key did nothing.
+    is_refusal: bool,
 }
 
 /// A line that is being typed in the footer.
@@ -182,7 +185,14 @@ impl Board {
             }
             BoardEvent::Input(input) => {
                 self.last_input_at = Some(self.now);
-                self.notice = None;
+
+                // Esc would otherwise also go back, and so widen what the next key acts on.
+                let was_refused = self.notice.take().is_some_and(|notice| notice.is_refusal);
+                let is_escape =
+                    matches!(&input, TerminalInput::Key(press) if press.key.code == KeyCode::Esc);
+                if was_refused && is_escape && self.dialog.is_none() && self.prompt.is_none() {
+                    return None;
+                }
                 self.handle_input(input)
             }
             BoardEvent::Read(result) => {
@@ -292,12 +302,17 @@ impl Board {
         self.notice = Some(Notice {
             text: text.into(),
             tone: tone.into(),
+            is_refusal: false,
         });
     }
 
     /// Says why a key does nothing.
     fn refuse(&mut self, reason: impl Into<String>) -> Option<BoardEffect> {
-        self.tell(reason, Tone::Warning);
+        self.notice = Some(Notice {
+            text: reason.into(),
+            tone: Some(Tone::Warning),
+            is_refusal: true,
+        });
         None
     }
 }

@@ -78,7 +78,7 @@ impl ActionKey {
         match self {
             Self::Run => "Replay dead letters, retry messages, or resume an operation",
             Self::Promote => "Move queued messages to the dead letters",
-            Self::Pause => "Put dead letters on hold, or park messages",
+            Self::Pause => "Put dead letters on hold, or park or unpark messages",
             Self::Abandon => "Give up dead letters, or cancel an operation",
             Self::Compensate => "Compensate a saga, or repair several by their policy",
             Self::Approve => "Approve another person's operation",
@@ -144,13 +144,14 @@ impl ActionKey {
     }
 
     fn for_messages(self, selection: &Selection) -> Option<KeyCommand> {
+        let messages = selection.all(Item::as_message)?;
         let verb = match self {
             Self::Run => "retry",
             Self::Promote => "promote",
+            Self::Pause if are_all_parked(&messages) => "unpark",
             Self::Pause => "park",
             _ => return None,
         };
-        let messages = selection.all(Item::as_message)?;
         let ids = join(messages.iter().map(|message| message.row.message_id));
 
         // An id can be in two tables. Without `--table`, the command refuses such an id.
@@ -212,6 +213,10 @@ impl ActionKey {
         };
         Some(KeyCommand::new(label, command))
     }
+}
+
+pub fn are_all_parked(messages: &[&QueuedMessage]) -> bool {
+    messages.iter().all(|message| message.row.is_parked())
 }
 
 /// The table that all the messages are in, if they are in the same.

@@ -96,6 +96,17 @@ pub enum ItemKey {
     Change(JobId),
 }
 
+/// What a reason for changing an item is probably about.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ItemTopic {
+    /// The messages of one type that have the same error.
+    Failure {
+        name: String,
+        error: String,
+    },
+    Only(ItemKey),
+}
+
 pub struct QueuedMessage {
     pub row: WorkRow,
     /// Why it doesn't run, in the words of the list that it came from.
@@ -286,6 +297,16 @@ impl Item {
             Self::DeadLetter(listed) => listed.letter.error_text.as_deref(),
             Self::Group(group) => group.group.error.as_deref(),
             _ => None,
+        }
+    }
+
+    pub fn topic(&self) -> ItemTopic {
+        match (self.message_name(), self.error()) {
+            (Some(name), Some(error)) => ItemTopic::Failure {
+                name: name.to_owned(),
+                error: normalize_error(error),
+            },
+            _ => ItemTopic::Only(self.key()),
         }
     }
 

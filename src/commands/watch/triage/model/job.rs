@@ -1,10 +1,12 @@
 //! A command that was started from the screen.
 
+use std::collections::BTreeSet;
+
 use uuid::Uuid;
 
 use super::action::ActionKey;
 use super::change::RecordStatus;
-use super::item::ItemKey;
+use super::item::{ItemKey, ItemTopic};
 use super::job_output::JobOutput;
 use super::problem::ProblemId;
 use crate::base::ids::IdSpace;
@@ -48,6 +50,7 @@ pub struct JobOrigin {
     pub problem: ProblemId,
     pub problem_label: String,
     pub items: Vec<ItemKey>,
+    pub topics: BTreeSet<ItemTopic>,
     /// The ids of those items, which stay abbreviated after they have left their list.
     pub ids: Vec<(IdSpace, Uuid)>,
 }

@@ -22,7 +22,8 @@ use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
 use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::verbs::work_rows::retry::RetryVerb;
-use crate::commands::watch::triage::model::action::{ActionKey, common_table};
+use crate::changes::verbs::work_rows::unpark::UnparkVerb;
+use crate::commands::watch::triage::model::action::{ActionKey, are_all_parked, common_table};
 use crate::commands::watch::triage::model::facts::KeyOutlook;
 use crate::commands::watch::triage::model::item::{ListedLetter, ListedSaga, QueuedMessage};
 use crate::domain::change::ChangeAction;
@@ -69,10 +70,22 @@ pub async fn for_messages(
         guards(),
     );
 
+    let unpark = UnparkVerb::new(
+        AttemptLimitArgs::default(),
+        retention,
+        guards(),
+        RerunGuard::default(),
+    );
+    let pause: &dyn AnyVerb = if are_all_parked(messages) {
+        &unpark
+    } else {
+        &park
+    };
+
     let verbs: [(_, &dyn AnyVerb); 3] = [
         (ActionKey::Run, &retry),
         (ActionKey::Promote, &promote),
-        (ActionKey::Pause, &park),
+        (ActionKey::Pause, pause),
     ];
     let ids = messages.iter().map(|message| message.row.message_id);
     predict(context, verbs, ids, messages.len() as u64).await

@@ -458,17 +458,31 @@ fn only_keys_that_will_work_are_offered() {
 }
 
 #[test]
-fn the_last_reason_is_offered_only_for_the_same_key_on_the_same_problem() {
+fn the_last_reason_is_offered_only_for_the_same_key_on_similar_items() {
     let mut tester = Tester::with_incident();
     let job = tester.confirm("ld", "finance cancelled it");
     tester.finish(job, 0x901, None);
 
     assert_eq!(tester.suggested_reason("p"), None);
-    assert_eq!(tester.suggested_reason("hjjd"), None);
     assert_eq!(
-        tester.suggested_reason("gd").unwrap(),
+        tester.suggested_reason("d").unwrap(),
         "finance cancelled it"
     );
+    assert_eq!(tester.suggested_reason("jd"), None);
+    assert_eq!(tester.suggested_reason("hjjd"), None);
+}
+
+#[test]
+fn esc_after_a_refusal_keeps_the_selection() {
+    let mut tester = Tester::with_incident();
+    tester.press("lc");
+    assert_eq!(tester.notice(), "`c` only works on sagas.");
+    let selected = tester.board.selection().unwrap().key();
+
+    tester.press(ESC);
+
+    assert_eq!(tester.notice(), "");
+    assert_eq!(tester.board.selection().unwrap().key(), selected);
 }
 
 #[test]

@@ -1,0 +1,39 @@
+//! A role that can't read the audit log is told so, and not that nothing was recorded.
+
+use uuid::Uuid;
+
+use crate::support::command::Whizbang;
+use crate::support::database::{SCHEMA, TestDatabase};
+use crate::support::era::Era;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_park_is_neither_denied_nor_overruled() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let stream = Uuid::now_v7();
+    let head = db.insert(Row::outbox().stream(stream).at("-2h")).await;
+    db.insert(Row::outbox().stream(stream).at("-1h")).await;
+    let park = ["park", &head.to_string(), "--reason", "r", "--yes"];
+    Whizbang::new(&db).args(park).run().expect_status(0);
+
+    let (role, url) = db.create_role().await;
+    db.execute(&format!(
+        "GRANT USAGE ON SCHEMA {SCHEMA} TO {role};
+         GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA} TO {role}"
+    ))
+    .await;
+
+    let reader = Whizbang::without_database().env("WHIZBANG_DATABASE_URL", url);
+    let diagnosis = reader
+        .args(["stream", "blocked", &stream.to_string()])
+        .run();
+
+    diagnosis.assert_stdout_contains("can't read the audit log");
+    assert!(
+        !diagnosis.stderr.contains("whizbang promote"),
+        "{diagnosis:?}"
+    );
+    Screens::new().add(&diagnosis);
+}
