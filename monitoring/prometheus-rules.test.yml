@@ -43,7 +43,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, database: shop, service: orders, check: dead-letters, measure: dead-letters}
             exp_annotations:
-              summary: 'Dead letters that need a decision in orders on shop: 36'
+              summary: 'Dead letters that need a decision or will be retried in orders on shop: 36'
               description: whizbang dlq groups --status undecided --schema orders
       - eval_time: 50m
         alertname: WhizbangManyDeadLettersUndecided

@@ -23,7 +23,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Dead letters that need a decision in {{ $labels.service }} on {{ $labels.database }}: {{ printf "%.0f" $value }}'
+          summary: 'Dead letters that need a decision or will be retried in {{ $labels.service }} on {{ $labels.database }}: {{ printf "%.0f" $value }}'
           description: whizbang dlq groups --status undecided --schema {{ $labels.service }}
 
       - alert: WhizbangManyDeadLettersUndecided
@@ -34,7 +34,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Dead letters that need a decision in {{ $labels.service }} on {{ $labels.database }}: {{ printf "%.0f" $value }}'
+          summary: 'Dead letters that need a decision or will be retried in {{ $labels.service }} on {{ $labels.database }}: {{ printf "%.0f" $value }}'
           description: whizbang dlq groups --status undecided --schema {{ $labels.service }}
 
       # Work arrives faster than the service finishes it.

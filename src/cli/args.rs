@@ -57,7 +57,7 @@ pub enum TopLevelCommand {
     Poison(commands::poison::PoisonCommand),
     /// Explain whether a retry can help a message
     Classify(commands::classify::ClassifyArgs),
-    /// Show which messages are scheduled for later, and why
+    /// Show how many messages are waiting, and why
     Backlog(commands::backlog::BacklogArgs),
     /// Run monitoring checks: OK, WARNING, CRITICAL or UNKNOWN
     Check(commands::check::CheckArgs),

@@ -208,6 +208,16 @@ async fn search_sagas(
 }
 
 async fn unknown_id_error(context: &mut Context<'_>, spaces: &[IdSpace], word: &str) -> Error {
+    let is_for_operations = spaces.contains(&IdSpace::Operations);
+    if is_for_operations {
+        let check = async |tx: &mut ReadTx<'_>| tx.capabilities().forbid_hidden_audit_log();
+        if let Err(error) = context.store.read_without_service(check).await {
+            return error.hint(format!(
+                "without them, an operation with the id {word} can't be found"
+            ));
+        }
+    }
+
     let is_for_messages =
         |space: &IdSpace| matches!(space, IdSpace::DeadLetters | IdSpace::Messages);
     if !spaces.iter().any(is_for_messages) {
@@ -223,10 +233,14 @@ async fn unknown_id_error(context: &mut Context<'_>, spaces: &[IdSpace], word: &
         return Error::usage(format!("{word} is a group of errors"))
             .hint(format!("select its messages with `--group`, as in {list}"));
     }
-    Error::usage(format!(
-        "no dead letter or queued message has the id {word}"
-    ))
-    .hint("a message that has been processed since you saw it needs its whole id")
+
+    let kinds = if is_for_operations {
+        "operation, dead letter or queued message"
+    } else {
+        "dead letter or queued message"
+    };
+    Error::usage(format!("no {kinds} has the id {word}"))
+        .hint("a message that has been processed since you saw it needs its whole id")
 }
 
 /// Whether dead letters have this group. The answer is no if it would take long.

@@ -4,7 +4,7 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::invariant::{BuiltInInvariant, InvariantSeverity};
+use super::invariant::{BuiltInInvariant, InvariantSeverity, RepairPolicy};
 use crate::base::instant::Instant;
 
 /// The states of a finding. It is open if the last conclusive check saw it, and closed if not. It
@@ -23,7 +23,7 @@ pub struct InvariantFinding {
     pub saga_id: Option<String>,
     /// The name of an [`InvariantSeverity`].
     pub severity: String,
-    /// The name of a [`RepairPolicy`](super::invariant::RepairPolicy).
+    /// The name of a [`RepairPolicy`].
     pub repair: String,
     /// The details from the latest query.
     pub details: Value,
@@ -63,6 +63,11 @@ impl InvariantFinding {
 
     pub fn is_critical(&self) -> bool {
         self.severity == InvariantSeverity::Critical.name()
+    }
+
+    /// Whether no command deals with its cause.
+    pub fn is_repaired_by_hand(&self) -> bool {
+        self.repair == RepairPolicy::Human.name() && self.built_in_invariant().is_none()
     }
 
     /// The invariant, unless it comes from the configuration or from a saga.

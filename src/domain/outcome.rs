@@ -77,6 +77,24 @@ impl fmt::Display for MessageFate {
     }
 }
 
+/// Who has put a message on hold before it could run, so that it has a dead letter without having
+/// failed again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum MessageHolder {
+    SagaRepair,
+    Operator,
+}
+
+impl MessageHolder {
+    /// The wording that replaces [`MessageFate::label`].
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::SagaRepair => "put on hold by the repair of a saga",
+            Self::Operator => "put on hold by an operator",
+        }
+    }
+}
+
 /// The observations from which a [`MessageFate`] is decided.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OutcomeEvidence {

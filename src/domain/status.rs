@@ -125,6 +125,8 @@ impl RecoveryStatus {
     pub const ON_HOLD: Self = Self(-4);
     /// Only for filters, never stored: held by the service after its message was requeued.
     pub const DETACHED: Self = Self(-6);
+    /// Only for filters, never stored: the service's retry has damaged its message, and sent it.
+    pub const SENT_DAMAGED: Self = Self(-9);
     /// Only for filters, never stored: undecided, and the service will retry it.
     pub const WILL_BE_RETRIED: Self = Self(-8);
     /// Only for filters, never stored: back in its queue, or handled since.

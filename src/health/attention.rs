@@ -217,6 +217,23 @@ pub fn inapplicable_results(results: &[CheckResult]) -> impl Iterator<Item = &Ch
     results.iter().filter(|result| lacks_schema(result))
 }
 
+/// Groups the names of checks that have the same message, with the first result of each group.
+pub fn group_by_message<'r>(
+    results: impl Iterator<Item = &'r CheckResult>,
+) -> Vec<(&'r CheckResult, Vec<&'static str>)> {
+    let mut groups: Vec<(&CheckResult, Vec<&str>)> = Vec::new();
+    for result in results {
+        match groups
+            .iter_mut()
+            .find(|(first, _)| first.message == result.message)
+        {
+            Some((_, names)) => names.push(result.name),
+            None => groups.push((result, vec![result.name])),
+        }
+    }
+    groups
+}
+
 fn lacks_schema(result: &CheckResult) -> bool {
     result.error_status == Some(ExitStatus::Schema)
 }

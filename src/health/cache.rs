@@ -7,7 +7,6 @@ use super::checks::InvariantGaps;
 use crate::base::amount::Amount;
 use crate::domain::diagnosis::ServiceCircumstances;
 use crate::domain::invariant::Invariant;
-use crate::domain::saga::repair::RepairState;
 use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
@@ -177,6 +176,8 @@ pub struct SagaCounts {
     pub listed_count: usize,
     /// How many sagas meet one of their definition's criteria for being stuck.
     pub stuck_count: i64,
+    /// How many of those are also among the failed compensations.
+    pub stuck_and_failed_count: i64,
     /// One error message for each kind that could not be read.
     pub read_errors: Vec<String>,
 }
@@ -198,16 +199,12 @@ impl SagaCounts {
         let name = &definition.name;
 
         // The repairs come first, so that the scan can pick up the amounts of their sagas.
-        let failed_repairs: BTreeSet<String> = repairs::fetch_for_sagas(tx, name, None)
-            .await?
-            .into_iter()
-            .filter(|repair| repair.state == RepairState::CompensationFailed)
-            .map(|repair| repair.saga_id)
-            .collect();
+        let failed_repairs = repairs::find_failed_compensations(tx, name).await?;
 
         let scan = sagas::for_each_in_savepoint(tx, definition, |saga| {
             let is_listed = definition.status(&saga) == SagaStatus::CompensationFailed;
-            if (is_listed || failed_repairs.contains(&saga.saga_id))
+            let has_failed = is_listed || failed_repairs.contains(&saga.saga_id);
+            if has_failed
                 && self
                     .failed_compensations
                     .insert((name.clone(), saga.saga_id.clone()))
@@ -220,6 +217,7 @@ impl SagaCounts {
                 && !judgement.reasons.is_empty()
             {
                 self.stuck_count += 1;
+                self.stuck_and_failed_count += i64::from(has_failed);
             }
         });
         if let Err(error) = scan.await? {

@@ -191,14 +191,7 @@ impl ServiceVitals {
 
     /// A table's part of the backlog, which the `backlog` check counts.
     pub fn table_backlog(&self, table: WorkTable) -> Option<i64> {
-        [
-            WorkState::Waiting,
-            WorkState::Retrying,
-            WorkState::Scheduled,
-        ]
-        .into_iter()
-        .map(|state| self.row_count(table, state))
-        .sum()
+        Some(self.table_counts(table)?.backlog())
     }
 
     /// The messages that have yet to run, or `None` if they could not be counted.

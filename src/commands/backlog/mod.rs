@@ -1,4 +1,5 @@
-//! `whizbang backlog`: counts the messages that are scheduled for later, by due time and reason.
+//! `whizbang backlog`: shows how far behind the service is, and counts the messages that are
+//! scheduled for later by due time and reason.
 
 mod screen;
 
@@ -8,7 +9,7 @@ use clap::Args;
 
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
-use crate::domain::backoff::{ATTEMPTS_AT_MAX_DELAY, delay};
+use crate::domain::backoff::{ATTEMPTS_AT_MAX_DELAY, DEFAULT_MAX_ATTEMPTS, delay};
 use crate::domain::histogram::future_bucket_name;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
@@ -21,23 +22,32 @@ use crate::reporting::partial_reads::is_complete;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::work_rows::backlog::{self, ScheduledGroup, WaitReason};
+use crate::store::service::work_rows::overview::{self, WorkCountsByTable};
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct BacklogArgs {}
 
 impl BacklogArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        // The report has only the scheduled messages, which an index finds.
+        let counts_ready = context.console.layout().shows_screen();
         let read = async |tx: &mut ReadTx<'_>| {
             let service = tx.capabilities().service.clone();
             let schedule = BacklogSchedule(backlog::count_scheduled(tx).await?);
-            Ok(InService::new(service, schedule))
+            let counts = if counts_ready {
+                overview::count_by_state(tx, DEFAULT_MAX_ATTEMPTS).await?
+            } else {
+                WorkCountsByTable::new()
+            };
+            Ok((InService::new(service, schedule), counts))
         };
-        let services = context.store.read_each(read).await?;
+        let (services, counts): (Vec<_>, Vec<_>) =
+            context.store.read_each(read).await?.into_iter().unzip();
 
         let total: i64 = services.iter().map(|schedule| schedule.count()).sum();
         let is_partial = !is_complete(&context.store);
         context.show_or_emit(&KIND, &services, &Summary::new(), |layout| {
-            screen::draw(&services, is_partial, layout)
+            screen::draw(services.iter().zip(&counts), is_partial, layout)
         })?;
 
         let first_with = |reason| {

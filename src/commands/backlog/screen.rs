@@ -1,13 +1,15 @@
-//! Draws the scheduled messages for people: how many there are, why they wait, and until when.
+//! Draws the backlog for people: how many messages there are, why they wait, and until when.
 
 use super::{BacklogBucketRow, BacklogSchedule};
 use crate::base::text::counted;
 use crate::domain::histogram::future_bucket_name;
 use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkState;
 use crate::output::format::{Cell, Column, Entry, Field, InService, Layout, Screen, Text, Tone};
 use crate::reporting::columns::queue_name;
 use crate::reporting::histogram::ratio;
 use crate::store::service::work_rows::backlog::WaitReason;
+use crate::store::service::work_rows::overview::{WorkCounts, WorkCountsByTable};
 
 const DUE_TIMES: &[Field<BacklogBucketRow>] = &[
     Column::titled("Due in").with_cell(|row| future_bucket_name(row.bucket).into()),
@@ -20,67 +22,73 @@ const DUE_TIMES: &[Field<BacklogBucketRow>] = &[
 ];
 
 /// `is_partial` says that some rows were not read, or are hidden from this role.
-pub(super) fn draw(
-    services: &[InService<BacklogSchedule>],
+pub(super) fn draw<'a>(
+    services: impl Iterator<Item = (&'a InService<BacklogSchedule>, &'a WorkCountsByTable)>,
     is_partial: bool,
     layout: &Layout,
 ) -> Screen {
     let mut screen = Screen::default();
-    for schedule in services {
+    for (schedule, counts) in services {
         let service = layout
             .has_several_services
             .then_some(schedule.service.as_str());
-        screen.heading(headline(schedule, service, is_partial));
-        screen.append(draw_details(schedule, layout));
+        screen.heading(headline(counts, service, is_partial));
+        screen.append(draw_details(schedule, counts, layout));
     }
-
-    // The command's name suggests that it counts everything that waits.
-    screen.gap().line(Text::muted(
-        "Messages that are already due aren't counted here.",
-    ));
     screen
 }
 
-fn headline(schedule: &BacklogSchedule, service: Option<&str>, is_partial: bool) -> String {
-    let place = service
-        .map(|name| format!(" in {name}"))
-        .unwrap_or_default();
-    let count = schedule.auto_scheduled().count();
+fn headline(counts: &WorkCountsByTable, service: Option<&str>, is_partial: bool) -> String {
+    let backlog = match service {
+        Some(name) => format!("the backlog of {name}"),
+        None => "the backlog".to_owned(),
+    };
+    let count: i64 = counts.values().map(WorkCounts::backlog).sum();
     let messages = counted(count, "message is", "messages are");
 
     match (count, is_partial) {
-        (0, false) => format!("No messages are scheduled to run later{place}."),
-        (0, true) => format!("None of the messages that were read{place} is scheduled for later."),
-        (_, false) => format!("{messages} scheduled to run later{place}."),
-        (_, true) => format!("At least {messages} scheduled to run later{place}."),
+        (0, false) => format!("No messages are in {backlog}."),
+        (0, true) => format!("None of the messages that were read is in {backlog}."),
+        (_, false) => format!("{messages} in {backlog}."),
+        (_, true) => format!("At least {messages} in {backlog}."),
     }
 }
 
-fn draw_details(schedule: &BacklogSchedule, layout: &Layout) -> Screen {
+fn draw_details(schedule: &BacklogSchedule, counts: &WorkCountsByTable, layout: &Layout) -> Screen {
     let mut screen = Screen::default();
+    if let Some(oldest) = counts
+        .values()
+        .filter_map(|table| table.oldest_waiting)
+        .min()
+    {
+        let stored = layout.format_past(oldest);
+        screen.line(format!(
+            "The oldest that is ready to run was stored {stored}."
+        ));
+    }
+
+    let ready = |table| counts[&table].count_in(WorkState::Waiting);
+    let waiting_for = |reason| move |table| schedule.with_reason(reason).in_table(table).count();
+    let entries = [
+        to_entry("ready to run", ready),
+        to_entry(
+            "failed and will be retried",
+            waiting_for(WaitReason::BackOff),
+        ),
+        to_entry("scheduled for later", waiting_for(WaitReason::Planned)),
+    ];
+    screen.gap().indented(|list| {
+        list.entries(entries.into_iter().flatten());
+    });
 
     let scheduled = schedule.auto_scheduled();
     if let (Some(first), Some(last)) = (scheduled.earliest(), scheduled.latest()) {
         let (first, last) = (layout.format_due(first), layout.format_due(last));
-        screen.line(match scheduled.count() {
-            1 => format!("It is due {first}."),
-            _ => format!("The first is due {first}, and the last {last}."),
+        screen.gap().line(match scheduled.count() {
+            1 => format!("The one that isn't ready is due {first}."),
+            _ => format!("The first that isn't ready is due {first}, and the last {last}."),
         });
     }
-
-    let reasons = [
-        (WaitReason::BackOff, "failed and will be retried"),
-        (
-            WaitReason::Planned,
-            "scheduled by the service or an operator",
-        ),
-    ];
-    let entries = reasons
-        .into_iter()
-        .filter_map(|(reason, words)| to_entry(&schedule.with_reason(reason), words));
-    screen.gap().indented(|list| {
-        list.entries(entries);
-    });
 
     // A single bar would only repeat the sentences above.
     let buckets = schedule.bucket_rows();
@@ -113,19 +121,14 @@ fn draw_details(schedule: &BacklogSchedule, layout: &Layout) -> Screen {
 }
 
 /// Counts the messages that wait for one reason, in total and for each queue.
-fn to_entry(schedule: &BacklogSchedule, reason: &str) -> Option<Entry> {
-    let queues: Vec<String> = WorkTable::ALL
+fn to_entry(reason: &str, count_in: impl Fn(WorkTable) -> i64) -> Option<Entry> {
+    let counts = WorkTable::ALL.map(|table| (table, count_in(table)));
+    let total: i64 = counts.iter().map(|(_, count)| count).sum();
+    let queues: Vec<String> = counts
         .into_iter()
-        .map(|table| {
-            (
-                queue_name(table.wh_name()),
-                schedule.in_table(table).count(),
-            )
-        })
         .filter(|(_, count)| *count > 0)
-        .map(|(queue, count)| format!("{queue} {count}"))
+        .map(|(table, count)| format!("{} {count}", queue_name(table.wh_name())))
         .collect();
 
-    (!queues.is_empty())
-        .then(|| Entry::counted(schedule.count(), reason).cell(Text::muted(queues.join(", "))))
+    (total > 0).then(|| Entry::counted(total, reason).cell(Text::muted(queues.join(", "))))
 }

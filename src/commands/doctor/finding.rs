@@ -29,6 +29,8 @@ pub struct DoctorFinding {
     pub(super) text: String,
     /// Why the check could not run, if it couldn't.
     pub(super) error: Option<String>,
+    /// Whether it is about grants that the role lacks.
+    pub(super) lacks_grants: bool,
     pub(super) remedies: Vec<DoctorRemedy>,
 }
 
@@ -54,6 +56,7 @@ impl DoctorFinding {
             service: None,
             text: text.into(),
             error: None,
+            lacks_grants: false,
             remedies: Vec::new(),
         }
     }
@@ -121,6 +124,7 @@ fn error_finding(check: &'static str, error: &Error) -> DoctorFinding {
     let text = format!("could not be checked: {message}");
     DoctorFinding {
         error: Some(message),
+        lacks_grants: error.status() == ExitStatus::Forbidden,
         ..DoctorFinding::problem(check, text).with_remedies(error.hints())
     }
 }

@@ -53,7 +53,10 @@ pub async fn check(
             format_verbs(&incomplete)
         );
         let statements = privileges::format_missing_grants(expected.into_iter(), &role);
-        findings.push(DoctorFinding::warning(CHECK, text).with_code(statements));
+        findings.push(DoctorFinding {
+            lacks_grants: true,
+            ..DoctorFinding::warning(CHECK, text).with_code(statements)
+        });
     }
 
     findings.push(write_access_finding(&write_access, &purposes));

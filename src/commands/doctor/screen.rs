@@ -1,12 +1,18 @@
 //! What `doctor` shows to people: whether anything is wrong, and how to fix it.
 
+use std::collections::BTreeSet;
+
 use super::finding::{DoctorFinding, DoctorRemedy, DoctorStatus};
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text};
 
+/// How many different errors a problem with missing grants quotes.
+const MAX_ERRORS: usize = 3;
+
 /// Draws the findings, which are sorted by severity. Those that passed are only counted.
 pub(super) fn draw(findings: &[DoctorFinding], layout: &Layout) -> Screen {
+    let findings = &merge_missing_grants(findings);
     let count = |status| {
         let has_status = |finding: &&DoctorFinding| finding.status == status;
         findings.iter().filter(has_status).count()
@@ -32,6 +38,41 @@ pub(super) fn draw(findings: &[DoctorFinding], layout: &Layout) -> Screen {
         .gap()
         .line(Text::muted(format!("{passed} (--wide lists them).")));
     screen
+}
+
+/// Replaces the checks that could not run for lack of grants with the one problem behind them.
+fn merge_missing_grants(findings: &[DoctorFinding]) -> Vec<DoctorFinding> {
+    let (about_grants, mut others): (Vec<_>, Vec<_>) = findings
+        .iter()
+        .cloned()
+        .partition(|finding| finding.lacks_grants);
+    let (denied, analyses): (Vec<_>, Vec<_>) = about_grants
+        .into_iter()
+        .partition(|finding| finding.error.is_some());
+    let Some(first_denied) = denied.first() else {
+        return findings.to_vec();
+    };
+
+    let checks = counted(denied.len(), "check", "checks");
+    let text = format!("this role lacks grants, so {checks} could not run");
+    let mut merged = DoctorFinding::problem(first_denied.check, text);
+
+    // The statements that the role lacks say more than the errors.
+    if analyses.is_empty() {
+        let errors: BTreeSet<_> = denied
+            .iter()
+            .filter_map(|finding| finding.error.as_ref())
+            .collect();
+        merged = merged.with_remedies(errors.into_iter().take(MAX_ERRORS));
+        merged.remedies.extend_from_slice(&first_denied.remedies);
+    } else {
+        merged
+            .remedies
+            .extend(analyses.into_iter().flat_map(|finding| finding.remedies));
+    }
+
+    others.insert(0, merged);
+    others
 }
 
 fn headline(problem_count: usize, warning_count: usize) -> String {

@@ -16,12 +16,13 @@ use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
-use crate::invocation::suggest::command;
+use crate::invocation::suggest::{command, quote};
 use crate::output::format::{
     Cell, Column, ColumnSelection, Field, InService, NextStep, ReportKind, ReportShape, Tone,
 };
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::sagas::repair::PAST_DEADLINE;
 use crate::session::context::Context;
 use crate::store::operator::findings::{self, FindingFilter};
 use crate::store::{DecodedRow, ReadTx};
@@ -110,6 +111,27 @@ pub async fn fetch_open(
         shown: FindingTotals::default(),
     };
     listing::fetch_first(&mut context.store, &mut findings, limit).await
+}
+
+/// Suggests the check that closes an open finding once its cause is gone.
+pub(super) fn recheck_step(finding: &InvariantFinding) -> Option<NextStep> {
+    let own_check = finding.saga.as_ref().and_then(|saga| {
+        let name = finding.invariant.strip_prefix(saga)?.strip_prefix(':')?;
+        Some((saga, name))
+    });
+    let check = match own_check {
+        _ if !finding.is_open() => return None,
+        None => command!("invariant check"),
+        Some((saga, PAST_DEADLINE)) => command!("reconcile {}", quote(saga)),
+        // The others need a ledger, or are closed by a repair.
+        Some(_) => return None,
+    };
+
+    let check = check.for_service(finding.service.as_str());
+    Some(NextStep::new(
+        &check,
+        "close the findings that no longer apply",
+    ))
 }
 
 /// Returns the services to filter by. An empty list matches every service.
@@ -211,7 +233,8 @@ impl listing::PagedList for FindingListing {
 
     fn next_steps(&self, first: &InvariantFinding, _service: &str) -> Vec<NextStep> {
         let show = command!("finding show {}", first.finding_id);
-        vec![NextStep::new(&show, "look at the first one")]
+        let show = NextStep::new(&show, "look at the first one");
+        std::iter::once(show).chain(recheck_step(first)).collect()
     }
 
     fn to_line(&self, row: InvariantFinding) -> DecodedRow<InvariantFinding> {

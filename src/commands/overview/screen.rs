@@ -147,7 +147,7 @@ fn unknown_entries(service: &ServiceVitals) -> Vec<Entry> {
         .filter(|result| !is_explained_by_gaps(result));
 
     let mut entries = Vec::new();
-    for (result, names) in group_by_message(results) {
+    for (result, names) in attention::group_by_message(results) {
         let outcome = match result.error_status {
             Some(ExitStatus::Timeout) => "timed out",
             Some(ExitStatus::Forbidden) => "lacked permission",
@@ -172,25 +172,8 @@ fn unknown_entries(service: &ServiceVitals) -> Vec<Entry> {
     entries
 }
 
-/// Groups the names of checks that have the same message, with the first result of each group.
-fn group_by_message<'r>(
-    results: impl Iterator<Item = &'r CheckResult>,
-) -> Vec<(&'r CheckResult, Vec<&'static str>)> {
-    let mut groups: Vec<(&CheckResult, Vec<&str>)> = Vec::new();
-    for result in results {
-        match groups
-            .iter_mut()
-            .find(|(first, _)| first.message == result.message)
-        {
-            Some((_, names)) => names.push(result.name),
-            None => groups.push((result, vec![result.name])),
-        }
-    }
-    groups
-}
-
 fn describe_inapplicable_checks(service: &ServiceVitals) -> Vec<String> {
-    group_by_message(attention::inapplicable_results(&service.check_results))
+    attention::group_by_message(attention::inapplicable_results(&service.check_results))
         .into_iter()
         .map(|(result, names)| {
             let reason = as_sentence(&result.message);

@@ -2,17 +2,21 @@
 
 use clap::{Args, ValueEnum};
 
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::histogram::{HistogramBuilder, HistogramGroup, HistogramOrder, age_bucket_name};
 use crate::domain::signature::SignatureCache;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFilterArgs;
+use crate::invocation::suggest::command;
 use crate::output::format::{InService, ReportKind};
 use crate::reporting::histogram::{
     self, GroupLimitArgs, GroupListCommand, HistogramBar, HistogramKey, HistogramSubject,
 };
 use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::service::work_rows::overview;
 use crate::store::service::work_rows::poison::{self, FailedRowCount, FailedRowCountBy};
 
 #[derive(Args, Clone, Debug)]
@@ -134,6 +138,7 @@ impl PoisonHistogramArgs {
             flag: group_by.flag(),
         };
 
+        let is_unfiltered = self.filter.format_flags(&[]).is_empty();
         let filter = self.filter.into_filter(&context.settings)?;
         let limit = self.groups.limit as usize;
         let histograms = context
@@ -154,15 +159,39 @@ impl PoisonHistogramArgs {
             })
             .await?;
 
-        histogram::print(
+        let has_groups = histograms.iter().any(|(_, histogram)| histogram.total > 0);
+        let status = histogram::print(
             context,
             &KIND,
             &group_by.subject(),
             &filter.messages,
             histograms,
             &list_command,
-        )
+        )?;
+        if has_groups
+            && is_unfiltered
+            && context.console.layout().shows_screen()
+            && context.fleet_member().is_none()
+        {
+            compare_with_list(context).await?;
+        }
+        Ok(status)
     }
+}
+
+/// Says why `poison list` and the overview have another number.
+async fn compare_with_list(context: &mut Context<'_>) -> Result<()> {
+    let read = async |tx: &mut ReadTx<'_>| overview::count_by_state(tx, DEFAULT_MAX_ATTEMPTS).await;
+    let services = context.store.read_each(read).await?;
+    let tables = services.iter().flat_map(|counts| counts.values());
+    let count: i64 = tables.map(|table| table.poison).sum();
+
+    let list = command!("poison list");
+    context.console.note(&format!(
+        "These have failed at least once. {list} shows only the messages with \
+         {DEFAULT_MAX_ATTEMPTS} or more attempts ({count})."
+    ));
+    Ok(())
 }
 
 fn to_histogram_group(

@@ -501,8 +501,8 @@ impl IncidentReader<'_> {
             .find(|vitals| vitals.service == self.service)?
             .check_results;
 
-        for finding in attention::unknown_results(findings) {
-            let check = command!("check {name}", name = finding.name).for_service(self.service);
+        for (finding, names) in attention::group_by_message(attention::unknown_results(findings)) {
+            let check = command!("check {}", names.join(" ")).for_service(self.service);
             let subject = format!("the result of {check}");
             self.note_failure(
                 ReportPart::Needs,

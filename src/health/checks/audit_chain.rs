@@ -22,6 +22,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 };
 
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
+    tx.capabilities().forbid_hidden_audit_log()?;
     let mut reading = verify_tail(tx).await?;
 
     // This doesn't change the state, or an upgrade of whizbang would page somebody.

@@ -5,7 +5,7 @@ use crate::domain::check::MeasuredValue;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::store::ReadTx;
-use crate::store::service::work_rows::overview;
+use crate::store::service::work_rows::overview::{self, WorkCounts};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "backlog",
@@ -22,7 +22,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let retrying = count(WorkState::Retrying);
     let scheduled = count(WorkState::Scheduled);
 
-    let backlog = waiting + retrying + scheduled;
+    let backlog = states.values().map(WorkCounts::backlog).sum();
     let advice = counted(
         backlog,
         "message is in the backlog",

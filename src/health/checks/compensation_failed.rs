@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted, saga_reading};
 use crate::base::amount::Amount;
+use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::invocation::suggest::quote;
 use crate::store::ReadTx;
@@ -22,6 +23,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let sagas = cache.sagas(tx).await?;
     let total = sagas.failed_compensations.len();
     let count = i64::try_from(total).unwrap_or(i64::MAX);
+    if count == 0 && sagas.definition_count > 0 {
+        // A repair that has failed is known only to the audit log.
+        tx.capabilities().forbid_hidden_audit_log()?;
+    }
+
     let mut summary = counted(count, "compensation failed", "compensations failed");
     if let Some(amounts) = format_amounts(&sagas.failed_amounts, total) {
         summary = format!("{summary} ({amounts})");
@@ -39,7 +45,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         }
         Some(_) => "finding list --state open".to_owned(),
     };
-    let reading = saga_reading(sagas, count, message, command);
+    let mut reading = saga_reading(sagas, count, message, command);
+    if count > 0 && tx.capabilities().is_audit_log_hidden() {
+        reading.values = vec![MeasuredValue::at_least(count)];
+    }
 
     Ok(if count == 0 {
         reading

@@ -9,9 +9,9 @@ use crate::base::instant::Instant;
 use crate::domain::check::MeasuredValue;
 use crate::domain::invariant::{Invariant, InvariantQuery, InvariantSeverity, InvariantVerdict};
 use crate::error::Result;
-use crate::store::ReadTx;
 use crate::store::operator::findings::{self, LastCheck};
 use crate::store::service::health::invariants;
+use crate::store::{Capabilities, ReadTx};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "invariants",
@@ -30,32 +30,22 @@ const MAX_AGE: Duration = Duration::from_secs(90_000);
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     tx.capabilities().require_findings()?;
+    tx.capabilities().forbid_hidden_audit_log()?;
     let last_checks = findings::fetch_last_checks(tx).await?;
 
     // Don't report UNKNOWN forever for a service that does not use invariants.
     if last_checks.is_empty() && !cache.options.requested_by_name {
         // Someone who configured an invariant relies on it, so people are still told.
-        let configured = cache.invariants().into_iter().flatten();
-        cache.invariant_gaps.never_checked_count = configured
-            .filter(|invariant| matches!(invariant.query, InvariantQuery::Configured(_)))
-            .count();
+        let configured = cache.invariants().unwrap_or_default();
+        let is_configured =
+            |invariant: &Invariant| matches!(invariant.query, InvariantQuery::Configured(_));
+        if configured.iter().any(is_configured) {
+            cache.invariant_gaps = InvariantCoverage::of(configured, &[], tx.capabilities()).gaps;
+        }
         return Ok(CheckReading::omitted());
     }
 
-    let mut coverage = InvariantCoverage::default();
-    for invariant in cache.invariants()? {
-        let applies = match invariant.query {
-            InvariantQuery::BuiltIn(built_in) => invariants::applies(built_in, tx.capabilities()),
-            InvariantQuery::Configured(_) => true,
-        };
-        if applies {
-            let last_check = last_checks
-                .iter()
-                .find(|check| check.invariant == invariant.name);
-            coverage.add(invariant, last_check);
-        }
-    }
-
+    let coverage = InvariantCoverage::of(cache.invariants()?, &last_checks, tx.capabilities());
     let open_count: i64 = last_checks.iter().map(|check| check.open).sum();
     let critical_count: i64 = last_checks.iter().map(|check| check.critical).sum();
     let now = tx.now();
@@ -164,6 +154,23 @@ struct InvariantCoverage {
 }
 
 impl InvariantCoverage {
+    fn of(all: &[Invariant], last_checks: &[LastCheck], capabilities: &Capabilities) -> Self {
+        let mut coverage = Self::default();
+        for invariant in all {
+            let applies = match invariant.query {
+                InvariantQuery::BuiltIn(built_in) => invariants::applies(built_in, capabilities),
+                InvariantQuery::Configured(_) => true,
+            };
+            if applies {
+                let last_check = last_checks
+                    .iter()
+                    .find(|check| check.invariant == invariant.name);
+                coverage.add(invariant, last_check);
+            }
+        }
+        coverage
+    }
+
     fn add(&mut self, invariant: &Invariant, last_check: Option<&LastCheck>) {
         let is_critical = invariant.severity == InvariantSeverity::Critical;
         let Some(check) = last_check else {

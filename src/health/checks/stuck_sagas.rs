@@ -22,9 +22,13 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         message.clone(),
         "saga stuck".to_owned(),
     );
-    if sagas.stuck_count == 0 {
-        return Ok(reading);
-    }
+
+    // People see the failed compensations on a line of their own, and must not count them twice.
+    let advice = match sagas.stuck_count - sagas.stuck_and_failed_count {
+        0 => return Ok(reading),
+        count if count == sagas.stuck_count => message.clone(),
+        count => counted(count, "other saga is stuck", "other sagas are stuck"),
+    };
 
     // The library's sagas have their own check, so the list must leave them out to match this
     // count.
@@ -32,6 +36,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         includes_library_sagas && !library::list_read_models(tx).await?.is_empty();
     let command = may_have_library_sagas.then_some("saga stuck --source configured");
     Ok(reading
-        .with_advice(message, command)
+        .with_advice(advice, command)
+        .with_alert_text(message)
         .with_short_command("saga stuck"))
 }

@@ -6,8 +6,7 @@ use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::suggest::command;
+use crate::error::{Error, Result};
 use crate::store::postgres::query::{NOTHING, Query};
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
@@ -172,16 +171,5 @@ pub fn acknowledgements_query(tx: &ReadTx<'_>) -> Statement {
 
 fn require_readable_audit_log(tx: &ReadTx<'_>) -> Result<()> {
     tx.capabilities().require_operator_schema()?;
-    if tx.capabilities().operations_readable {
-        return Ok(());
-    }
-
-    Err(Error::new(
-        ExitStatus::Forbidden,
-        "this role is not allowed to read the tables in schema 'whizbang_operator'",
-    )
-    .hint(format!(
-        "request the privileges listed by {}",
-        command!("migrate grants --role NAME")
-    )))
+    tx.capabilities().forbid_hidden_audit_log()
 }

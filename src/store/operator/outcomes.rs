@@ -13,7 +13,7 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
 use crate::domain::incarnation::NEVER_RAN;
-use crate::domain::outcome::{FateEvidence, MessageFate, OutcomeEvidence};
+use crate::domain::outcome::{FateEvidence, MessageFate, MessageHolder, OutcomeEvidence};
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
@@ -49,6 +49,18 @@ pub struct ItemFate {
     pub incarnations: i64,
     /// The start of the error of the newest dead letter, or of the waiting row.
     pub error: Option<String>,
+    pub holder: Option<MessageHolder>,
+}
+
+impl ItemFate {
+    /// Whether the service has rejected the message again, rather than someone holding it.
+    pub fn has_failed_again(&self) -> bool {
+        self.fate.failed_again() && self.holder.is_none()
+    }
+
+    pub fn label(&self) -> &'static str {
+        self.holder.map_or(self.fate.label(), MessageHolder::label)
+    }
 }
 
 #[derive(FromRow)]
@@ -76,6 +88,7 @@ struct ReleasedItem {
     recovery_status: Option<i32>,
     incarnations: i64,
     error: Option<String>,
+    held_by_repair: Option<bool>,
 }
 
 impl ReleasedItem {
@@ -223,7 +236,18 @@ fn determine_fate(
         error = Some(DAMAGED.to_owned());
     }
 
+    let holder = match (fate, item.held_by_repair) {
+        (MessageFate::DeadAgain | MessageFate::Refused, Some(true)) => {
+            Some(MessageHolder::SagaRepair)
+        }
+        (MessageFate::DeadAgain | MessageFate::Refused, Some(false)) => {
+            Some(MessageHolder::Operator)
+        }
+        _ => None,
+    };
+
     ItemFate {
+        holder,
         ordinal: item.ordinal,
         message_id: item.message_id,
         fate,

@@ -14,6 +14,7 @@ use crate::base::glob::Glob;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::text::first_line;
+use crate::commands::operation::outcomes::is_worth_undoing;
 use crate::domain::change::ChangeAction;
 use crate::domain::operation::Contributor;
 use crate::domain::operation::{OperationState, OperationWait};
@@ -140,8 +141,10 @@ impl AuditListArgs {
         if let Some(id) = operations.first_shown {
             context.suggest(&command!("audit show {id}"), "see the details");
         }
-        if operations.can_undo_own_change == Some(true) {
-            context.suggest(&command!("undo"), "undo your last change");
+        if let Some(own) = &operations.latest_own_change
+            && is_worth_undoing(context, own).await
+        {
+            context.suggest(&command!("undo {}", own.operation_id), "undo your change");
         }
 
         Ok(status)
@@ -222,8 +225,8 @@ struct OperationListing {
     wide: bool,
     /// The name of the current actor, if it can be determined.
     actor: Option<String>,
-    /// Whether `undo` can reverse the first change of the current actor that was shown, if any.
-    can_undo_own_change: Option<bool>,
+    /// The latest change of the current actor that was shown.
+    latest_own_change: Option<AuditedOperation>,
     /// The id and state of the operation to suggest next steps for: the first one shown that has
     /// pending items, with preference for a running one.
     unfinished: Option<AuditedOperation>,
@@ -237,7 +240,7 @@ impl OperationListing {
             order,
             wide: context.console.layout().wide,
             actor: context.actor().ok().map(|actor| actor.name),
-            can_undo_own_change: None,
+            latest_own_change: None,
             unfinished: None,
             first_shown: None,
         }
@@ -350,14 +353,13 @@ impl listing::PagedList for OperationListing {
     fn on_row_shown(&mut self, row: &AuditedOperation) {
         self.first_shown.get_or_insert(row.operation_id);
 
-        // `undo` passes over earlier undos and runbooks when it looks for the last change.
         let action = row.action.parse().ok();
-        if row.done > 0
+        let is_own_change = row.done > 0
             && Some(row.ran_by()) == self.actor.as_deref()
-            && !matches!(action, Some(ChangeAction::Undo | ChangeAction::Runbook))
-        {
-            let can_be_undone = action.is_some_and(ChangeAction::can_be_undone);
-            self.can_undo_own_change.get_or_insert(can_be_undone);
+            && !matches!(action, Some(ChangeAction::Undo | ChangeAction::Runbook));
+        let latest = self.latest_own_change.as_ref();
+        if is_own_change && latest.is_none_or(|latest| latest.ran_at() < row.ran_at()) {
+            self.latest_own_change = Some(row.clone());
         }
 
         let is_running = |operation: &AuditedOperation| operation.state == OperationState::Running;

@@ -14,6 +14,7 @@ use crate::base::text::counted;
 use crate::commands::operation::describe::{
     describe_approval, describe_changed_pace, describe_hidden_items, describe_pruning,
 };
+use crate::commands::operation::outcomes::is_worth_undoing;
 use crate::domain::change::ChangeAction;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{ExitStatus, Result};
@@ -106,7 +107,7 @@ impl AuditShowArgs {
                 .await;
         }
 
-        let undoable_id = undoable_change(&operations);
+        let undoable_id = find_undoable_change(context, &operations).await;
         let ids = operations
             .iter()
             .map(|recorded| recorded.operation.operation_id);
@@ -308,7 +309,10 @@ async fn fetch_progress(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Operatio
 }
 
 /// Returns the id to suggest for `undo`, if exactly one change is shown and it can be undone.
-fn undoable_change(operations: &[RecordedOperation]) -> Option<Uuid> {
+async fn find_undoable_change(
+    context: &mut Context<'_>,
+    operations: &[RecordedOperation],
+) -> Option<Uuid> {
     let changes: Vec<&AuditedOperation> = operations
         .iter()
         .filter(|recorded| !recorded.items.is_empty())
@@ -316,18 +320,9 @@ fn undoable_change(operations: &[RecordedOperation]) -> Option<Uuid> {
         .filter(|operation| operation.action != ChangeAction::Look.name())
         .collect();
     match changes.as_slice() {
-        [operation] if can_be_undone(operation) => Some(operation.operation_id),
+        [operation] if is_worth_undoing(context, operation).await => Some(operation.operation_id),
         _ => None,
     }
-}
-
-fn can_be_undone(operation: &AuditedOperation) -> bool {
-    let action = ChangeAction::ALL
-        .iter()
-        .find(|action| action.name() == operation.action);
-    action.is_some_and(|action| action.can_be_undone())
-        && operation.settled_at.is_some()
-        && operation.done > operation.undone.unwrap_or_default()
 }
 
 fn print_message_ids(context: &mut Context<'_>, operations: &[RecordedOperation]) -> Result<()> {

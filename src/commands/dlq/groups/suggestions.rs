@@ -190,6 +190,12 @@ impl<'a> GroupAdvisor<'a> {
         group: &SignatureGroup,
         (cause, count): (ErrorCause, i64),
     ) -> Step {
+        if cause == ErrorCause::NeedsAFix
+            && let Some(step) = self.hold_all_needing_fix()
+        {
+            return step;
+        }
+
         let other_flags =
             self.flags
                 .format_flags(&["--group", "--signature", "--status", "--cause"]);
@@ -220,6 +226,26 @@ impl<'a> GroupAdvisor<'a> {
             ErrorCause::NeedsAFix => (hold, format!("hold {letters} until the fix")),
             _ => (hold, format!("hold {letters} while you find out")),
         }
+    }
+
+    /// One command for all groups that need a fix, if there are several.
+    fn hold_all_needing_fix(&self) -> Option<Step> {
+        let needs_fix = |group: &SignatureGroup| {
+            let mut causes = group.causes().into_iter();
+            group.needs_decision > 0 && causes.any(|(cause, _)| cause == ErrorCause::NeedsAFix)
+        };
+        let group_count = self
+            .groups
+            .iter()
+            .filter(|(_, group)| needs_fix(group))
+            .count();
+        if group_count < 2 {
+            return None;
+        }
+
+        let other_flags = self.flags.format_flags(&["--status", "--cause"]);
+        let hold = command!("dlq hold --cause needs-a-fix{other_flags} --status needs-decision");
+        Some((hold, "hold all that need a fix".to_owned()))
     }
 
     fn select_group(&self, line: &ErrorLine) -> String {

@@ -194,6 +194,10 @@ fn describe_replacement(details: &DeadLetterDetails) -> String {
             "The message never ran. The newer dead letter that replaced this one was given up and \
              purged."
         }
+        SuccessorFate::Unexplained => {
+            "The newer dead letter that replaced this one is gone. Your role can't read the audit \
+             log, which says whether it was purged."
+        }
         SuccessorFate::Gone if can_run => {
             "The newer dead letter that replaced this one is gone, but the service has no record \
              that the message ran."

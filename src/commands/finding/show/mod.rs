@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use clap::Args;
 use uuid::Uuid;
 
-use super::list::selected_services;
+use super::list::{recheck_step, selected_services};
 use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::text::escape_terminal;
 use crate::domain::finding::{FindingChange, InvariantFinding};
@@ -20,6 +20,7 @@ use crate::output::format::Screen;
 use crate::output::format::{
     Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary,
 };
+use crate::reporting::answer::interleave_steps;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::findings;
@@ -34,7 +35,7 @@ pub struct FindingShowArgs {
 impl FindingShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let services = selected_services(context);
-        let sagas = &context.settings.sagas.or_default().value;
+        let sagas = &context.settings.sagas.or_default().value.clone();
         let rows = context
             .store
             .read_without_service(async |tx| read_findings(tx, &services, &self.ids, sagas).await)
@@ -45,13 +46,8 @@ impl FindingShowArgs {
         let status = context.show_or_emit(&KIND, &rows, &Summary::new(), |layout| {
             screen::draw(&rows, layout)
         })?;
-        for remedy in rows.iter().filter_map(|row| row.remedy.as_ref()) {
-            context.suggest(&remedy.command, remedy.purpose);
-        }
-        if let [only] = rows.as_slice() {
-            let step = show_saga_step(&only.finding, &context.settings.sagas.or_default().value);
-            context.console.suggest(step);
-        }
+        let steps = interleave_steps(rows.iter().map(|row| next_steps(row, sagas)));
+        context.console.suggest(steps);
 
         let unmatched: Vec<&String> = self
             .ids
@@ -177,6 +173,21 @@ fn suggest_remedy(
         command: command.for_service(finding.service.as_str()),
         purpose,
     })
+}
+
+fn next_steps(row: &FindingWithHistory, sagas: &[SagaDefinition]) -> Vec<NextStep> {
+    let remedy = row.remedy.as_ref();
+    let remedy = remedy.map(|remedy| NextStep::new(&remedy.command, remedy.purpose));
+    let show_saga = show_saga_step(&row.finding, sagas);
+    let recheck = recheck_step(&row.finding);
+
+    // Resolving a finding fixes nothing, so it is the last resort.
+    let steps = if row.finding.is_repaired_by_hand() {
+        [show_saga, recheck, remedy]
+    } else {
+        [remedy, show_saga, recheck]
+    };
+    steps.into_iter().flatten().collect()
 }
 
 /// Suggests looking at the finding's saga, if its kind is configured.

@@ -5,7 +5,7 @@ use crate::base::sentences::capitalize;
 use crate::base::text::counted;
 use crate::commands::invariant::details::{detail_rows, labelled_values};
 use crate::domain::finding::{FindingChange, InvariantFinding};
-use crate::domain::invariant::{BuiltInInvariant, RepairPolicy};
+use crate::domain::invariant::BuiltInInvariant;
 use crate::output::format::{Entry, Layout, Screen, Text};
 
 pub(super) fn draw(rows: &[FindingWithHistory], layout: &Layout) -> Screen {
@@ -66,13 +66,17 @@ fn explain(finding: &InvariantFinding) -> Vec<String> {
     } else {
         "a warning"
     };
-    sentences.push(if finding.repair == RepairPolicy::Human.name() {
-        format!("This is {severity}, and needs a person.")
-    } else {
-        format!("This is {severity}.")
-    });
+    sentences.push(format!("This is {severity}."));
+    if finding.is_repaired_by_hand() {
+        sentences.push(
+            "whizbang has no repair for it. Correct the service's data, and the next check closes \
+             the finding."
+                .to_owned(),
+        );
+    }
     if finding.needs_approval {
-        sentences.push("Resolving it needs approval, because money is at risk.".to_owned());
+        sentences
+            .push("Resolving it by hand needs an approval, because money is at risk.".to_owned());
     }
     sentences
 }

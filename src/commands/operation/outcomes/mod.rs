@@ -8,8 +8,11 @@ use std::collections::BTreeMap;
 use serde_json::json;
 use uuid::Uuid;
 
+use super::show::MAX_DEFAULT_OUTCOMES;
 use crate::base::ids::IdSpace;
 use crate::base::text::{counted, escape_terminal, truncate_width};
+use crate::changes::engine::bulk::pace::runs_messages;
+use crate::domain::change::ChangeAction;
 use crate::domain::outcome::MessageFate;
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
@@ -20,6 +23,8 @@ use crate::output::format::{
 use crate::output::terminal::Console;
 use crate::reporting::error_cells::{error_cell, short_headline};
 use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::audit::AuditedOperation;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::outcomes::{self, ItemFate};
 
@@ -76,7 +81,7 @@ fn headline(items: &[ItemFate]) -> String {
         ),
     };
 
-    match count_items(items, MessageFate::failed_again) {
+    match items.iter().filter(|item| item.has_failed_again()).count() {
         0 => sentence,
         failed => format!("{sentence} {failed} failed again."),
     }
@@ -85,6 +90,11 @@ fn headline(items: &[ItemFate]) -> String {
 /// The [`headline`], followed by the outcomes that it doesn't count.
 pub fn summarize(items: &[ItemFate]) -> String {
     let mut text = headline(items);
+
+    let held = items.iter().filter(|item| item.holder.is_some()).count();
+    if held > 0 {
+        text.push_str(&format!(" {} put on hold.", counted(held, "was", "were")));
+    }
 
     let maybe_deleted = count_items(items, |fate| fate == MessageFate::MaybeDeleted);
     if maybe_deleted > 0 {
@@ -121,7 +131,7 @@ pub fn warn_about_failures(console: &mut Console, operation: Uuid, failures: &[&
 fn suggest_steps(console: &mut Console, operation: Uuid, groups: &[OutcomeGroup]) {
     let mut examples = groups.iter().map(|group| &group.first);
 
-    if let Some(item) = examples.clone().find(|item| item.fate.failed_again()) {
+    if let Some(item) = examples.clone().find(|item| item.has_failed_again()) {
         console.abbreviate(IdSpace::DeadLetters, item.dead_letter_id);
         let show = match item.dead_letter_id {
             Some(id) => command!("dlq show {id}"),
@@ -134,6 +144,32 @@ fn suggest_steps(console: &mut Console, operation: Uuid, groups: &[OutcomeGroup]
         let watch = command!("operation watch {operation}");
         console.suggest([NextStep::new(&watch, "wait for the messages to run")]);
     }
+}
+
+/// Whether it is too late to undo an operation, because none of its messages is still waiting.
+pub fn have_all_run(items: &[ItemFate]) -> bool {
+    !items.is_empty() && !items.iter().any(|item| item.fate == MessageFate::Waiting)
+}
+
+/// Whether to suggest undoing an operation. If its outcomes can't be read quickly, `undo` decides.
+pub async fn is_worth_undoing(context: &mut Context<'_>, operation: &AuditedOperation) -> bool {
+    let Ok(action) = operation.action.parse::<ChangeAction>() else {
+        return false;
+    };
+    let has_effect =
+        operation.settled_at.is_some() && operation.done > operation.undone.unwrap_or_default();
+    if !has_effect || !action.can_be_undone() || !context.console.layout().is_human_readable() {
+        return false;
+    }
+    if !runs_messages(action) || operation.done.unsigned_abs() > MAX_DEFAULT_OUTCOMES {
+        return true;
+    }
+
+    let read = async |tx: &mut ReadTx<'_>| {
+        outcomes::fetch_item_fates(tx, operation.operation_id, None).await
+    };
+    let items = context.store.read_service(&operation.service, read).await;
+    !items.is_ok_and(|items| have_all_run(&items))
 }
 
 /// Draws a count for each outcome and error.
@@ -153,7 +189,7 @@ pub fn print_below_results(console: &mut Console, id: Uuid, items: &[ItemFate]) 
         console.note(&summarize(items));
         let failures: Vec<_> = items
             .iter()
-            .filter(|item| item.fate.failed_again())
+            .filter(|item| item.has_failed_again())
             .collect();
         warn_about_failures(console, id, &failures);
     }
@@ -213,6 +249,7 @@ fn group_items(operation: Uuid, items: &[ItemFate], per_message: bool) -> Vec<Ou
         let signature = new_error(item).and_then(signature);
         let key = (
             item.fate,
+            item.holder,
             item.evidence,
             signature,
             per_message.then_some(item.ordinal),
@@ -234,7 +271,14 @@ fn group_items(operation: Uuid, items: &[ItemFate], per_message: bool) -> Vec<Ou
         }
     }
 
-    groups.sort_by_key(|group| (group.rank(), Reverse(group.count), group.first.ordinal));
+    groups.sort_by_key(|group| {
+        (
+            group.rank(),
+            group.first.holder,
+            Reverse(group.count),
+            group.first.ordinal,
+        )
+    });
     groups
 }
 
@@ -250,7 +294,7 @@ fn summary(operation: Uuid, items: &[ItemFate]) -> Summary {
 
 /// Returns the item's error if its message has failed again.
 fn new_error(item: &ItemFate) -> Option<&str> {
-    if item.fate.failed_again() {
+    if item.has_failed_again() {
         item.error.as_deref()
     } else {
         None
@@ -261,7 +305,7 @@ fn outcome_cell(group: &OutcomeGroup) -> Cell {
     let fate = group.first.fate;
     Cell::from(TimedStatus {
         word: fate.name(),
-        label: fate.label(),
+        label: group.first.label(),
         at: None,
     })
 }

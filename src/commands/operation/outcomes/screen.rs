@@ -14,8 +14,8 @@ pub(super) const MAYBE_DELETED_EXPLANATION: &str = "The service deletes inbox me
 const MESSAGE_TABLE: &[Field<OutcomeGroup>] = &[
     Column::titled("Message").with_cell(|group| group.first.message_id.into()),
     Column::titled("Outcome").with_cell(|group| {
-        let fate = group.first.fate;
-        Cell::text(fate.label()).toned(fate.failed_again().then_some(Tone::Urgent))
+        let item = &group.first;
+        Cell::text(item.label()).toned(item.has_failed_again().then_some(Tone::Urgent))
     }),
     ERROR.with_cell(|group| error_cell(new_error(&group.first))),
 ];
@@ -29,7 +29,7 @@ pub(super) fn draw_groups(items: &[ItemFate], groups: &[OutcomeGroup]) -> Screen
 
     // Groups also differ in the evidence for their outcome, which people don't need.
     let entries = groups
-        .chunk_by(|a, b| a.first.fate == b.first.fate)
+        .chunk_by(|a, b| a.first.label() == b.first.label())
         .filter_map(outcome_entry);
 
     screen.indented(|screen| {
@@ -41,7 +41,7 @@ pub(super) fn draw_groups(items: &[ItemFate], groups: &[OutcomeGroup]) -> Screen
 
 /// The entry for groups that have the same outcome, with a line for each of their errors.
 fn outcome_entry(groups: &[OutcomeGroup]) -> Option<Entry> {
-    let fate = groups.first()?.first.fate;
+    let item = &groups.first()?.first;
     let total: i64 = groups.iter().map(|group| group.count).sum();
     let count_width = total.to_string().len();
 
@@ -53,7 +53,7 @@ fn outcome_entry(groups: &[OutcomeGroup]) -> Option<Entry> {
         };
         Some(Text::data(line).one_line())
     });
-    Some(Entry::marked(mark(fate), format!("{total} {}", fate.label())).details(errors))
+    Some(Entry::marked(mark(item), format!("{total} {}", item.label())).details(errors))
 }
 
 /// Draws a line for each message. Each of the `groups` has one message.
@@ -70,8 +70,9 @@ fn explain_deletions(screen: &mut Screen, items: &[ItemFate]) {
     }
 }
 
-fn mark(fate: MessageFate) -> Mark {
-    match fate {
+fn mark(item: &ItemFate) -> Mark {
+    match item.fate {
+        _ if item.holder.is_some() => Mark::Bullet,
         MessageFate::DeadAgain
         | MessageFate::Refused
         | MessageFate::Failing

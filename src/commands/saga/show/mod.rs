@@ -151,7 +151,7 @@ async fn load_saga(
 
     let mut entries = timeline::row_entries(&saga);
     entries.extend(timeline::step_entries(steps.as_deref().unwrap_or_default()));
-    entries.extend(load_finding_and_repair_entries(context, &definition, &saga).await?);
+    entries.extend(load_finding_and_repair_entries(context, &definition, &saga, notes).await?);
     entries.extend(load_message_entries(context, &definition, &saga, notes).await?);
 
     let status = definition.status(&saga);
@@ -191,7 +191,18 @@ async fn load_finding_and_repair_entries(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
     saga: &Saga,
+    notes: &mut Vec<String>,
 ) -> Result<Vec<timeline::SagaTimelineEntry>> {
+    let is_hidden = async |tx: &mut ReadTx<'_>| Ok(tx.capabilities().is_audit_log_hidden());
+    if context.store.read(is_hidden).await? {
+        notes.push(format!(
+            "Saga {} is shown without its repairs and findings, because your role can't read the \
+             audit log.",
+            saga.saga_id
+        ));
+        return Ok(Vec::new());
+    }
+
     let (findings, changes) = context
         .store
         .read(async |tx| findings::fetch_for_saga(tx, &definition.name, &saga.saga_id).await)

@@ -90,7 +90,7 @@ impl SagaStuckArgs {
 
                 let row = StuckSaga::new(definition, saga, judgement);
                 counts.add_selected(definition, &row);
-                totals.add(&row);
+                totals.add(definition, &row);
                 collector.add(sort_key(&row, puts_worst_first), row);
             })
             .await?;

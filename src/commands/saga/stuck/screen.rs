@@ -1,11 +1,12 @@
 //! The table of stuck sagas, and the sentence below it.
 
 use super::StuckSaga;
+use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::commands::saga::columns::{AMOUNT, ID, id_cell};
-use crate::domain::saga::SagaStatus;
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::stuck::{StuckCriterion, StuckReason};
+use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::output::format::{Cell, Column, Field, Tone};
 
 pub(super) const TABLE: &[Field<StuckSaga>] = &[
@@ -62,31 +63,53 @@ pub fn why_cell(row: &StuckSaga) -> Cell {
 pub(super) struct StuckTotals {
     count: u64,
     failed_compensations: u64,
+    library_sagas: u64,
     money: MoneyTotals,
 }
 
 impl StuckTotals {
-    pub fn add(&mut self, row: &StuckSaga) {
+    pub fn add(&mut self, definition: &SagaDefinition, row: &StuckSaga) {
         self.count += 1;
         if row.status == SagaStatus::CompensationFailed {
             self.failed_compensations += 1;
+        } else if definition.is_library_saga() {
+            self.library_sagas += 1;
         }
         self.money
             .add(row.saga.amount, row.saga.currency.as_deref());
     }
 
     pub fn describe(&self) -> String {
-        let mut sentences = vec![counted(self.count, "saga is stuck.", "sagas are stuck.")];
-        if self.failed_compensations > 0 {
-            sentences.push(counted(
-                self.failed_compensations,
-                "failed compensation needs a person.",
-                "failed compensations need a person.",
-            ));
-        }
+        let mut sentences = vec![self.describe_counts()];
         if self.money.has_amounts() {
             sentences.push(format!("The money at risk is {}.", self.money));
         }
         sentences.join(" ")
+    }
+
+    /// Gives the total, and the parts into which the overview divides it.
+    fn describe_counts(&self) -> String {
+        let total = counted(self.count, "saga is stuck", "sagas are stuck");
+        let others = self.count - self.failed_compensations - self.library_sagas;
+        let parts = [
+            (
+                self.failed_compensations,
+                "failed compensation",
+                "failed compensations",
+            ),
+            (self.library_sagas, "library saga", "library sagas"),
+            (others, "other", "others"),
+        ];
+        let parts: Vec<String> = parts
+            .into_iter()
+            .filter(|(count, ..)| *count > 0)
+            .map(|(count, singular, plural)| counted(count, singular, plural))
+            .collect();
+
+        if parts.len() > 1 {
+            format!("{total} ({}).", list_in_prose(&parts))
+        } else {
+            format!("{total}.")
+        }
     }
 }

@@ -1,5 +1,6 @@
 -- An operation's done items that were not undone, each with its message's newest dead letter since then. "incarnations"
 -- counts all dead letters since then. The status is that of the newest dead letter, or else of the item's own.
+-- "held_by_repair" is null unless a later operation has put the message on hold.
 -- $1 operation  $2 only ordinals below this (null: all)
 SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS message_type, o.action, o.started_at,
        coalesce((i.after ->> 'attempts')::int, (i.before ->> 'attempts')::int, 0) AS attempts,
@@ -11,7 +12,16 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
        again.dead_letter_id, again.recovered_at IS NULL AS open, coalesce(again.incarnations, 0) AS incarnations,
        coalesce(again.recovery_status, own.recovery_status) AS recovery_status,
        coalesce(again.operator_notes, own.operator_notes, '') COLLATE "default" ~ '(?n)^auto-settled by maintenance' AS never_ran,
-       error_start(again.error_text) AS error
+       error_start(again.error_text) AS error,
+       (SELECT coalesce(parent.action IN ('compensate', 'reconcile'), false)
+        FROM whizbang_operator.items AS later
+        JOIN whizbang_operator.operations AS holder ON holder.operation_id = later.operation_id
+        LEFT JOIN whizbang_operator.operations AS parent ON parent.operation_id = holder.parent_id
+        WHERE later.dead_letter_id = coalesce(again.dead_letter_id, i.dead_letter_id) AND later.result = 'done'
+          AND holder.started_at > o.started_at
+          -- A hold on a new dead letter comes after the failure that made it.
+          AND holder.action = CASE WHEN again.dead_letter_id IS NULL THEN 'hold' ELSE 'promote' END
+        LIMIT 1) AS held_by_repair
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 LEFT JOIN LATERAL (

@@ -5,6 +5,8 @@
 
 mod attempt;
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -114,6 +116,21 @@ pub async fn fetch_for_sagas(
         .bind(ids.map(<[String]>::to_vec));
     let rows: Vec<RepairRow> = tx.fetch_all("look up the repairs", query).await?;
     rows.into_iter().map(RepairRow::parse).collect()
+}
+
+/// Finds the sagas whose compensation by an operator has failed, whatever their own state says. It
+/// finds none if the audit log is hidden, so that such a role still sees the states.
+pub async fn find_failed_compensations(
+    tx: &mut ReadTx<'_>,
+    saga: &str,
+) -> Result<BTreeSet<String>> {
+    if tx.capabilities().is_audit_log_hidden() {
+        return Ok(BTreeSet::new());
+    }
+
+    let repairs = fetch_for_sagas(tx, saga, None).await?.into_iter();
+    let failed = repairs.filter(|repair| repair.state == RepairState::CompensationFailed);
+    Ok(failed.map(|repair| repair.saga_id).collect())
 }
 
 #[derive(FromRow)]

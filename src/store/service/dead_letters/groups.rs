@@ -273,6 +273,7 @@ pub async fn group_by_signature(
     details: GroupDetails,
 ) -> Result<SignatureGroups> {
     tx.capabilities().require_dead_letters()?;
+    filters::require_evaluable(tx, filter)?;
     let is_partial = partial_reads::narrow_dead_letters(tx, filter).await?;
 
     // Finding where an error first appeared requires reading all dead letters, however few pass the

@@ -79,6 +79,7 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<(DeadLetterPosition, DecodedRow<DeadLetter>)>> {
     tx.capabilities().require_dead_letters()?;
+    filters::require_evaluable(tx, filter)?;
     let omission = partial_reads::narrow_search(tx, filter, order).await?;
 
     let previous = after.map(|(position, _)| position);

@@ -1,6 +1,6 @@
 //! What became of the dead letters that replaced older ones (facts §6.32).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
@@ -10,16 +10,20 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    // Those of the dead letters that no longer exist, and whether whizbang purged them unrecovered.
+    // Those of the dead letters that no longer exist.
     // $1 dead letters
     MISSING = ["
-        SELECT asked.id, EXISTS (
-                   SELECT FROM recorded_items AS i JOIN recorded_operations AS o USING (operation_id)
-                    WHERE i.dead_letter_id = asked.id AND o.action = 'purge' AND i.result = 'done'
-                      AND i.before ->> 'recovery_status' = '4')
-          FROM unnest($1::uuid[]) AS asked (id)
+        SELECT asked.id FROM unnest($1::uuid[]) AS asked (id)
          WHERE NOT EXISTS (SELECT FROM wh_dead_letters AS d WHERE d.dead_letter_id = asked.id)"],
         needs: ["wh_dead_letters"];
+
+    // Those of the dead letters that whizbang purged unrecovered.
+    // $1 dead letters
+    PURGED = ["
+        SELECT i.dead_letter_id AS id
+          FROM recorded_items AS i JOIN recorded_operations AS o USING (operation_id)
+         WHERE i.dead_letter_id = ANY ($1::uuid[]) AND o.action = 'purge' AND i.result = 'done'
+           AND i.before ->> 'recovery_status' = '4'"];
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -30,6 +34,8 @@ pub enum SuccessorFate {
     PurgedUnrecovered,
     /// Something else deleted it, usually the service's maintenance after the message had run.
     Gone,
+    /// It is gone, and this role can't read the audit log that says whether it was purged.
+    Unexplained,
 }
 
 /// Finds the successors of `letters` that no longer exist, by their ids.
@@ -37,21 +43,32 @@ pub async fn find_missing(
     tx: &mut ReadTx<'_>,
     letters: impl Iterator<Item = &DeadLetter>,
 ) -> Result<BTreeMap<Uuid, SuccessorFate>> {
+    const ERROR_CONTEXT: &str = "look for newer dead letters";
+
     let ids: Vec<Uuid> = letters.filter_map(|letter| letter.replaced_by).collect();
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
 
-    let query = statement(MISSING).bind(ids);
-    let missing: Vec<(Uuid, bool)> = tx.fetch_all("look for newer dead letters", query).await?;
+    let missing: Vec<Uuid> = tx
+        .fetch_ids(ERROR_CONTEXT, statement(MISSING).bind(ids))
+        .await?;
+    if missing.is_empty() || tx.capabilities().is_audit_log_hidden() {
+        return Ok(missing
+            .into_iter()
+            .map(|id| (id, SuccessorFate::Unexplained))
+            .collect());
+    }
 
-    let fates = missing.into_iter().map(|(id, was_purged)| {
-        let fate = if was_purged {
-            SuccessorFate::PurgedUnrecovered
+    let query = statement(PURGED).bind(missing.clone());
+    let purged: BTreeSet<Uuid> = tx.fetch_ids(ERROR_CONTEXT, query).await?;
+
+    let fates = missing.into_iter().map(|id| {
+        if purged.contains(&id) {
+            (id, SuccessorFate::PurgedUnrecovered)
         } else {
-            SuccessorFate::Gone
-        };
-        (id, fate)
+            (id, SuccessorFate::Gone)
+        }
     });
     Ok(fates.collect())
 }

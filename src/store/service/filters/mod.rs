@@ -17,6 +17,8 @@ use crate::base::json_path::WhereClause;
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::recovery_policy::max_attempts_by_reason;
+use crate::domain::status::RecoveryStatus;
+use crate::error::Result;
 use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
@@ -39,6 +41,17 @@ impl FilterContext {
             cutoff: partial_reads::scan_cutoff(tx, TablePart::DeadLetters),
         }
     }
+}
+
+/// Fails if the role can't read what the filter depends on, because nothing would seem to match.
+pub fn require_evaluable(tx: &ReadTx<'_>, filter: &DeadLetterFilter) -> Result<()> {
+    let capabilities = tx.capabilities();
+    if capabilities.has_damaging_retries()
+        && filter.statuses.contains(&RecoveryStatus::SENT_DAMAGED)
+    {
+        capabilities.forbid_hidden_audit_log()?;
+    }
+    Ok(())
 }
 
 /// Binds the filter to a statement on dead letters. `admitted` is the result of the conditions that

@@ -124,7 +124,7 @@ fn add_rows(trace: &mut MessageTrace, results: &[Vec<PgRow>]) -> Result<()> {
 
 /// Sorts the results and notes what could not be searched.
 fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
-    if !tx.capabilities().operations_readable && tx.capabilities().has_operator_schema {
+    if tx.capabilities().is_audit_log_hidden() {
         let note =
             "whizbang operations are not shown because this role is not allowed to read them";
         trace.not_searched.push(note.to_owned());

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use crate::domain::dead_letter::RecoveryRules;
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 pub use crate::store::postgres::catalog::Capabilities;
 use crate::store::postgres::read::ReadTx;
@@ -154,9 +154,17 @@ impl Capabilities {
     /// Whether the service's retries damage outbox messages, and the role can tell them from
     /// whizbang's replays.
     pub fn reveals_damaging_retries(&self) -> bool {
-        self.has_dead_letters()
-            && !self.recovery_rules().follows_message
-            && (self.operations_readable || !self.has_operator_schema)
+        self.has_damaging_retries() && !self.is_audit_log_hidden()
+    }
+
+    pub fn has_damaging_retries(&self) -> bool {
+        self.has_dead_letters() && !self.recovery_rules().follows_message
+    }
+
+    /// Whether there is an audit log that this role can't read. Finding nothing in it then proves
+    /// nothing.
+    pub fn is_audit_log_hidden(&self) -> bool {
+        self.has_operator_schema && !self.operations_readable
     }
 
     /// The rules of the service's automatic recovery. We cannot inspect the sweep itself, but it
@@ -275,6 +283,19 @@ impl Capabilities {
             return Ok(());
         }
         Err(older_schema_error())
+    }
+
+    /// Fails if [the audit log is hidden](Self::is_audit_log_hidden).
+    pub fn forbid_hidden_audit_log(&self) -> Result<()> {
+        if !self.is_audit_log_hidden() {
+            return Ok(());
+        }
+
+        let message = "this role is not allowed to read the tables in schema 'whizbang_operator'";
+        Err(Error::new(ExitStatus::Forbidden, message).hint(format!(
+            "request the privileges listed by {}",
+            command!("migrate grants --role NAME")
+        )))
     }
 
     pub fn require_operator_schema(&self) -> Result<()> {

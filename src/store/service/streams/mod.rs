@@ -341,8 +341,7 @@ fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Service
     ServiceCircumstances {
         now: Some(tx.now()),
         instances,
-        is_audit_log_hidden: tx.capabilities().has_operator_schema
-            && !tx.capabilities().operations_readable,
+        is_audit_log_hidden: tx.capabilities().is_audit_log_hidden(),
         grouped_rows_block: tx.capabilities().grouped_rows_block(),
         has_split_inbox: tx.capabilities().has_split_inbox(),
         promotion: if tx.capabilities().has_dead_letters() {

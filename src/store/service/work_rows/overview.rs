@@ -47,6 +47,18 @@ pub struct WorkCounts {
 }
 
 impl WorkCounts {
+    /// The rows that will run without an operator, and that no instance is working on.
+    pub fn backlog(&self) -> i64 {
+        [
+            WorkState::Waiting,
+            WorkState::Retrying,
+            WorkState::Scheduled,
+        ]
+        .into_iter()
+        .map(|state| self.count_in(state))
+        .sum()
+    }
+
     pub fn count_in(&self, state: WorkState) -> i64 {
         match state {
             WorkState::Done => 0,

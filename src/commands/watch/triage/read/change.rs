@@ -56,15 +56,12 @@ fn find_undo_refusal(
     operation: &OperationProgress,
     fates: &[ItemFate],
 ) -> Option<String> {
-    let is_waiting = |item: &ItemFate| item.fate == MessageFate::Waiting;
-    let have_all_run = !fates.is_empty() && !fates.iter().any(is_waiting);
-
     match check_undoable(id, operation) {
         Err(error) => Some(as_sentence(&error.to_string())),
         Ok(_) if operation.tally().done == 0 => {
             Some("Nothing was changed, so there is nothing to undo.".to_owned())
         }
-        Ok(_) if have_all_run => {
+        Ok(_) if outcomes::have_all_run(fates) => {
             Some("Its messages are no longer waiting, so it can't be undone.".to_owned())
         }
         Ok(_) => None,
@@ -78,15 +75,18 @@ enum OutcomeKind {
     Handled,
     #[strum(to_string = "failed again")]
     FailedAgain,
+    #[strum(to_string = "put on hold")]
+    Held,
     #[strum(to_string = "possibly deleted")]
     MaybeDeleted,
     #[strum(to_string = "waiting")]
     Waiting,
 }
 
-impl From<MessageFate> for OutcomeKind {
-    fn from(fate: MessageFate) -> Self {
-        match fate {
+impl From<&ItemFate> for OutcomeKind {
+    fn from(item: &ItemFate) -> Self {
+        match item.fate {
+            _ if item.holder.is_some() => Self::Held,
             MessageFate::Processed | MessageFate::Settled => Self::Handled,
             MessageFate::DeadAgain
             | MessageFate::Refused
@@ -101,7 +101,7 @@ impl From<MessageFate> for OutcomeKind {
 fn summarize(id: Uuid, fates: &[ItemFate]) -> MessageOutcomes {
     let mut counts = BTreeMap::new();
     for item in fates {
-        *counts.entry(OutcomeKind::from(item.fate)).or_insert(0_u64) += 1;
+        *counts.entry(OutcomeKind::from(item)).or_insert(0_u64) += 1;
     }
     let phrases: Vec<String> = counts
         .iter()

@@ -1,6 +1,6 @@
 //! Reads the items of a problem.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -16,8 +16,7 @@ use crate::commands::{dlq, finding, poison, stream};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
-use crate::domain::saga::repair::RepairState;
-use crate::domain::saga::{SagaDefinition, SagaStatus};
+use crate::domain::saga::SagaStatus;
 use crate::domain::signature::{ErrorGroupKey, GroupSelector, signature};
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
@@ -242,7 +241,10 @@ async fn sagas(context: &mut Context<'_>, source: ListSource) -> Result<ItemList
         is_incomplete: false,
     };
     for definition in definitions.into_iter().map(Rc::new) {
-        let failed_repairs = fetch_failed_repairs(context, &definition).await?;
+        let find_failed = async |tx: &mut ReadTx<'_>| {
+            repairs::find_failed_compensations(tx, &definition.name).await
+        };
+        let failed_repairs = context.store.read(find_failed).await?;
         let definitions = std::slice::from_ref(&*definition);
 
         let status = sources::for_each_saga(context, definitions, |_, saga, now| {
@@ -270,19 +272,6 @@ async fn sagas(context: &mut Context<'_>, source: ListSource) -> Result<ItemList
 
     keep_longest_stuck(&mut found);
     Ok(to_list(found, |saga| Some(Item::Saga(saga))))
-}
-
-/// The sagas whose compensation by an operator has failed, whatever their own state says.
-async fn fetch_failed_repairs(
-    context: &mut Context<'_>,
-    definition: &SagaDefinition,
-) -> Result<BTreeSet<String>> {
-    let read =
-        async |tx: &mut ReadTx<'_>| repairs::fetch_for_sagas(tx, &definition.name, None).await;
-    let repairs = context.store.read(read).await?.into_iter();
-
-    let failed = repairs.filter(|repair| repair.state == RepairState::CompensationFailed);
-    Ok(failed.map(|repair| repair.saga_id).collect())
 }
 
 fn keep_longest_stuck(sagas: &mut FirstLines<ListedSaga>) {

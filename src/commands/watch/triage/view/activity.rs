@@ -8,7 +8,6 @@ use super::pane;
 use crate::commands::overview;
 use crate::commands::watch::triage::board::Board;
 use crate::commands::watch::triage::model::figures::Trend;
-use crate::domain::work_row::WorkState;
 use crate::output::format::{Entry, Layout, Screen, Text, Tone};
 
 pub fn draw(frame: &mut Frame<'_>, area: Rect, board: &Board) {
@@ -19,10 +18,9 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, board: &Board) {
 
     let at_least = |is_partial| if is_partial { "+" } else { "" };
     let queues = figures.queues.iter().map(|queue| {
-        let waiting = queue.counts.count_in(WorkState::Waiting);
         let name = overview::table_label(queue.table);
-        let count = format!("{waiting}{}", at_least(queue.is_partial));
-        Entry::counted(count, Text::muted(format!("waiting in {name}")))
+        let count = format!("{}{}", queue.counts.backlog(), at_least(queue.is_partial));
+        Entry::counted(count, Text::muted(name))
     });
 
     let mut screen = Screen::default();

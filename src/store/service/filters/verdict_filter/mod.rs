@@ -318,6 +318,7 @@ pub(in crate::store) async fn admitted_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
 ) -> Result<AdmittedCases> {
+    super::require_evaluable(tx, filter)?;
     if !filter.messages.has_client_side_conditions() {
         return Ok(AdmittedCases::ANY);
     }
