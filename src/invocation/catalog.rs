@@ -246,7 +246,7 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
                 .with_ids(SAGAS)
                 .requestable(),
             // Requestable only without `--apply` and `--ledger`.
-            changes(CommandId::Reconcile).requestable(),
+            changes(CommandId::Reconcile).with_ids(SAGAS).requestable(),
             reads(CommandId::InvariantList).with_fleet_report("invariants"),
             answers(CommandId::InvariantCheck),
             reads(CommandId::FindingList)

@@ -16,6 +16,21 @@ pub fn show_answer<R>(
     steps: Vec<NextStep>,
     draw: impl FnOnce(&Layout) -> Screen,
 ) -> Result<ExitStatus> {
+    if !context.console.layout().shows_screen() {
+        context.console.suggest(steps);
+        return context.emit(kind, rows, summary);
+    }
+
+    draw_answer(context, steps, draw)?;
+    Ok(context.list_exit_status(rows.len() as u64))
+}
+
+/// The part of [`show_answer`] that is for people.
+pub fn draw_answer(
+    context: &mut Context<'_>,
+    steps: Vec<NextStep>,
+    draw: impl FnOnce(&Layout) -> Screen,
+) -> Result<()> {
     let caveat = if context.store.has_partial_view() {
         Some("This covers only the rows that this role can see.")
     } else if !context.store.omissions().is_empty() {
@@ -26,24 +41,23 @@ pub fn show_answer<R>(
 
     // A fleet prints one screen for each database, so the steps of each belong on its screen.
     let mut own_steps = Vec::new();
-    if context.fleet_member().is_some() && context.console.layout().shows_screen() {
+    if context.fleet_member().is_some() {
         own_steps.extend(steps.into_iter().take(MAX_STEPS_PER_MEMBER));
     } else {
         context.console.suggest(steps);
     }
 
-    context.show_or_emit(kind, rows, summary, |layout| {
-        let mut screen = draw(layout);
-        screen
-            .gap()
-            .lines(caveat.map(|caveat| Text::from(caveat).toned(Tone::Warning)));
-        screen.gap().indented(|screen| {
-            screen.entries(own_steps.into_iter().map(|step| {
-                Entry::new(Text::muted(step.purpose)).command(Text::command_line(step.line))
-            }));
-        });
-        screen
-    })
+    context.update_layout();
+    let mut screen = draw(context.console.layout());
+    screen
+        .gap()
+        .lines(caveat.map(|caveat| Text::from(caveat).toned(Tone::Warning)));
+    screen.gap().indented(|screen| {
+        screen.entries(own_steps.into_iter().map(|step| {
+            Entry::new(Text::muted(step.purpose)).command(Text::command_line(step.line))
+        }));
+    });
+    context.console.show(&screen)
 }
 
 /// Orders the steps for several findings so that each finding's first step comes before any second

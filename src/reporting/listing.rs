@@ -23,13 +23,17 @@ const CHUNK_SIZE: u64 = 500;
 /// because rows are judged while the transaction is open.
 const MAX_CHUNK_SIZE: u64 = 1_000;
 
+const DEFAULT_LIMIT: u64 = 50;
+/// The lines of a list's screen that are not rows, including the shell's prompts.
+const OTHER_SCREEN_LINES: usize = 11;
+
 // Flags of every list.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Page")]
 pub struct PageArgs {
-    /// Maximum number of rows
-    #[arg(long, value_name = "N", default_value_t = 50, value_parser = at_least(1_u64))]
-    pub limit: u64,
+    /// Maximum number of rows [default: 50, or as many as fit the terminal]
+    #[arg(long, value_name = "N", value_parser = at_least(1_u64))]
+    limit: Option<u64>,
     /// Continue from the cursor printed by the previous page
     // A cursor may begin with a time before 2000, which is a negative number.
     #[arg(long, value_name = "CURSOR", allow_hyphen_values = true)]
@@ -40,6 +44,19 @@ pub struct PageArgs {
 }
 
 impl PageArgs {
+    pub fn limit(&self) -> u64 {
+        self.limit.unwrap_or(DEFAULT_LIMIT)
+    }
+
+    /// How many rows of a page to print. A list begins with what matters most, and that must not
+    /// scroll away.
+    pub fn printed_limit(&self, layout: &Layout) -> u64 {
+        match (self.limit, layout.room_for_rows(OTHER_SCREEN_LINES)) {
+            (None, Some(room)) => DEFAULT_LIMIT.min(room as u64),
+            _ => self.limit(),
+        }
+    }
+
     /// The exit code of a list that showed `count` rows.
     pub fn exit_status(&self, context: &Context<'_>, count: u64) -> ExitStatus {
         if self.fail_if_found && count > 0 {
@@ -119,7 +136,7 @@ pub trait PagedList {
         None
     }
 
-    /// Called for each row that is shown.
+    /// Called for each row of the page, even if the terminal has no room for it.
     fn on_row_shown(&mut self, _row: &Self::Row) {}
 
     /// Returns the cells that are known even if the row is unreadable, each with its column.
@@ -175,13 +192,14 @@ pub async fn run<L: PagedList>(
         after: decode_cursor(list, page_args)?,
         columns: context.console.layout().select_columns(list.kind())?,
         service_prefix: context.cursor_prefix(),
-        chunk_size: page_args.limit.min(CHUNK_SIZE),
+        chunk_size: page_args.limit().min(CHUNK_SIZE),
     };
     let PrintedPage {
         page,
+        is_cut_to_fit,
         warnings,
         steps,
-    } = print_page(context, list, &mut pager, page_args.limit).await?;
+    } = print_page(context, list, &mut pager, page_args).await?;
 
     if page.count > 0
         && context.console.layout().shows_screen()
@@ -207,7 +225,11 @@ pub async fn run<L: PagedList>(
     {
         context.console.note(note);
     }
-    context.console.offer_next_page(&page);
+    if is_cut_to_fit {
+        context.console.note_first_rows(page.count);
+    } else {
+        context.console.offer_next_page(&page);
+    }
     context.console.suggest(steps);
 
     Ok(page_args.exit_status(context, page.count))
@@ -233,6 +255,8 @@ fn decode_cursor<L: PagedList>(list: &L, page_args: &PageArgs) -> Result<Option<
 /// A page that has been printed, with the messages that remain to be printed on standard error.
 struct PrintedPage {
     page: PageInfo,
+    /// Whether the terminal had no room for some rows. The footer and the steps still cover them.
+    is_cut_to_fit: bool,
     warnings: Vec<String>,
     steps: Vec<NextStep>,
 }
@@ -241,13 +265,16 @@ async fn print_page<L: PagedList>(
     context: &mut Context<'_>,
     list: &mut L,
     pager: &mut Pager<L::Key>,
-    limit: u64,
+    page_args: &PageArgs,
 ) -> Result<PrintedPage> {
     // The first chunk is fetched before the report begins, so that the server's clock is known.
     let mut rows = pager.fetch(&mut context.store, list).await?;
     context.update_layout();
 
     let Context { console, store, .. } = context;
+    let limit = page_args.limit();
+    let printed_limit = page_args.printed_limit(console.layout());
+    let mut count = 0;
     let mut writer = console.begin_report(list.kind())?;
     let mut next = None;
     let mut warnings = Vec::new();
@@ -255,20 +282,11 @@ async fn print_page<L: PagedList>(
     let mut are_steps_final = false;
     'chunks: loop {
         let is_last_chunk = rows.len() as u64 <= pager.chunk_size;
-        // When most rows are dropped, fetch larger chunks: the server may have to scan all rows for
-        // each one.
-        if rows
-            .iter()
-            .filter(|(_, row)| list.matches_filter(row))
-            .count()
-            <= rows.len() / 2
-        {
-            pager.chunk_size = (pager.chunk_size * 8).min(MAX_CHUNK_SIZE);
-        }
+        pager.adapt_chunk_size(list, &rows);
 
         for (service, row) in rows {
             let is_match = list.matches_filter(&row);
-            if is_match && writer.row_count() == limit {
+            if is_match && count == limit {
                 next = pager.cursor();
                 break 'chunks;
             }
@@ -277,12 +295,17 @@ async fn print_page<L: PagedList>(
             if !is_match {
                 continue;
             }
-            if writer.row_count() == 0 || (!are_steps_final && list.needs_attention(&row)) {
+            if count == 0 || (!are_steps_final && list.needs_attention(&row)) {
                 steps = list.next_steps(&row, &service);
                 are_steps_final = list.needs_attention(&row);
             }
 
             list.on_row_shown(&row);
+            count += 1;
+            if count > printed_limit {
+                continue;
+            }
+
             writer.record_position(key, cursor_service);
             let known_cells = list.known_cells(&row);
             let written = match list.to_line(row) {
@@ -317,6 +340,7 @@ async fn print_page<L: PagedList>(
         .finish(Some(&page), &add_omissions(list.summary(), store))
         .map_err(output_error)?;
     Ok(PrintedPage {
+        is_cut_to_fit: count > printed_limit,
         page,
         warnings,
         steps,
@@ -443,6 +467,15 @@ impl<K: CursorKey> Pager<K> {
     fn advance(&mut self, key: K, service: &str) -> &(K, String) {
         self.after
             .insert((key, format!("{}{service}", self.service_prefix)))
+    }
+
+    /// Fetches larger chunks when most rows are dropped, because the server may have to scan all
+    /// rows for each one.
+    fn adapt_chunk_size<L: PagedList>(&mut self, list: &L, rows: &[(String, L::Row)]) {
+        let matches = rows.iter().filter(|(_, row)| list.matches_filter(row));
+        if matches.count() <= rows.len() / 2 {
+            self.chunk_size = (self.chunk_size * 8).min(MAX_CHUNK_SIZE);
+        }
     }
 
     fn cursor(&self) -> Option<String> {

@@ -148,7 +148,7 @@ impl DlqHistogramArgs {
                 if !seen_schemas.insert(schema.clone()) {
                     return Ok(None);
                 }
-                let histogram = read_histogram(tx, &filter, self.by, self.groups.limit).await?;
+                let histogram = read_histogram(tx, &filter, self.by, self.groups.limit()).await?;
                 Ok(Some((schema, histogram)))
             })
             .await?;

@@ -53,7 +53,7 @@ pub(super) fn draw_full(service: &ServiceVitals, database: &str, layout: &Layout
     });
 
     // The figures must not make the problems scroll away. The prompt needs a line too.
-    if with_figures.render(layout).len() < layout.height.unwrap_or(usize::MAX) {
+    if layout.has_room_for(&with_figures, 1) {
         with_figures
     } else {
         screen

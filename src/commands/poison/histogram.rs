@@ -140,7 +140,7 @@ impl PoisonHistogramArgs {
 
         let is_unfiltered = self.filter.format_flags(&[]).is_empty();
         let filter = self.filter.into_filter(&context.settings)?;
-        let limit = self.groups.limit as usize;
+        let limit = self.groups.limit() as usize;
         let histograms = context
             .store
             .read_each(async |tx| {

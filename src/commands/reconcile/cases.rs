@@ -11,6 +11,7 @@ use super::ReconcileLimits;
 use crate::base::instant::Instant;
 use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::commands::invariant::check::check_and_record;
+use crate::commands::saga::short_ids::SagaIdCollector;
 use crate::domain::change::ItemResult;
 use crate::domain::invariant::{InvariantSeverity, RepairPolicy, Violation};
 use crate::domain::saga::ledger::{self, LedgerDifference, ProviderLedger};
@@ -21,7 +22,7 @@ use crate::domain::saga::repair::{
 };
 use crate::domain::saga::stuck::elapsed_suffix;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::sagas::findings::{self, FindingScope};
 use crate::sagas::probe::Prober;
 use crate::sagas::repair::{PAST_DEADLINE, RepairReport};
@@ -320,13 +321,20 @@ impl<'s> SagaScan<'s> {
         };
 
         let fixed_now = context.clock_is_fixed.then(|| context.now());
+        let is_only_kind = context.settings.sagas.or_default().value.len() == 1;
+        let mut ids = SagaIdCollector::start(context.console, is_only_kind);
         context
             .store
             .read(async |tx| {
                 let now = fixed_now.unwrap_or(tx.now());
-                sagas::for_each(tx, definition, |saga| scan.add(saga, now)).await
+                let add = |saga: Saga| {
+                    ids.add(&saga);
+                    scan.add(saga, now);
+                };
+                sagas::for_each(tx, definition, add).await
             })
             .await?;
+        ids.finish(context.console, ExitStatus::Ok);
 
         if let Some(ledger) = scan.ledger.take() {
             scan.add_orphans(ledger)?;

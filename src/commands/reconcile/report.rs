@@ -42,8 +42,8 @@ pub(super) fn print(
 
     let cases = &reconciliation.cases;
     let summary = build_summary(reconciliation, prober, applied);
-    let status = context.show_or_emit(&KIND, cases, &summary, |_| {
-        screen::draw(&run.definition.name, cases, intent, is_complete)
+    let status = context.show_or_emit(&KIND, cases, &summary, |layout| {
+        screen::draw(&run.definition.name, cases, intent, is_complete, layout)
     })?;
     print_warnings(context, reconciliation);
     print_next_steps(context, run, reconciliation, intent);

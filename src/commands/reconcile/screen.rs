@@ -9,7 +9,12 @@ use crate::base::text::counted;
 use crate::domain::change::ItemResult;
 use crate::domain::saga::Saga;
 use crate::domain::saga::repair::{RepairProposal, SagaRepair, steps_done};
-use crate::output::format::{Entry, Mark, Screen, Text, Tone};
+use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
+
+/// The lines around the screen: the suggestions, and the shell's prompts.
+const OTHER_SCREEN_LINES: usize = 7;
+/// How many sagas a line of the brief screen names.
+const MAX_NAMED_SAGAS: usize = 2;
 
 /// What became of a case, or is proposed for it. The order is that of the screen.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -101,6 +106,7 @@ pub(super) fn draw(
     cases: &[SagaCase],
     intent: RepairIntent,
     is_complete: bool,
+    layout: &Layout,
 ) -> Screen {
     let mut groups: BTreeMap<_, Vec<&SagaCase>> = BTreeMap::new();
     for case in cases {
@@ -111,15 +117,62 @@ pub(super) fn draw(
             .push(case);
     }
 
-    let mut screen = Screen::with_headline(headline(kind, cases, intent, is_complete));
+    let mut full = Screen::with_headline(headline(kind, cases, intent, is_complete));
+    let mut brief = full.clone();
+    brief.gap();
     for ((standing, effect), cases) in groups {
         let title = Text::from(standing.title(&cases)).toned(Tone::Strong);
-        screen
-            .gap()
-            .entries([Entry::marked(standing.mark(), title).details(effect)])
+        let title = Entry::marked(standing.mark(), title);
+
+        brief.entries([title
+            .clone()
+            .details(summarize(standing, effect.as_deref(), &cases))]);
+        full.gap()
+            .entries([title.details(effect)])
             .indented(|list| add_cases(list, standing, &cases));
     }
-    screen
+
+    if cases.len() < 2 || layout.has_room_for(&full, OTHER_SCREEN_LINES) {
+        return full;
+    }
+    brief.gap().line(Text::muted(match intent {
+        RepairIntent::Apply => "The audit log has the details of each repair.",
+        _ => "Add --id ID to see the details of one saga.",
+    }));
+    brief
+}
+
+/// Describes a group in a few lines, for a terminal that has no room for its cases. What went wrong
+/// in a repair is never left out.
+fn summarize(standing: CaseStanding, effect: Option<&str>, cases: &[&SagaCase]) -> Vec<Text> {
+    let explain = |case: &&SagaCase| match &case.repair_report {
+        _ if matches!(
+            standing,
+            CaseStanding::Repaired(_) | CaseStanding::Proposed(_) | CaseStanding::Confirmable
+        ) =>
+        {
+            None
+        }
+        Some(report) => Some(as_sentence(&report.outcome.message)),
+        None => case.why_not_repaired().map(as_sentence),
+    };
+
+    let mut ids_by_remark: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for case in cases {
+        let remark = explain(case).or(effect.map(str::to_owned));
+        let ids = ids_by_remark.entry(remark.unwrap_or_default()).or_default();
+        ids.push(&case.saga_id);
+    }
+
+    let to_line = |(remark, ids): (String, Vec<&str>)| {
+        let named = ids.len().min(MAX_NAMED_SAGAS);
+        let mut names = ids[..named].join(", ");
+        if named < ids.len() {
+            names += &format!(" and {} more", ids.len() - named);
+        }
+        Text::from(format!("{remark} ({names})").trim_start().to_owned())
+    };
+    ids_by_remark.into_iter().map(to_line).collect()
 }
 
 fn headline(kind: &str, cases: &[SagaCase], intent: RepairIntent, is_complete: bool) -> String {
@@ -192,7 +245,7 @@ fn add_cases(list: &mut Screen, standing: CaseStanding, cases: &[&SagaCase]) {
         let details = case.describe_details().filter(|_| is_new_repair);
 
         // Details begin under the second cell, where a whole id would leave them no room.
-        Entry::new(Text::data(cells.join("  ")))
+        Entry::new(cells.join("  "))
             .details(explain(standing, case))
             .details(details.map(Text::data))
     }));

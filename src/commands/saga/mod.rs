@@ -9,7 +9,7 @@ mod pages;
 pub mod probe;
 pub(super) mod repair_screen;
 pub mod report;
-mod short_ids;
+pub(super) mod short_ids;
 pub mod show;
 pub mod sources;
 pub mod stuck;

@@ -85,7 +85,7 @@ impl<R> PageCollector<R> {
         Ok(Self {
             after,
             prefix: context.cursor_prefix(),
-            limit: page_args.limit,
+            limit: page_args.printed_limit(context.console.layout()),
             rows: Vec::new(),
         })
     }

@@ -18,7 +18,7 @@ const MAX_TIME_OF_QUICK_SEARCH: Duration = Duration::from_secs(2);
 
 /// Collects the ids of a scan, including those that are not listed, because any of them can make a
 /// short id ambiguous.
-pub(super) struct SagaIdCollector {
+pub(in crate::commands) struct SagaIdCollector {
     /// `None` once it is clear that the ids stay whole.
     ids: Option<Vec<Uuid>>,
     saga_count: usize,

@@ -8,6 +8,7 @@ use super::cell::Cell;
 use super::column::{Column, ColumnLookup};
 use super::kind::{ReportKind, ReportOutline};
 use super::recorded::RecordedReport;
+use super::screen::Screen;
 use super::sparkline::{ascii_sparkline, sparkline};
 use super::tone::Tone;
 use crate::base::duration;
@@ -87,6 +88,21 @@ impl Layout {
     /// Whether the terminal is so short that a screen has to leave out more than usual.
     pub fn is_short(&self) -> bool {
         self.height.is_some_and(|height| height < 30)
+    }
+
+    /// How many rows of a table fit on the terminal beside `other_lines`. Returns `None` if the
+    /// output is not a screen on a terminal.
+    pub fn room_for_rows(&self, other_lines: usize) -> Option<usize> {
+        const MIN_ROWS: usize = 5;
+
+        let height = self.height.filter(|_| self.shows_screen())?;
+        Some(height.saturating_sub(other_lines).max(MIN_ROWS))
+    }
+
+    /// Whether a screen fits on the terminal beside `other_lines`. It always does in a pipe.
+    pub fn has_room_for(&self, screen: &Screen, other_lines: usize) -> bool {
+        self.height
+            .is_none_or(|height| screen.render(self).len() + other_lines <= height)
     }
 
     /// How many lines a screen gives to a list that it can abridge.

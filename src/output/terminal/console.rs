@@ -259,13 +259,17 @@ impl Console {
             ));
         } else if self.stdout_is_terminal && self.layout.shows_screen() {
             // A cursor is for scripts. It is longer than a line, and a person just reads on.
-            self.note(&format!(
-                "Only the first {} are listed. Raise --limit to see more.",
-                page.count
-            ));
+            self.note_first_rows(page.count);
         } else {
             self.note(&format!("next page: --after '{cursor}'"));
         }
+    }
+
+    /// Tells a person that a list has more than the `count` rows that were printed.
+    pub fn note_first_rows(&mut self, count: u64) {
+        self.note(&format!(
+            "Only the first {count} are listed. Raise --limit to see more."
+        ));
     }
 
     /// Reports that `--limit` omitted `count` groups from a report that is not paginated.

@@ -19,19 +19,24 @@ use crate::reporting::error_cells::group_error_cell;
 use crate::reporting::partial_reads::is_complete;
 use crate::session::context::Context;
 
-pub const DEFAULT_GROUP_LIMIT: u32 = 50;
+const DEFAULT_GROUP_LIMIT: u32 = 50;
 
 #[derive(Args, Clone, Copy, Debug)]
 #[command(next_help_heading = "Page")]
 pub struct GroupLimitArgs {
-    /// Maximum number of groups
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = DEFAULT_GROUP_LIMIT,
-        value_parser = at_least(1_u32)
-    )]
-    pub limit: u32,
+    /// Maximum number of groups [default: 50]
+    #[arg(long, value_name = "N", value_parser = at_least(1_u32))]
+    limit: Option<u32>,
+}
+
+impl GroupLimitArgs {
+    pub fn limit(self) -> u32 {
+        self.limit.unwrap_or(DEFAULT_GROUP_LIMIT)
+    }
+
+    pub fn is_given(self) -> bool {
+        self.limit.is_some()
+    }
 }
 
 /// One row of a histogram.

@@ -1,5 +1,7 @@
 //! Reads recorded operations, and the hash chain that reveals tampering.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 use sqlx::postgres::PgRow;
 use sqlx::types::Json;
@@ -28,6 +30,17 @@ queries! {
         SELECT h.sequence, h.hash,
                (SELECT max(a.sequence) FROM whizbang_operator.audit AS a) AS last
         FROM whizbang_operator.audit_head AS h"];
+
+    // The operations whose changed messages all have the same type.
+    // $1 operations
+    COMMON_TYPES = ["
+        SELECT i.operation_id, min(type.name)
+        FROM whizbang_operator.items AS i,
+             coalesce(i.before ->> 'perspective_name', i.before ->> 'message_type', '')
+                 AS type (name)
+        WHERE i.operation_id = ANY ($1::uuid[]) AND i.result = 'done'
+        GROUP BY i.operation_id
+        HAVING min(type.name) = max(type.name) AND min(type.name) <> ''"];
 
     FIND_MISMATCH = [include_str!("audit/differences.sql")];
 
@@ -63,6 +76,8 @@ pub struct OperationFilter {
     pub fair_to_actors: bool,
     /// Selects the steps of this operation.
     pub parent: Option<Uuid>,
+    /// Leaves out the steps of runbooks and repairs that finished without a problem.
+    pub hides_steps: bool,
 }
 
 /// An operation as it was recorded.
@@ -159,9 +174,25 @@ pub async fn list(
         .bind(order == TimeOrder::Newest)
         .bind(filter.idle)
         .bind(filter.fair_to_actors)
-        .bind(filter.parent);
+        .bind(filter.parent)
+        .bind(filter.hides_steps);
 
     tx.fetch_all("list the operations", query).await
+}
+
+/// Finds the message type of each operation that changed only one type. Large operations are left
+/// out, because this reads each of their saved rows.
+pub async fn find_common_types(
+    tx: &mut ReadTx<'_>,
+    operations: impl Iterator<Item = &AuditedOperation>,
+) -> Result<BTreeMap<Uuid, String>> {
+    const MAX_ITEMS: i64 = 200;
+
+    let small = operations.filter(|operation| (1..=MAX_ITEMS).contains(&operation.done));
+    let ids: Vec<Uuid> = small.map(|operation| operation.operation_id).collect();
+    let query = statement(COMMON_TYPES).bind(ids);
+    let types: Vec<(Uuid, String)> = tx.fetch_all("read the message types", query).await?;
+    Ok(types.into_iter().collect())
 }
 
 /// An item of an operation, as it was recorded.

@@ -3,8 +3,10 @@
 //! This needs only the `whizbang_operator` schema, not a service. An *idle* operation is an
 //! unattended run that changed nothing.
 
+mod folding;
 mod table;
 
+use self::folding::ListedOperation;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use serde_json::json;
@@ -89,7 +91,7 @@ struct AuditFilterArgs {
         .try_map(|name| name.parse::<OperationState>())
     )]
     states: Vec<OperationState>,
-    /// Include unattended runs that changed nothing (hidden in table output)
+    /// Also list each step and repair, and unattended runs that changed nothing
     #[arg(long)]
     all: bool,
 }
@@ -113,10 +115,12 @@ impl AuditListArgs {
             idle: hides_idle.then_some(false),
             fair_to_actors: false,
             parent: None,
+            hides_steps: hides_idle && context.console.layout().shows_screen(),
         };
 
         let idle_filter = OperationFilter {
             idle: Some(true),
+            hides_steps: false,
             ..filter.clone()
         };
 
@@ -140,6 +144,9 @@ impl AuditListArgs {
 
         if let Some(id) = operations.first_shown {
             context.suggest(&command!("audit show {id}"), "see the details");
+        }
+        if operations.has_folded_rows {
+            context.suggest(&command!("audit list --all"), "list each step and repair");
         }
         if let Some(own) = &operations.latest_own_change
             && is_worth_undoing(context, own).await
@@ -223,6 +230,9 @@ struct OperationListing {
     order: TimeOrder,
     /// With `--wide`, other columns replace the column `details`.
     wide: bool,
+    shows_screen: bool,
+    /// Whether a row that was shown stands for several operations.
+    has_folded_rows: bool,
     /// The name of the current actor, if it can be determined.
     actor: Option<String>,
     /// The latest change of the current actor that was shown.
@@ -239,6 +249,8 @@ impl OperationListing {
             filter,
             order,
             wide: context.console.layout().wide,
+            shows_screen: context.console.layout().shows_screen(),
+            has_folded_rows: false,
             actor: context.actor().ok().map(|actor| actor.name),
             latest_own_change: None,
             unfinished: None,
@@ -319,7 +331,7 @@ fn detail_lines(row: &AuditedOperation) -> Vec<String> {
 type OperationCursor = TimePosition<(Instant, Uuid)>;
 
 impl listing::PagedList for OperationListing {
-    type Row = AuditedOperation;
+    type Row = ListedOperation;
     type Line = OperationLine;
     type Key = OperationCursor;
 
@@ -337,21 +349,40 @@ impl listing::PagedList for OperationListing {
         after: Option<&PageStart<OperationCursor>>,
         limit: i64,
         _columns: &ColumnSelection,
-    ) -> Result<Vec<AuditedOperation>> {
+    ) -> Result<Vec<ListedOperation>> {
         let after = after.map(|after| *after.key.key());
-        audit::list(tx, &self.filter, self.order, after, limit).await
+        let mut rows = if self.filter.hides_steps {
+            folding::list(tx, &self.filter, self.order, after, limit).await?
+        } else {
+            let operations = audit::list(tx, &self.filter, self.order, after, limit).await?;
+            operations.into_iter().map(ListedOperation::from).collect()
+        };
+
+        if self.shows_screen {
+            let operations = rows.iter().map(|row| &row.operation);
+            let mut types = audit::find_common_types(tx, operations).await?;
+            for row in &mut rows {
+                row.message_type = types.remove(&row.operation.operation_id);
+            }
+        }
+        Ok(rows)
     }
 
-    fn key(&self, row: &AuditedOperation) -> OperationCursor {
-        OperationCursor::new(self.order, (row.ran_at(), row.operation_id))
+    fn key(&self, row: &ListedOperation) -> OperationCursor {
+        OperationCursor::new(self.order, row.end)
     }
 
     fn matches_sort_order(&self, cursor: &OperationCursor) -> bool {
         cursor.order() == self.order
     }
 
-    fn on_row_shown(&mut self, row: &AuditedOperation) {
-        self.first_shown.get_or_insert(row.operation_id);
+    fn on_row_shown(&mut self, listed: &ListedOperation) {
+        let row = &listed.operation;
+        if listed.count == 1 {
+            self.first_shown.get_or_insert(row.operation_id);
+        }
+        self.has_folded_rows |= listed.count > 1
+            || (self.filter.hides_steps && row.action == ChangeAction::Runbook.name());
 
         let action = row.action.parse().ok();
         let is_own_change = row.done > 0
@@ -373,9 +404,11 @@ impl listing::PagedList for OperationListing {
         }
     }
 
-    fn to_line(&self, operation: AuditedOperation) -> DecodedRow<OperationLine> {
+    fn to_line(&self, listed: ListedOperation) -> DecodedRow<OperationLine> {
         DecodedRow::Read(OperationLine {
-            operation,
+            operation: listed.operation,
+            count: listed.count,
+            message_type: listed.message_type,
             with_details: !self.wide,
         })
     }
@@ -383,6 +416,9 @@ impl listing::PagedList for OperationListing {
 
 pub struct OperationLine {
     operation: AuditedOperation,
+    /// The number of repairs that the line stands for, or else 1.
+    count: u64,
+    message_type: Option<String>,
     with_details: bool,
 }
 

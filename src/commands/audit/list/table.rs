@@ -4,7 +4,7 @@ use super::{OperationLine, differing_role};
 use crate::base::ids::IdSpace;
 use crate::commands::operation::describe::OperationFacts;
 use crate::domain::operation::OperationState;
-use crate::output::format::{Cell, Column, Field, InService, Tone};
+use crate::output::format::{Cell, Column, Field, InService, Tone, short_type};
 use crate::store::operator::audit::AuditedOperation;
 
 pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
@@ -22,13 +22,24 @@ pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
     Column::titled("Role")
         .low_priority()
         .with_cell(|line| Cell::from(differing_role(&line.operation)).toned(Tone::Muted)),
-    Column::titled("Change").with_cell(|line| OperationFacts::from(&line.operation).label().into()),
+    Column::titled("Change").with_cell(|line| describe_change(line).into()),
     Column::titled("Status").with_cell(|line| status_cell(&line.operation)),
     Column::titled("Ticket")
         .low_priority()
         .with_cell(|line| line.operation.ticket.clone().into()),
     Column::titled("Reason").with_cell(|line| line.operation.reason.as_str().into()),
 ];
+
+fn describe_change(line: &OperationLine) -> String {
+    let operation = &line.operation;
+    match operation.parameters["saga"].as_str() {
+        Some(kind) if line.count > 1 => format!("repaired {} {kind} sagas", line.count),
+        _ => {
+            let message_type = line.message_type.as_deref().map(short_type);
+            OperationFacts::from(operation).label(message_type.as_deref())
+        }
+    }
+}
 
 /// The most important way in which an operation differs from one that simply succeeded.
 fn status_cell(operation: &AuditedOperation) -> Cell {

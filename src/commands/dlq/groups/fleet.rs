@@ -62,7 +62,7 @@ impl DlqGroupsArgs {
         let group_count = groups.len();
         let total = groups.iter().map(FleetGroup::count).sum::<i64>();
         let needs_decision = groups.iter().map(FleetGroup::needs_decision).sum();
-        groups.truncate(self.groups.limit as usize);
+        groups.truncate(self.groups.limit() as usize);
 
         let summary = Summary::from_iter([
             ("groups".to_owned(), json!(group_count)),

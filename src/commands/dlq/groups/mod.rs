@@ -24,7 +24,7 @@ use crate::domain::status::RecoveryStatus;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::output::format::{Cell, ColumnLookup, Format, InService, Layout, Summary};
-use crate::reporting::histogram::{DEFAULT_GROUP_LIMIT, GroupLimitArgs};
+use crate::reporting::histogram::GroupLimitArgs;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::groups::{
@@ -35,7 +35,6 @@ use crate::store::service::work_rows::poison;
 
 /// The lines of the screen that are not groups, including the shell's prompts.
 const OTHER_SCREEN_LINES: usize = 17;
-const MIN_SCREEN_ROWS: usize = 5;
 
 #[derive(Args, Clone, Debug)]
 pub struct DlqGroupsArgs {
@@ -139,12 +138,9 @@ impl DlqGroupsArgs {
 
     /// How many groups fit on the terminal together with the headline and the suggestions.
     fn max_screen_rows(&self, layout: &Layout) -> usize {
-        match layout.height {
-            Some(height) if self.groups.limit == DEFAULT_GROUP_LIMIT => height
-                .saturating_sub(OTHER_SCREEN_LINES)
-                .max(MIN_SCREEN_ROWS),
-            _ => usize::MAX,
-        }
+        let room = layout.room_for_rows(OTHER_SCREEN_LINES);
+        room.filter(|_| !self.groups.is_given())
+            .unwrap_or(usize::MAX)
     }
 
     async fn fetch_list(
@@ -153,7 +149,7 @@ impl DlqGroupsArgs {
         filter: &DeadLetterFilter,
         details: GroupDetails,
     ) -> Result<GroupList> {
-        let limit = self.groups.limit;
+        let limit = self.groups.limit();
         let by_schema = fetch_groups(context, filter, limit.into(), self.work, details).await?;
 
         let mut list = GroupList::default();

@@ -76,7 +76,7 @@ impl DlqListArgs {
         let status = listing::run(context, &mut list, &self.page).await?;
 
         if let Some(file) = &self.fail_if_new
-            && record_new(context, &mut list, self.page.limit, file).await?
+            && record_new(context, &mut list, self.page.limit(), file).await?
         {
             return Ok(ExitStatus::Found);
         }

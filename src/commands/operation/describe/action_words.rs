@@ -13,7 +13,7 @@ const SAGAS: Noun = ("saga", "sagas");
 pub(super) struct ActionWords<'a> {
     pub infinitive: &'a str,
     pub past: &'a str,
-    /// The past tense in a list, which has little room and no noun.
+    /// The past tense in a list, which has little room.
     pub label: &'a str,
     /// Whether a number can follow the label.
     pub is_label_counted: bool,

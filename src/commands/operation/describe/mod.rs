@@ -189,18 +189,28 @@ impl OperationFacts<'_> {
         )
     }
 
-    /// The change in a few words: `replayed 3`, or `replay 3` if nothing was replayed.
-    pub fn label(&self) -> String {
+    /// The change in a few words: `replayed 3 OrderPlaced`, or `replay 3 dead letters` if nothing
+    /// was replayed. `message_type` is the type that all changed messages have, if that is known.
+    pub fn label(&self, message_type: Option<&str>) -> String {
         let words = self.words();
         let (verb, count) = match self.tally.done {
             _ if self.is_view() => (words.label, self.viewed_count()),
+            0 if self.action == ChangeAction::Reconcile.name() => (words.infinitive, Some(1)),
             0 => (self.action, Some(self.tally.matched())),
             done => (words.label, Some(done)),
         };
 
-        match count {
-            Some(count) if count > 0 && words.is_label_counted => format!("{verb} {count}"),
-            _ => verb.to_owned(),
+        match (
+            count.filter(|count| *count > 0 && words.is_label_counted),
+            message_type,
+        ) {
+            (Some(1), Some(name)) => format!("{verb} {name}"),
+            (Some(count), Some(name)) => format!("{verb} {count} {name}"),
+            (Some(count), None) => format!("{verb} {}", words.count(Some(count))),
+            (None, _) => match self.selection["runbook"].as_str() {
+                Some(name) => format!("{verb} {name}"),
+                None => verb.to_owned(),
+            },
         }
     }
 

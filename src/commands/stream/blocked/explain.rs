@@ -19,8 +19,8 @@ use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::judge_for;
 use crate::flags::ids::lookup_status;
-use crate::output::format::{ColumnLookup, InService, Screen, Summary};
-use crate::reporting::answer::{interleave_steps, show_answer};
+use crate::output::format::{ColumnLookup, InService, Layout, Screen, Summary};
+use crate::reporting::answer::{draw_answer, interleave_steps, show_answer};
 use crate::reporting::other_ids;
 use crate::reporting::verdicts::judge_rows;
 use crate::session::context::Context;
@@ -64,7 +64,7 @@ pub async fn run(
         judge: judge_for(&filter.classes, &context.settings)?,
         ..MessageFilter::default()
     };
-    let needs_verdicts = context.console.layout().shows_screen()
+    let needs_verdicts = shows_screen(context)
         || columns.needs(ColumnLookup::Verdict)
         || verdict_filter.has_client_side_conditions();
 
@@ -186,13 +186,19 @@ async fn print(
         .collect();
     let steps = interleave_steps(screens.iter().map(StreamScreen::next_steps));
     let summary = summary(dead_letter_count, &gaps);
-    let status = show_answer(context, &KIND, &rows, &summary, steps, |layout| {
+    let draw = |layout: &Layout| {
         let mut screen = Screen::default();
         for stream in &screens {
             screen.gap().append(stream.draw(layout));
         }
         screen
-    })?;
+    };
+    let status = if shows_screen(context) {
+        draw_answer(context, steps, draw)?;
+        context.list_exit_status(rows.len() as u64)
+    } else {
+        show_answer(context, &KIND, &rows, &summary, steps, draw)?
+    };
 
     // Warn about an unknown id, so that a typo isn't mistaken for a healthy stream.
     if screens.is_empty() {
@@ -203,12 +209,21 @@ async fn print(
         return Ok(lookup_status(status, any_found, any_unknown));
     }
 
-    if !context.console.layout().shows_screen() {
+    if !shows_screen(context) {
         for note in screens.iter().flat_map(StreamScreen::notes_for_report) {
             context.console.note(&note);
         }
     }
     Ok(status)
+}
+
+/// Whether to draw the screen. Here `--wide` only adds to it, because the report has too many
+/// fields to read.
+fn shows_screen(context: &Context<'_>) -> bool {
+    let layout = context.console.layout();
+    layout.is_human_readable()
+        && layout.columns.is_none()
+        && (!layout.wide || context.fleet_member().is_none())
 }
 
 /// The summary of [`KIND`].

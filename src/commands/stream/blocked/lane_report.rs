@@ -140,17 +140,21 @@ impl LaneReport {
             return None;
         }
 
-        let row = self.subject()?;
-        Some(json!({
-            "status": row.status.bits(),
-            "instance_id": row.instance_id,
-            "lease_expiry": row.lease_expiry,
-            "scheduled_for": row.scheduled_for,
-            "processed_at": row.processed_at,
-            "partition_number": row.partition_number,
-            "attempts": row.attempts,
-        }))
+        self.subject().map(raw_columns)
     }
+}
+
+/// The columns that decide whether the service claims a row.
+pub(super) fn raw_columns(row: &WorkRow) -> Value {
+    json!({
+        "status": row.status.bits(),
+        "instance_id": row.instance_id,
+        "lease_expiry": row.lease_expiry,
+        "scheduled_for": row.scheduled_for,
+        "processed_at": row.processed_at,
+        "partition_number": row.partition_number,
+        "attempts": row.attempts,
+    })
 }
 
 /// Builds a cell of nested rows, or null if there are none.

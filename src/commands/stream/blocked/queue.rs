@@ -1,6 +1,6 @@
 //! Draws one queue of a stream: the message that holds it up, those behind it, and why.
 
-use super::lane_report::useful_remedies;
+use super::lane_report::{raw_columns, useful_remedies};
 use crate::base::duration::format_largest_unit;
 use crate::base::text::counted;
 use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis, RowFacts, WaitCause, WaitLabel};
@@ -75,7 +75,7 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     if !is_explained_by_entry(facts, cause) {
         screen.lines(lane.reasons.clone());
     }
-    if matches!(cause, WaitCause::Unknown) {
+    if matches!(cause, WaitCause::Unknown) && !layout.wide {
         screen.line("Use --wide to see the columns of its row.");
     }
     screen.lines(error_cause.map(ErrorCause::advice));
@@ -92,6 +92,45 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     screen.lines(lane.notes.clone());
 
     screen.gap().lines(lane.requested_row_state.clone());
+    screen
+}
+
+/// Draws what `--wide` adds to a lane: the fields of its first message, and each remedy's effect.
+pub(super) fn draw_lane_details(lane: &LaneDiagnosis, layout: &Layout) -> Screen {
+    let mut screen = Screen::default();
+    let Some((facts, cause)) = &lane.subject else {
+        return screen;
+    };
+
+    let row = &facts.row;
+    let fields = [
+        ("Type", row.message_type.clone()),
+        (
+            "Destination",
+            row.destination.clone().or(row.handler_name.clone()),
+        ),
+        ("Stored", Some(layout.format_past(row.created_at))),
+        ("Attempts", Some(row.attempts.to_string())),
+        ("Leased by", row.instance_id.map(|id| id.to_string())),
+        (
+            "Parked in",
+            facts
+                .parked_by
+                .as_ref()
+                .map(|parking| format!("operation {}", parking.operation_id)),
+        ),
+        (
+            "Columns",
+            matches!(cause, WaitCause::Unknown).then(|| raw_columns(row).to_string()),
+        ),
+    ];
+    let remedies =
+        useful_remedies(lane).map(|remedy| Entry::new(remedy.name).cell(remedy.effect.clone()));
+
+    screen.indented(|details| {
+        details.fields(fields.map(|(label, value)| (label, value.map(Text::data))));
+        details.gap().entries(remedies);
+    });
     screen
 }
 
@@ -147,8 +186,13 @@ fn follower_entries(lane: &LaneDiagnosis, layout: &Layout) -> Vec<Entry> {
         return Vec::new();
     }
 
+    let limit = if layout.wide {
+        usize::MAX
+    } else {
+        NAMED_FOLLOWERS
+    };
     let mut entries = Vec::new();
-    for (row, label) in lane.first_followers.iter().take(NAMED_FOLLOWERS) {
+    for (row, label) in lane.first_followers.iter().take(limit) {
         let state = match label {
             Some(label) => Text::from(format_label(*label, layout)),
             None if layout.absolute_times => Text::muted(format!(

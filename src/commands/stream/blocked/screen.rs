@@ -3,7 +3,10 @@
 use uuid::Uuid;
 
 use super::explain::{LaneFilter, StreamDiagnosis};
-use super::queue::{describe_backlog, describe_lane, draw_lane, only_awaits_claim, remedy_steps};
+use super::queue::{
+    describe_backlog, describe_lane, draw_lane, draw_lane_details, only_awaits_claim, remedy_steps,
+    subject_entry,
+};
 use crate::base::text::counted;
 use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis};
 use crate::domain::judgement::{ErrorCause, Judgement};
@@ -81,6 +84,12 @@ impl<'a> StreamScreen<'a> {
             }
             screen.lines(describe_backlog(lane, layout));
             screen.gap().append(draw_lane(lane, cause, layout));
+            if layout.wide {
+                screen.gap().append(draw_lane_details(lane, layout));
+            }
+        }
+        if layout.wide {
+            screen.append(self.draw_delays(layout));
         }
 
         // A drawn message needs no introduction.
@@ -89,7 +98,11 @@ impl<'a> StreamScreen<'a> {
         } else {
             self.describe_id()
         };
-        let asides = [origin, self.describe_delays(), self.describe_dead_letters()];
+        let asides = [
+            origin,
+            self.describe_delays().filter(|_| !layout.wide),
+            self.describe_dead_letters(),
+        ];
         screen
             .gap()
             .lines(asides.into_iter().flatten().map(Text::muted));
@@ -215,15 +228,29 @@ impl<'a> StreamScreen<'a> {
             [only] => only.lane.describe(),
             _ => format!("{} other queues", self.delayed.len()),
         };
+        Some(format!(
+            "The stream is also delayed in {queues}. Use --wide to see why."
+        ))
+    }
 
-        // With the id of a message, `--wide` leaves out the other queues too.
-        let stream = self.diagnosis.stream(self.id)?;
-        let hint = if stream == self.id {
-            " Use --wide to see why."
-        } else {
-            ""
-        };
-        Some(format!("The stream is also delayed in {queues}.{hint}"))
+    /// Draws the first message of each delayed lane. The lanes usually wait for the same reason.
+    fn draw_delays(&self, layout: &Layout) -> Screen {
+        let mut screen = Screen::default();
+        let mut reasons: Vec<&String> = Vec::new();
+        for lane in &self.delayed {
+            screen.heading(format!("It is also delayed in {}.", lane.lane.describe()));
+            screen.indented(|queue| {
+                queue.entries(subject_entry(lane, layout));
+            });
+            for reason in &lane.reasons {
+                if !reasons.contains(&reason) {
+                    reasons.push(reason);
+                }
+            }
+        }
+
+        screen.gap().lines(reasons.into_iter().cloned());
+        screen
     }
 
     fn describe_dead_letters(&self) -> Option<String> {

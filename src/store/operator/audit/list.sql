@@ -3,6 +3,7 @@
 -- $8 actions  $9 id of an operation, message, dead letter or stream  $10 ticket (LIKE)  $11 states
 -- $12 newest first  $13 only, or all but, unattended runs that changed nothing (null: both)
 -- $14 let the actors take turns, so that a busy one doesn't use up the limit  $15 parent
+-- $16 leave out the finished steps of runbooks and repairs
 WITH selected AS NOT MATERIALIZED (
     SELECT o.*, current.state AS current_state
     FROM dated_operations AS o
@@ -35,6 +36,10 @@ WITH selected AS NOT MATERIALIZED (
           UNION SELECT l.operation_id FROM whizbang_operator.operations AS l WHERE l.action = 'look' AND l.selection -> 'ids' ? $9::text
       )))
       AND ($15::uuid IS NULL OR o.parent_id = $15)
+      AND NOT ($16::boolean AND o.parent_id IS NOT NULL AND o.state = 'settled' AND o.failed = 0 AND o.glass_broken_at IS NULL AND (
+          SELECT parent.action IN ('runbook', 'compensate', 'complete', 'reconcile')
+          FROM whizbang_operator.operations AS parent WHERE parent.operation_id = o.parent_id
+      ) IS TRUE)
       AND ($10::text IS NULL OR o.ticket LIKE $10)
       AND ($11::text[] IS NULL OR current.state = ANY ($11))
       AND ($13::boolean IS NULL OR $13 = (

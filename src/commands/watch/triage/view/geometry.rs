@@ -16,7 +16,10 @@ const WIDE_TERMINAL: u16 = 110;
 /// Below this width, only the focused one of the two lists is shown.
 const NARROW_TERMINAL: u16 = 70;
 const MIN_LISTS_HEIGHT: u16 = 6;
+const SHORT_LISTS_HEIGHT: u16 = 8;
 const MIN_DETAILS_HEIGHT: u16 = 9;
+const COMFORTABLE_DETAILS_HEIGHT: u16 = 14;
+const TABLE_HEADING: u16 = 1;
 
 #[derive(Default)]
 pub struct Geometry {
@@ -80,6 +83,7 @@ impl Geometry {
 }
 
 /// The lists get half of the height, or more if the problems need it and the details can spare it.
+/// On a short terminal, a list of few items leaves the rest to the details while it has the focus.
 fn lists_height(available: u16, board: &Board) -> u16 {
     let cursor = &board.cursor;
     let has_room_for_both = available >= MIN_LISTS_HEIGHT + MIN_DETAILS_HEIGHT;
@@ -96,7 +100,15 @@ fn lists_height(available: u16, board: &Board) -> u16 {
     let needed = u16::try_from(problem_count)
         .unwrap_or(u16::MAX)
         .saturating_add(BORDERS);
-    needed
+
+    let item_count = u16::try_from(board.items.len()).unwrap_or(u16::MAX);
+    let for_items = item_count.saturating_add(TABLE_HEADING + BORDERS);
+    let usual = needed
         .max(available / 2)
-        .min(available - MIN_DETAILS_HEIGHT)
+        .min(available - MIN_DETAILS_HEIGHT);
+    if cursor.pane == Pane::Items && available - usual < COMFORTABLE_DETAILS_HEIGHT {
+        for_items.max(SHORT_LISTS_HEIGHT).min(usual)
+    } else {
+        usual
+    }
 }
