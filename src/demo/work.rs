@@ -20,13 +20,14 @@ use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 /// Words of the errors in `sql/02_errors.sql` whose cause has gone away. A dead letter's reason
 /// can't tell, because it is the same for every row that has used up its attempts.
-const PASSING_ERRORS: [&str; 7] = [
+const PASSING_ERRORS: [&str; 8] = [
     "(ServiceTimeout)",
     "(ServiceBusy)",
     "Publish timed out",
     "HttpClient.Timeout",
     "Too Many Requests",
     "deadlock detected",
+    "idx_event_store_stream",
     "without a reported outcome",
 ];
 
@@ -81,7 +82,7 @@ impl ClaimedRow {
 /// How long to work.
 #[derive(Clone, Copy, Debug)]
 pub enum WorkDuration {
-    /// Work until no message can run, but no longer than this.
+    /// Work until no message can run, but no longer than this. Short waits are skipped.
     UntilIdle(Duration),
     /// Work for this long, even if there is nothing to do.
     Fixed(Duration),
@@ -137,9 +138,12 @@ async fn run_rounds(
             }
         }
 
-        let is_idle = tally == previous_tally;
+        // Time passes first, because a scan would hold the letters of messages that still wait.
+        let runs_until_idle = matches!(duration, WorkDuration::UntilIdle(_));
+        let is_idle =
+            tally == previous_tally && !(runs_until_idle && skip_ahead(&mut workers).await?);
         if is_idle && was_idle {
-            if matches!(duration, WorkDuration::UntilIdle(_)) && !was_contended {
+            if runs_until_idle && !was_contended {
                 break;
             }
             sleep(IDLE_SLEEP).await;
@@ -148,6 +152,21 @@ async fn run_rounds(
     }
 
     Ok(tally)
+}
+
+/// Lets time pass, so that nobody has to sit through ten backoffs. Returns whether more messages
+/// may now be able to run.
+async fn skip_ahead(workers: &mut [Worker]) -> Result<bool> {
+    let Some(worker) = workers.first_mut() else {
+        return Ok(false);
+    };
+
+    let query = sqlx::query_scalar::<_, i64>(include_str!("sql/skip_ahead.sql"));
+    match query.fetch_one(worker.connection()).await {
+        Ok(due_count) => Ok(due_count > 0),
+        Err(error) if is_contention(&error) => Ok(true),
+        Err(error) => Err(worker_error(error)),
+    }
 }
 
 /// Connects one worker for each registered instance.
@@ -238,6 +257,13 @@ async fn process_batch(
     }
 
     let succeeded_ids: Vec<Uuid> = succeeded.iter().map(|message| message.id).collect();
+    if table == WorkTable::Outbox {
+        sqlx::query(include_str!("sql/effects.sql"))
+            .bind(&succeeded_ids)
+            .execute(worker.connection())
+            .await?;
+    }
+
     let completed_ids = worker.complete(table, &succeeded_ids).await?;
     for message in succeeded
         .iter()

@@ -43,6 +43,20 @@ pub struct DiagnosedLane {
     pub cause: Option<WaitCause>,
 }
 
+/// Why the oldest message that is ready to run hasn't run.
+#[derive(Clone, Copy)]
+enum DelayCause {
+    /// No instance claims anything, for this reason.
+    Standstill(&'static str),
+    /// An earlier message of its stream is in the way.
+    Blocker {
+        is_stuck: bool,
+    },
+    Overload,
+}
+
+const DEMO_WORK: &str = "demo work";
+
 /// How many blocked streams are fetched, so that the followers of the stuck ones can be counted.
 const MAX_FETCHED_STREAMS: i64 = 25;
 
@@ -88,6 +102,7 @@ impl ServiceVitals {
             return Err(errors.swap_remove(0));
         }
 
+        let is_demo = cache.options.is_demo;
         let mut vitals = Self {
             service: round.service,
             now: round.now,
@@ -100,25 +115,36 @@ impl ServiceVitals {
             dead_letters,
             errors,
         };
-        vitals.explain_oldest_wait();
+        vitals.explain_oldest_wait(is_demo);
         Ok(vitals)
     }
 
     /// Adds the cause to the result of the `oldest` check, which only measures the wait.
-    fn explain_oldest_wait(&mut self) {
+    fn explain_oldest_wait(&mut self, is_demo: bool) {
         let Some(cause) = self.oldest_wait_cause() else {
             return;
         };
-        for result in &mut self.check_results {
-            if result.name == "oldest"
-                && let Some(advice) = &mut result.advice
-            {
-                advice.cause = Some(cause);
+        let mut results = self.check_results.iter_mut();
+        let Some(advice) = results
+            .find(|result| result.name == "oldest")
+            .and_then(|result| result.advice.as_mut())
+        else {
+            return;
+        };
+
+        advice.cause = Some(match cause {
+            DelayCause::Standstill(reason) => reason,
+            DelayCause::Overload | DelayCause::Blocker { is_stuck: false } if is_demo => {
+                DEMO_WORK.clone_into(&mut advice.command);
+                advice.short_command = None;
+                "the demo's service runs only when you tell it to"
             }
-        }
+            DelayCause::Blocker { .. } => "they are blocked by another message in their stream",
+            DelayCause::Overload => "the instances are not keeping up",
+        });
     }
 
-    fn oldest_wait_cause(&self) -> Option<&'static str> {
+    fn oldest_wait_cause(&self) -> Option<DelayCause> {
         let (waiting_since, table) = WorkTable::ALL
             .into_iter()
             .filter_map(|table| Some((self.oldest_waiting(table)?, table)))
@@ -130,18 +156,21 @@ impl ServiceVitals {
             return None;
         }
         if let Some(standstill) = circumstances.standstill_reason() {
-            return Some(standstill);
+            return Some(DelayCause::Standstill(standstill));
         }
 
-        let blocks_oldest = |lane: &BlockedLaneHead| {
+        let blocks_oldest = |lane: &&BlockedLaneHead| {
             lane.position.table == table.wh_name() && lane.oldest_follower_at == Some(waiting_since)
         };
-        if self.lanes().iter().any(blocks_oldest) {
-            Some("they are blocked by another message in their stream")
+        if let Some(lane) = self.lanes().iter().find(blocks_oldest) {
+            let is_stuck = self
+                .diagnose_lane(lane)
+                .is_none_or(|cause| cause.is_stalled());
+            Some(DelayCause::Blocker { is_stuck })
         } else if self.partial_tables.contains(&TablePart::Outbox) {
             None
         } else {
-            Some("the instances are not keeping up")
+            Some(DelayCause::Overload)
         }
     }
 

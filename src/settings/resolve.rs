@@ -80,6 +80,13 @@ impl Settings {
         Redactor::with_defaults(&self.redact_keys.or_default().value)
     }
 
+    /// Whether the database is the demo's, where no service is running.
+    pub fn is_demo(&self) -> bool {
+        self.profile
+            .as_ref()
+            .is_some_and(|name| demo::is_demo(&name.value))
+    }
+
     /// Whether the profile's environment is `production` or an alias of it, ignoring case.
     pub fn is_production(&self) -> bool {
         self.environment

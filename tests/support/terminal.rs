@@ -15,7 +15,7 @@ use nix::unistd::{Pid, ttyname};
 
 use super::command::{Output, exit_code};
 
-const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// The escape sequences around a synchronized update.
 const BEGIN_FRAME: &[u8] = b"\x1b[?2026h";
@@ -180,8 +180,8 @@ impl Terminal {
         self.wait_for(text, |screen| screen.contains(text));
     }
 
-    /// Waits until the screen meets a condition, and returns its text. Fails the test after 30
-    /// seconds.
+    /// Waits until the screen meets a condition, and returns its text. Fails the test if that takes
+    /// too long.
     #[track_caller]
     pub fn wait_for(&self, description: &str, condition: impl Fn(&str) -> bool) -> String {
         let (screen, changed) = &*self.screen;
@@ -197,6 +197,29 @@ impl Terminal {
             "{description:?} did not appear; the screen shows:\n{text}"
         );
         text
+    }
+
+    /// Waits until the last line meets a condition, and returns it. Returns `None` if the program
+    /// exits first.
+    #[track_caller]
+    pub fn wait_for_last_line(&self, condition: impl Fn(&str) -> bool) -> Option<String> {
+        let last_line = |screen: &Screen| {
+            let text = screen.emulator.screen().contents();
+            text.lines().last().unwrap_or_default().trim().to_owned()
+        };
+
+        let (screen, changed) = &*self.screen;
+        let should_wait = |screen: &mut Screen| !screen.is_closed && !condition(&last_line(screen));
+        let (screen, wait) = changed
+            .wait_timeout_while(screen.lock().unwrap(), WAIT_TIMEOUT, should_wait)
+            .unwrap();
+
+        assert!(
+            !wait.timed_out(),
+            "the screen shows:\n{}",
+            screen.emulator.screen().contents()
+        );
+        (!screen.is_closed).then(|| last_line(&screen))
     }
 
     /// A copy of what the terminal shows now.

@@ -46,8 +46,8 @@ enum DemoCommand {
     /// Process the demo's waiting messages, as its service would
     ///
     /// Simulates a recovered broker, so messages that failed with a broker error now succeed.
-    /// Invalid messages fail again. The worker finishes the messages it has claimed before it
-    /// exits.
+    /// Invalid messages fail again. Without `--for`, the waits between retries are skipped. The
+    /// worker finishes the messages it has claimed before it exits.
     Work {
         /// How long to run; by default, until no more messages can be processed
         #[arg(long = "for", value_name = "DURATION", value_parser = parse_duration)]

@@ -11,8 +11,20 @@ pub(super) struct TourStep {
     /// The command gets this id. Someone may be using the demo in another terminal, so no step may
     /// rely on a default such as "the latest change".
     subject: Option<TourSubject>,
-    /// The reason, if the step makes a change.
-    reason: Option<&'static str>,
+    consent: StepConsent,
+}
+
+/// How a step's change is confirmed.
+#[derive(Clone, Copy)]
+enum StepConsent {
+    Unnecessary,
+    /// With `--yes` and this reason.
+    Given(&'static str),
+    /// At the command's own prompt, or without a terminal with this reason and these flags.
+    Asked {
+        reason: &'static str,
+        flags: &'static str,
+    },
 }
 
 pub(super) const STEPS: &[TourStep] = &[
@@ -20,38 +32,56 @@ pub(super) const STEPS: &[TourStep] = &[
         explanation: "You have been paged. See what needs attention.",
         command: "overview",
         subject: None,
-        reason: None,
+        consent: StepConsent::Unnecessary,
     },
     TourStep {
         explanation: "Two streams are stuck. Find out what blocks this one.",
         command: "stream blocked",
         subject: Some(TourSubject::ParkedStream),
-        reason: None,
+        consent: StepConsent::Unnecessary,
     },
     TourStep {
         explanation: "Finance has cancelled that invoice, so move it out of the way.",
         command: "promote",
         subject: Some(TourSubject::ParkedMessage),
-        reason: Some("finance cancelled it"),
+        consent: StepConsent::Given("finance cancelled it"),
     },
     TourStep {
         explanation: "They meant another invoice. Every change is recorded, so undo it.",
         command: "undo",
         subject: Some(TourSubject::Promotion),
-        reason: Some("wrong invoice"),
+        consent: StepConsent::Given("wrong invoice"),
     },
     TourStep {
-        explanation: "The broker is back. Replay the messages that died twice while it was down.",
-        command: "replay --error-contains ServiceTimeout --max-incarnations 3 \
-                  --allow-unknown-order --expect 300",
+        explanation: "The broker was down for hours. See what died, grouped by error.",
+        command: "dlq groups --limit 3",
         subject: None,
-        reason: Some("the broker is back"),
+        consent: StepConsent::Unnecessary,
+    },
+    TourStep {
+        explanation: "The broker is back. Give a reason, and answer `a` to replay them all.",
+        command: "replay --cause transient",
+        subject: None,
+        consent: StepConsent::Asked {
+            reason: "the broker is back",
+            flags: "--max-incarnations 3 --allow-unknown-order --max-items 400",
+        },
+    },
+    TourStep {
+        explanation: "Let the demo's service run the messages.",
+        command: "demo work",
+        subject: None,
+        consent: StepConsent::Unnecessary,
     },
 ];
 
 impl TourStep {
     /// Builds the step's arguments. Its subject may be the result of the previous step.
-    pub async fn fetch_args(&self, database: &DemoDatabase) -> Result<Vec<String>> {
+    pub async fn fetch_args(
+        &self,
+        database: &DemoDatabase,
+        can_prompt: bool,
+    ) -> Result<Vec<String>> {
         let words = ["--profile", "demo"].into_iter();
         let words = words.chain(self.command.split(' '));
         let mut args: Vec<String> = words.map(str::to_owned).collect();
@@ -60,9 +90,16 @@ impl TourStep {
             let id = incident::fetch_id(database, subject).await?;
             args.push(id.to_string());
         }
-        if let Some(reason) = self.reason {
-            args.extend(["--yes", "--reason", reason].map(str::to_owned));
-        }
+
+        let reason = match self.consent {
+            StepConsent::Given(reason) => reason,
+            StepConsent::Asked { reason, flags } if !can_prompt => {
+                args.extend(flags.split(' ').map(str::to_owned));
+                reason
+            }
+            StepConsent::Unnecessary | StepConsent::Asked { .. } => return Ok(args),
+        };
+        args.extend(["--yes", "--reason", reason].map(str::to_owned));
         Ok(args)
     }
 }

@@ -66,7 +66,7 @@ async fn run_steps(
         let args = tokio::select! {
             biased;
             _ = interrupt.recv() => return Err(interrupted_error()),
-            args = step.fetch_args(database) => args?,
+            args = step.fetch_args(database, console.is_interactive()) => args?,
         };
         let title = format!("[{number}/{}] {}", STEPS.len(), step.explanation);
         console.show(Screen::with_headline(title).line(format_as_typed(&args)))?;
@@ -81,7 +81,10 @@ async fn run_steps(
             }
             status = child.wait() => status.context("could not wait for whizbang")?,
         };
-        if !status.success() {
+
+        // Saying no at a prompt is a way to try it too.
+        let was_declined = status.code() == Some(ExitStatus::Declined as i32);
+        if !status.success() && !was_declined {
             let message = format!("the tour stopped because step {number} failed");
             return Err(Error::new(ExitStatus::Failed, message));
         }
@@ -147,8 +150,8 @@ fn suggest_more(console: &mut Console) {
         program_name()
     };
     let steps = [
+        ("--profile demo", "see what is left, and follow its advice"),
         (WATCH, "handle the rest from one screen"),
-        ("demo work", "let a worker process the messages"),
         ("demo stop", "stop the demo"),
     ];
 

@@ -30,8 +30,7 @@ pub static KIND: ReportKind<WorkerTally> = ReportKind {
         .with_cell(|tally| tally.replayed.into()),
         Column::new("retried", "processed messages that had failed before")
             .with_cell(|tally| tally.retried.into()),
-        Column::new("failed", "messages that failed again and will be retried")
-            .with_cell(|tally| tally.failed.into()),
+        Column::new("failed", "attempts that failed").with_cell(|tally| tally.failed.into()),
         Column::new(
             "dead_lettered",
             "messages that were dead-lettered after too many failures",
@@ -64,7 +63,7 @@ pub(super) async fn run(
         ),
         None => (
             WorkDuration::UntilIdle(TIME_LIMIT),
-            "until none are ready to run".to_owned(),
+            "until none are left to run".to_owned(),
         ),
     };
     console.note(&format!(
@@ -98,11 +97,8 @@ fn draw(tally: &WorkerTally) -> Screen {
     let counts = [
         (tally.replayed, "of them had been dead letters"),
         (tally.retried, "of them had failed before"),
-        (tally.failed, "more failed again, and will be retried"),
-        (
-            tally.dead_lettered,
-            "became dead letters, which the service may recover",
-        ),
+        (tally.failed, "other attempts failed"),
+        (tally.dead_lettered, "new dead letters were created"),
     ];
 
     let mut screen = Screen::with_headline(format!("The worker processed {processed}."));

@@ -50,8 +50,8 @@ LEFT JOIN (VALUES (5, 'being undone', interval '6 minutes', interval '5 minutes'
                   (62, 'last answer lost', '125 minutes', '4 minutes'),
                   (341, 'forgotten', '682 minutes', '0 minutes'), (342, 'forgotten', '684 minutes', '0 minutes'),
                   (58, 'refund dead', '116 minutes', '6 minutes'), (151, 'refund dead', '302 minutes', '7 minutes'),
-                  (49, 'two drivers', '98 minutes', '5 minutes'), (140, 'shipped unpaid', '280 minutes', '4 minutes'),
-                  (203, 'captured twice', '406 minutes', '3 minutes'),
+                  (49, 'two drivers', '98 minutes', '5 minutes'), (140, 'shipped unpaid', '104 minutes', '4 minutes'),
+                  (203, 'captured twice', '110 minutes', '3 minutes'),
                   (177, 'released, yet held', '354 minutes', '3 minutes'), (260, 'released, yet held', '520 minutes', '2 minutes'))
     AS luck (n, course, ago, moved) USING (n)
 JOIN course AS c ON c.course = coalesce(luck.course, CASE WHEN n % 11 = 4 THEN 'declined' ELSE 'done' END),

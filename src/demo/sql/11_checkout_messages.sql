@@ -27,6 +27,8 @@ SELECT n, checkout_id, sent_at, m.source_table, name, pg_temp.queued_type(area, 
                                   pg_temp.id_at('2026-01-12 09:00+00', area), 0) END AS body
 FROM checkout AS c JOIN (VALUES
     ('being undone', 'wh_outbox', 'Warehouse', 'ReleaseStock', 'shop.warehouse', 0, NULL, NULL),
+    ('shipped unpaid', 'wh_outbox', 'Payments', 'CapturePayment', 'shop.payments', 0, NULL, NULL),
+    ('captured twice', 'wh_outbox', 'Payments', 'RefundPayment', 'shop.payments', 0, NULL, NULL),
     ('payment throttled', 'wh_outbox', 'Payments', 'CapturePayment', 'shop.payments', 4, 'broker busy', NULL),
     ('payment dead', 'wh_outbox', 'Payments', 'CapturePayment', 'shop.payments', 10, 'broker busy', interval '18 minutes'),
     ('refund dead', 'wh_outbox', 'Payments', 'RefundPayment', 'shop.refunds', 10, 'no topic', interval '21 minutes'),

@@ -76,7 +76,7 @@ async fn the_incident_is_realistic() {
     assert!((280..=300).contains(&streams), "{streams} streams");
     assert_eq!(
         query_count(db, "SELECT count(*) FROM wh_dead_letters").await,
-        647
+        648
     );
 
     // The cause of a row that has used up its attempts is only in its text.

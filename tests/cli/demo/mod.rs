@@ -1,9 +1,11 @@
 //! `demo`: the life cycle of its server, and the fixture for tests that use the demo.
 
+mod agreement;
 mod examples;
 mod incident;
 mod provided;
 mod tour;
+mod winning;
 mod work;
 
 use std::str::FromStr;

@@ -40,6 +40,18 @@ fn every_step_of_the_tour_succeeds() {
     // it.
     assert_eq!(demo.state(), "running");
 
+    let outage = [
+        "dlq",
+        "list",
+        "--cause",
+        "transient",
+        "--status",
+        "needs-decision",
+        "-o",
+        "ids",
+    ];
+    assert_eq!(demo.run_on_profile(&outage).expect_status(0).stdout, "");
+
     let operations = |action: &str| {
         demo.run_on_profile(&["audit", "list", "--action", action, "-o", "ids"])
             .expect_status(0)
@@ -57,10 +69,19 @@ fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
 
     let mut tour = demo.command(&["demo"]).spawn_on_terminal();
     tour.expect("Resetting the incident");
-    for _ in 1..5 {
+    for _ in 1..6 {
         tour.expect(PAUSE);
         tour.send("\r");
     }
+
+    // The replay asks for itself.
+    tour.expect("Reason");
+    tour.send_line("the broker is back");
+    tour.expect("[n]");
+    tour.send_line("a");
+    tour.expect(PAUSE);
+    tour.send("\r");
+
     tour.expect("[y/N]");
     tour.send_line("y");
 
@@ -87,7 +108,7 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
 
     let ended = tour.finish().expect_status(0);
     assert!(
-        ended.stdout.contains("demo stop") && !ended.stdout.contains("[3/5]"),
+        ended.stdout.contains("demo stop") && !ended.stdout.contains("[3/7]"),
         "{}",
         ended.stdout
     );
@@ -162,7 +183,7 @@ async fn the_tour_ends_at_the_first_step_that_fails() {
 
     let ended = tour.finish().expect_status(1);
     assert!(ended.stdout.contains("step 3 failed"), "{ended:#?}");
-    assert!(!ended.stdout.contains("[4/5]"), "{ended:#?}");
+    assert!(!ended.stdout.contains("[4/7]"), "{ended:#?}");
 }
 
 #[tokio::test]
@@ -177,5 +198,5 @@ async fn the_tour_does_not_follow_the_demo_to_another_database() {
     tour.send("\r");
 
     let ended = tour.finish().expect_status(6);
-    assert!(!ended.stdout.contains("[2/5]"), "{ended:#?}");
+    assert!(!ended.stdout.contains("[2/7]"), "{ended:#?}");
 }

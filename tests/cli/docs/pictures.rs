@@ -49,7 +49,7 @@ fn film_incident(screen: &mut TriageScreen) -> Vec<Scene> {
     screen.press("the broker has recovered", "has recovered");
     film(screen, 2.5);
     screen.press("\r", "Replayed 3");
-    screen.expect_number("Dead letters", Some(327));
+    screen.expect_number("Dead letters", Some(328));
     screen.expect_screen("x give up  Enter messages");
     film(screen, 3.0);
 

@@ -63,6 +63,11 @@ fn each_count_equals_the_rows_of_its_command() {
             continue;
         };
 
+        // The list of stuck sagas includes the failed compensations, and its footer says so.
+        if line["check"] == "stuck-sagas" {
+            continue;
+        }
+
         let command = line["command"]
             .as_str()
             .unwrap()
@@ -79,7 +84,7 @@ fn each_count_equals_the_rows_of_its_command() {
         compared += 1;
     }
 
-    assert_eq!(compared, 7);
+    assert_eq!(compared, 6);
     assert_eq!(
         fetch_rows(&demo, "report")[0]["needs"][0]["text"],
         overview["needs"][0]["text"]

@@ -6,7 +6,18 @@ use crate::support::command::Whizbang;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::support::screens::Screens;
+
+/// The role that the README describes.
+async fn reader(db: &TestDatabase) -> Whizbang {
+    let (role, url) = db.create_role().await;
+    db.execute(&format!(
+        "GRANT USAGE ON SCHEMA {SCHEMA} TO {role};
+         GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA} TO {role}"
+    ))
+    .await;
+
+    Whizbang::without_database().env("WHIZBANG_DATABASE_URL", url)
+}
 
 #[tokio::test]
 #[ignore = "full suite"]
@@ -18,14 +29,7 @@ async fn a_park_is_neither_denied_nor_overruled() {
     let park = ["park", &head.to_string(), "--reason", "r", "--yes"];
     Whizbang::new(&db).args(park).run().expect_status(0);
 
-    let (role, url) = db.create_role().await;
-    db.execute(&format!(
-        "GRANT USAGE ON SCHEMA {SCHEMA} TO {role};
-         GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA} TO {role}"
-    ))
-    .await;
-
-    let reader = Whizbang::without_database().env("WHIZBANG_DATABASE_URL", url);
+    let reader = reader(&db).await;
     let diagnosis = reader
         .args(["stream", "blocked", &stream.to_string()])
         .run();
@@ -35,5 +39,18 @@ async fn a_park_is_neither_denied_nor_overruled() {
         !diagnosis.stderr.contains("whizbang promote"),
         "{diagnosis:?}"
     );
-    Screens::new().add(&diagnosis);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_status_that_needs_the_audit_log_does_not_match_nothing() {
+    let db = TestDatabase::new(Era::D).await;
+
+    for command in ["list", "groups", "histogram"] {
+        let refused = reader(&db)
+            .await
+            .args(["dlq", command, "--status", "sent-damaged"])
+            .run();
+        refused.assert_stderr_contains("not allowed to read");
+    }
 }

@@ -13,13 +13,15 @@ impl TriageScreen {
         self.expect_number(problem, left);
     }
 
+    /// Runs the demo's worker, which takes over the terminal.
     #[track_caller]
-    fn acknowledge(&mut self, problem: &str) {
-        self.select_problem(problem);
-        self.use_offer("a acknowledge");
-        self.confirm(problem);
-        self.expect_screen(&format!("Acknowledged \"{problem}\""));
-        self.expect_screen(&format!("• {problem}"));
+    fn run_worker(&mut self) {
+        self.select_problem("Queue delay");
+        self.use_offer("r run the worker");
+        self.expect_screen("Press Enter to return");
+        self.wait_for_raw_mode();
+        self.press("\r", "q quit");
+        self.expect_number("Queue delay", None);
     }
 }
 
@@ -28,7 +30,7 @@ impl TriageScreen {
 fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
-    let mut screen = TriageScreen::open_with_size(demo.command(&["--profile", "demo"]), 30, 80);
+    let mut screen = TriageScreen::open(demo.command(&["--profile", "demo"]));
     screen.expect_number("Stuck sagas", Some(10));
 
     // A colleague's note is the rarest of the warnings, and the most important.
@@ -38,24 +40,26 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.confirm("finance has decided");
     screen.expect_number("Stuck streams", None);
 
-    screen.decide("Failing messages", "d promote 12", None);
-
     screen.select_problem("Dead letters");
-    screen.press("/throttled\r", "r replay 3");
+    screen.press("/transient\r", "r replay 3");
     screen.use_offer("r replay 3");
-    screen.expect_screen("Enter confirm");
+    screen.expect_screen("Enter ");
+    screen.press(&"\u{1b}[6~".repeat(2), "Enter confirm");
     screen.press("\u{1b}[C", "(•) all 3");
     screen.confirm("the broker has recovered");
     screen.press("/\r", "Stuck sagas");
-    screen.expect_number("Dead letters", Some(327));
-    screen.decide("Dead letters", "p hold 327", None);
+
+    screen.run_worker();
+    screen.expect_number("Failing messages", None);
+    screen.expect_number("Stuck library sagas", None);
+    screen.decide("Dead letters", "p hold", None);
 
     screen.select_problem("Stuck sagas");
     screen.press("l", "to see which steps took effect");
-    screen.press(":", "saga complete");
+    screen.press(":", "saga co");
     screen.press("\u{3}", "q quit");
-    screen.press("h", "c repair 10");
-    screen.decide("Stuck sagas", "c repair 10", None);
+    screen.press("h", "c repair 7");
+    screen.decide("Stuck sagas", "c repair 7", None);
     for left in [Some(1), None] {
         screen.select_problem("Failed compensations");
         screen.press("l", "││>");
@@ -70,9 +74,14 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.press("\r", "q quit");
     screen.expect_number("Unchecked invariants", None);
 
-    for problem in ["Invariant findings", "Stuck library sagas", "Queue delay"] {
-        screen.acknowledge(problem);
+    for left in [Some(1), None] {
+        screen.select_problem("Invariant findings");
+        screen.press("l", "││>");
+        screen.use_offer("c repair");
+        screen.confirm(&format!("{left:?} left"));
+        screen.expect_number("Invariant findings", left);
     }
+
     screen.expect_screen("Nothing needs attention");
     screen
         .quit()

@@ -12,17 +12,32 @@ use crate::domain::invariant::{InvariantQuery, InvariantSeverity, InvariantVerdi
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Layout, Mark, NextStep, Screen, Text, Tone};
 
+/// The lines around the screen: the suggestions, and the shell's prompts.
+const OTHER_SCREEN_LINES: usize = 7;
+
 pub(super) fn draw(results: &[InvariantResult], has_partial_view: bool, layout: &Layout) -> Screen {
     let mut screen = Screen::with_headline(headline(results));
     if has_partial_view {
         screen.line("This role can't see every row, so there may be more violations.");
     }
 
-    for result in worst_first(results) {
-        screen
+    let shown = worst_first(results);
+    let mut explained = screen.clone();
+    for result in &shown {
+        explained
             .gap()
             .entries([title_entry(result, layout)])
             .indented(|body| add_explanation(body, result));
+    }
+
+    if shown.len() < 2 || layout.has_room_for(&explained, OTHER_SCREEN_LINES) {
+        screen = explained;
+    } else {
+        screen.gap();
+        screen.entries(shown.iter().map(|result| title_entry(result, layout)));
+        screen
+            .gap()
+            .line(Text::muted("Name one of them to see its violations."));
     }
 
     let closed_count = count_changes(results, &["closed"]);

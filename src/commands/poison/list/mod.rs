@@ -383,7 +383,7 @@ impl listing::PagedList for PoisonListing {
             None => ("dead-letter it now", command!("promote {id} --report")),
         };
         let steps = [
-            ("see why the first one fails", command!("message show {id}")),
+            ("look at the first one", command!("message show {id}")),
             ("see its contents", command!("message show {id} --payload")),
             promote,
         ];

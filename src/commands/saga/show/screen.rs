@@ -11,6 +11,9 @@ use crate::output::format::{Cell, Column, Entry, Field, Layout, Mark, Screen, Te
 use crate::reporting::columns::ERROR;
 use crate::store::service::sagas::library::LibrarySagaItem;
 
+/// The lines around the screen: the suggestions, and the shell's prompts.
+const OTHER_SCREEN_LINES: usize = 5;
+
 pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
     let mut screen = Screen::default();
     for row in rows {
@@ -29,7 +32,19 @@ pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
             details.problems().map(problem_entry),
         );
         add_section(&mut screen, "Steps", steps);
-        screen.append(draw_history(row, layout));
+
+        let mut with_history = screen.clone();
+        with_history.append(draw_history(row, layout));
+        if rows.len() > 1
+            || !layout.is_short()
+            || layout.has_room_for(&with_history, OTHER_SCREEN_LINES)
+        {
+            screen = with_history;
+        } else {
+            screen
+                .gap()
+                .line(Text::muted("Use --wide to see its history."));
+        }
     }
     screen
 }

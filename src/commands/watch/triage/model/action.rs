@@ -11,6 +11,7 @@ use crate::domain::invariant::RepairPolicy;
 use crate::domain::operation::OperationState;
 use crate::domain::saga::SagaStatus;
 use crate::domain::tables::WorkTable;
+use crate::invocation::CommandId;
 use crate::invocation::suggest::{SuggestedCommand, command, quote};
 use crate::store::operator::activity::OpenOperation;
 
@@ -115,6 +116,9 @@ impl ActionKey {
                 return Err("These dead letters are already on hold.".to_owned());
             }
             Self::Report => report(selection),
+            Self::Run if selection.problem.id == ProblemId::QUEUE_DELAY => {
+                run_demo_worker(selection)
+            }
             Self::Run if selection.is_about_invariants() => {
                 Some(KeyCommand::new("check now", command!("invariant check")))
             }
@@ -315,6 +319,13 @@ fn reconcile(kind: &str, ids: &[&str]) -> KeyCommand {
         quote(kind)
     );
     KeyCommand::new("repair", command)
+}
+
+/// The demo's delay ends only when its worker runs.
+fn run_demo_worker(selection: &Selection) -> Option<KeyCommand> {
+    let command = selection.problem.command.clone()?;
+    let is_demo = command.outline()?.command == CommandId::Demo;
+    is_demo.then(|| KeyCommand::new("run the worker", command))
 }
 
 fn acknowledge(selection: &Selection) -> KeyResult {

@@ -1,0 +1,175 @@
+//! Each thing has the same number on every screen, and a role that can't read something is told so.
+
+use regex_lite::Regex;
+use sqlx::Executor;
+
+use super::Demo;
+use crate::support::command::{Output, Whizbang};
+
+fn start() -> Demo {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    demo
+}
+
+fn run(demo: &Demo, line: &str) -> Output {
+    demo.run_on_profile(&Vec::from_iter(line.split(' ')))
+}
+
+fn text_of(output: &Output) -> String {
+    format!("{}{}", output.stdout, output.stderr)
+}
+
+/// The numbers that stand where `pattern` has a `#`.
+#[track_caller]
+fn numbers(text: &str, pattern: &str) -> Vec<u64> {
+    let regex = Regex::new(&regex_lite::escape(pattern).replace("\\#", r"(\d+)")).unwrap();
+    let found = regex
+        .captures(text)
+        .unwrap_or_else(|| panic!("{pattern} in {text}"));
+    found
+        .iter()
+        .skip(1)
+        .map(|number| number.unwrap().as_str().parse().unwrap())
+        .collect()
+}
+
+#[test]
+#[ignore = "full suite"]
+fn the_screens_repeat_the_numbers_of_the_overview() {
+    let demo = start();
+    let screen = |line: &str| text_of(&run(&demo, line));
+    let overview = screen("overview");
+
+    for (in_overview, command, in_screen) in [
+        ("# dead letters need", "dlq groups", "# dead letters need"),
+        ("# dead letters need", "dlq list", "# need a decision"),
+        (
+            "# streams are stuck",
+            "stream blocked",
+            "# streams are stuck",
+        ),
+        (
+            "# messages keep failing",
+            "poison list",
+            "# messages have used up",
+        ),
+        (
+            "# messages keep failing",
+            "poison histogram",
+            "or more attempts (#)",
+        ),
+        (
+            "# compensations failed",
+            "saga stuck",
+            "# failed compensations",
+        ),
+        ("# library saga", "saga stuck", "# library saga"),
+        ("# other sagas", "saga stuck", "# others"),
+        (
+            "backlog is # messages",
+            "backlog",
+            "# messages are in the backlog",
+        ),
+    ] {
+        assert_eq!(
+            numbers(&overview, in_overview),
+            numbers(&screen(command), in_screen),
+            "{command}"
+        );
+    }
+
+    let assert_adds_up = |numbers: &[u64]| assert_eq!(numbers[0], numbers[1..].iter().sum::<u64>());
+    assert_adds_up(&numbers(
+        &overview,
+        "# messages (outbox #, inbox #, projections #)",
+    ));
+    assert_adds_up(&numbers(
+        &screen("saga stuck"),
+        "# sagas are stuck (# failed compensations, # library saga and #",
+    ));
+
+    let backlog = screen("backlog");
+    let parts = [
+        "# messages are in",
+        "#  ready to run",
+        "#  failed and",
+        "#  scheduled for",
+    ];
+    assert_adds_up(&parts.map(|pattern| numbers(&backlog, pattern)[0]));
+
+    let checked = numbers(
+        &screen("invariant check"),
+        "# invariants are violated. # hold",
+    );
+    assert_adds_up(&[numbers(&overview, "# invariants have never"), checked].concat());
+}
+
+#[test]
+#[ignore = "full suite"]
+fn a_message_that_a_repair_holds_has_not_failed_again() {
+    let demo = start();
+    let replay = "replay --type CapturePayment --error-contains ServiceBusy --allow-unknown-order \
+                  --reason r --yes -o json";
+    let replayed = run(&demo, replay).expect_status(0).json();
+    let operation = replayed["summary"]["operation_id"].as_str().unwrap();
+
+    run(
+        &demo,
+        "reconcile checkout --apply --max-repairs 20 --reason r",
+    )
+    .expect_status(0);
+
+    let outcomes = text_of(&run(
+        &demo,
+        &format!("operation show {operation} --outcomes"),
+    ));
+    assert!(
+        outcomes.contains("3 put on hold by the repair of a saga"),
+        "{outcomes}"
+    );
+    assert!(!outcomes.contains("failed again"), "{outcomes}");
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_missing_grant_is_one_problem_and_hides_nothing_silently() {
+    let demo = start();
+    let roles = "CREATE ROLE nobody LOGIN; CREATE ROLE reader LOGIN;
+                 GRANT USAGE ON SCHEMA orders TO reader;
+                 GRANT SELECT ON ALL TABLES IN SCHEMA orders TO reader";
+    demo.connect().await.execute(roles).await.unwrap();
+
+    let config = std::fs::read_to_string(demo.0.path().join("config.toml")).unwrap();
+    let run_as = |role: &str, line: &str| {
+        let config = config
+            .replace("profile.demo", "profile.shop")
+            .replace("user=postgres", &format!("user={role}"));
+        Whizbang::without_database()
+            .config(&config)
+            .args(["--profile", "shop"])
+            .args(line.split(' '))
+            .run()
+    };
+
+    for role in ["reader", "nobody"] {
+        run_as(role, "doctor").assert_stdout_contains("Found 1 problem.");
+        for line in ["audit show 183af034", "operation show 183af034"] {
+            run_as(role, line).assert_stderr_contains("not allowed");
+        }
+    }
+
+    let overview = run_as("reader", "overview").stdout;
+    assert_eq!(
+        overview.matches("lacked permission").count(),
+        1,
+        "{overview}"
+    );
+    assert!(overview.contains("10 other sagas are stuck"), "{overview}");
+
+    let saga = run_as("reader", "saga show 2000e4d7").expect_status(0);
+    saga.assert_stderr_contains("can't read the audit log");
+
+    let replaced = run(&demo, "dlq list --status replaced --limit 1 -o ids").stdout;
+    run_as("reader", &format!("dlq show {}", replaced.trim())).expect_status(0);
+}

@@ -1,0 +1,181 @@
+//! Someone who only follows the screens of a small terminal can clear the demo's incident.
+
+use std::collections::BTreeSet;
+
+use super::{Demo, query_count};
+use crate::support::command::Output;
+use crate::support::redact::is_short_id;
+
+const ROWS: u16 = 24;
+const COLUMNS: u16 = 80;
+
+/// The changes that a person accepts if a screen suggests them, the most harmless first.
+const DECISIONS: [&str; 8] = [
+    "demo work",
+    "replay --cause",
+    "reconcile checkout --apply",
+    "saga compensate",
+    "promote",
+    "dlq hold",
+    "dlq give-up",
+    "invariant check",
+];
+
+/// The suggestions that change something, or wait for something, and that nobody has to follow.
+const DETOURS: [&str; 5] = [
+    "replay",
+    "retry",
+    "unpark",
+    "finding resolve",
+    "release-lease",
+];
+
+struct Player {
+    demo: Demo,
+    /// Every command so far with its output, for the message of a failure.
+    transcript: String,
+}
+
+impl Player {
+    /// Types a command, agrees to its questions, and checks that it was not rejected.
+    fn run(&mut self, line: &str) -> Output {
+        let words: Vec<&str> = line.split(' ').collect();
+        let program = self
+            .demo
+            .command(&words)
+            .env("WHIZBANG_PROFILE", "demo")
+            .env("NO_COLOR", "1");
+        let mut terminal = program.spawn_on_terminal_with_size(ROWS, COLUMNS);
+
+        while let Some(question) = terminal.wait_for_last_line(|line| answer_to(line).is_some()) {
+            terminal.send_line(answer_to(&question).unwrap());
+            terminal.wait_for_last_line(|line| line != question);
+        }
+
+        let output = terminal.finish();
+        self.transcript += &format!("$ whizbang {line}\n{}\n", output.stdout);
+        let reports_violations = line == "invariant check" && output.status == 1;
+        assert!(
+            output.status == 0 || reports_violations,
+            "{}",
+            self.transcript
+        );
+        output
+    }
+
+    /// Runs a read-only command, and checks that its answer stays in view and names its subject.
+    fn look(&mut self, line: &str) -> Output {
+        let output = self.run(line);
+        let fits = output.stdout.lines().count() < usize::from(ROWS);
+        // A report is a document for a ticket.
+        assert!(
+            fits || line.starts_with("message report"),
+            "{}",
+            self.transcript
+        );
+
+        for id in line.split(' ').filter(|word| is_short_id(word)) {
+            assert!(output.stdout.contains(id), "{}", self.transcript);
+        }
+        output
+    }
+
+    /// Follows the read-only suggestions from a command on, until some screen suggests a decision.
+    fn find_decision(&mut self, first: &str) -> String {
+        let mut seen = BTreeSet::new();
+        let mut suggested = vec![first.to_owned()];
+
+        while !suggested.is_empty() {
+            let is_suggested = |start| suggested.iter().find(|line| line.starts_with(start));
+            if let Some(decision) = DECISIONS.into_iter().find_map(is_suggested) {
+                return decision.clone();
+            }
+
+            for line in std::mem::take(&mut suggested) {
+                let is_detour = DETOURS.iter().any(|start| line.starts_with(start));
+                if !is_detour && seen.insert(line.clone()) {
+                    let screen = self.look(&line);
+                    suggested.extend(screen.next_steps().into_iter().map(str::to_owned));
+                }
+            }
+        }
+        panic!("`{first}` is a dead end:\n{}", self.transcript);
+    }
+
+    /// Deals with the first problem of the overview until there is none.
+    fn play(&mut self) {
+        const MAX_DECISIONS: usize = 25;
+
+        for _ in 0..MAX_DECISIONS {
+            let overview = self.look("overview").stdout;
+            if overview.contains("Nothing needs attention.") {
+                return;
+            }
+
+            let mut commands = overview
+                .lines()
+                .filter_map(|line| Some(line.split_once("whizbang ")?.1));
+            let decision = self.find_decision(commands.next().unwrap());
+            self.run(&decision);
+        }
+        panic!("the incident doesn't end:\n{}", self.transcript);
+    }
+}
+
+fn answer_to(line: &str) -> Option<&'static str> {
+    if line == "Reason:" {
+        Some("the screen suggested it")
+    } else if line.ends_with("[y/N]") {
+        Some("y")
+    } else {
+        line.ends_with("[n]").then_some("a")
+    }
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn the_suggestions_lead_to_nothing_needing_attention() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    let mut player = Player {
+        demo,
+        transcript: String::new(),
+    };
+
+    player.play();
+
+    let db = &mut player.demo.connect().await;
+    let count_sql = |condition: &str| {
+        format!("SELECT count(DISTINCT source_id) FROM wh_dead_letters WHERE {condition}")
+    };
+    let have_run = query_count(db, &count_sql("recovery_status = 3")).await;
+    let on_hold = query_count(
+        db,
+        &count_sql("recovery_status = 2 AND operator_actor IS NOT NULL"),
+    )
+    .await;
+    assert!(
+        have_run > 300 && on_hold < 70,
+        "{have_run} have run, and {on_hold} are on hold"
+    );
+
+    let acknowledged_sql =
+        "SELECT count(*) FROM whizbang_operator.operations WHERE action = 'acknowledge'";
+    assert_eq!(query_count(db, acknowledged_sql).await, 0);
+
+    // One row stands for all repairs, and nothing offers to undo the replay that has run.
+    let log = player.look("audit list --limit 12").stdout;
+    assert_eq!(log.matches("checkout sagas").count(), 1, "{log}");
+
+    let replay = player
+        .demo
+        .run_on_profile(&["audit", "list", "--action", "replay", "-o", "ids"])
+        .stdout;
+    for line in [
+        "audit list --action replay".to_owned(),
+        format!("audit show {}", replay.trim()),
+    ] {
+        let screen = player.run(&line);
+        assert!(!screen.stdout.contains("whizbang undo"), "{screen:?}");
+    }
+}
