@@ -88,13 +88,13 @@ pub fn list_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
 
     items.sort_by_key(|item| {
         let result = item.result;
-        let urgency = CHECKS_BY_URGENCY
-            .iter()
-            .position(|name| *name == result.name);
+        let ranks_with = result.advice.as_ref().and_then(|advice| advice.ranks_with);
+        let check = ranks_with.unwrap_or(result.name);
+        let urgency = CHECKS_BY_URGENCY.iter().position(|name| *name == check);
         (
             result.state != CheckState::Critical,
             result.state == CheckState::Unknown,
-            SYMPTOM_CHECKS.contains(&result.name),
+            SYMPTOM_CHECKS.contains(&check),
             urgency,
         )
     });

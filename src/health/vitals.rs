@@ -137,6 +137,8 @@ impl ServiceVitals {
             DelayCause::Overload | DelayCause::Blocker { is_stuck: false } if is_demo => {
                 DEMO_WORK.clone_into(&mut advice.command);
                 advice.short_command = None;
+                // Repairing a saga first would cancel the messages that are about to finish it.
+                advice.ranks_with = Some("dead-letters");
                 "the demo's service runs only when you tell it to"
             }
             DelayCause::Blocker { .. } => "they are blocked by another message in their stream",

@@ -189,6 +189,8 @@ pub struct CheckAdvice {
     pub remedy: Option<String>,
     /// A longer description for an alert, if `text` leaves out the number that the check reports.
     pub alert_text: Option<String>,
+    /// The check whose place it takes in the order of urgency, if not its own.
+    pub ranks_with: Option<&'static str>,
 }
 
 impl CheckReading {
@@ -233,6 +235,7 @@ impl CheckReading {
                 cause: None,
                 remedy,
                 alert_text: None,
+                ranks_with: None,
             }),
             ..reading
         }
@@ -249,6 +252,7 @@ impl CheckReading {
                 cause: None,
                 remedy: None,
                 alert_text: None,
+                ranks_with: None,
             }),
             ..self
         }

@@ -81,11 +81,13 @@ impl Player {
     }
 
     /// Follows the read-only suggestions from a command on, until some screen suggests a decision.
-    fn find_decision(&mut self, first: &str) -> String {
+    /// Nobody repeats the `previous` one.
+    fn find_decision(&mut self, first: &str, previous: &str) -> String {
         let mut seen = BTreeSet::new();
         let mut suggested = vec![first.to_owned()];
 
         while !suggested.is_empty() {
+            suggested.retain(|line| line != previous);
             let is_suggested = |start| suggested.iter().find(|line| line.starts_with(start));
             if let Some(decision) = DECISIONS.into_iter().find_map(is_suggested) {
                 return decision.clone();
@@ -106,6 +108,7 @@ impl Player {
     fn play(&mut self) {
         const MAX_DECISIONS: usize = 25;
 
+        let mut decision = String::new();
         for _ in 0..MAX_DECISIONS {
             let overview = self.look("overview").stdout;
             if overview.contains("Nothing needs attention.") {
@@ -115,7 +118,7 @@ impl Player {
             let mut commands = overview
                 .lines()
                 .filter_map(|line| Some(line.split_once("whizbang ")?.1));
-            let decision = self.find_decision(commands.next().unwrap());
+            decision = self.find_decision(commands.next().unwrap(), &decision);
             self.run(&decision);
         }
         panic!("the incident doesn't end:\n{}", self.transcript);

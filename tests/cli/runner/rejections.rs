@@ -81,7 +81,7 @@ async fn a_new_plan_warns_and_only_a_person_can_apply_it() {
 async fn an_attempt_without_an_effect_overrules_nothing() {
     let (mut team, id) = team_after_rejection().await;
     let config = team.config.clone();
-    let missing_script = "command = ['/nonexistent/refund', '{saga_id}', '{key}']";
+    let missing_script = "command = ['/nonexistent/refund', '{saga_id}', '{repair_key}']";
     team.config = config.replace(&format!("sql = \"{REFUND}\""), missing_script);
     change(&team, &["saga", "compensate", &id, "--break-glass"]).expect_status(6);
 

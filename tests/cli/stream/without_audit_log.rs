@@ -12,6 +12,7 @@ async fn reader(db: &TestDatabase) -> Whizbang {
     let (role, url) = db.create_role().await;
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA {SCHEMA} TO {role};
+         GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} TO {role};
          GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA} TO {role}"
     ))
     .await;

@@ -133,7 +133,8 @@ impl<'a> StreamScreen<'a> {
             let show = command!("stream show {stream}").for_service(service);
             steps.push(NextStep::new(&show, "list its messages and dead letters"));
         }
-        if self.is_message_drawn() {
+        let mut heads = self.drawn.iter().filter_map(|(lane, _)| lane.subject_row());
+        if heads.any(|row| row.message_id == self.id) {
             let report = command!("message report {}", self.id).for_service(service);
             steps.push(NextStep::new(&report, "write it up for a ticket"));
         }
