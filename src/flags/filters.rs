@@ -272,9 +272,10 @@ pub struct DeadLetterFilterArgs {
     pub tables: Vec<SourceTable>,
     #[command(flatten)]
     pub messages: MessageFilterArgs,
-    /// Status: needs-decision, will-be-retried, on-hold, requeued, replaced, given-up, closed,
-    /// undecided (the first two), detached, sent-damaged, or the service's pending, recovering,
-    /// held and recovered
+    /// Status: needs-decision, will-be-retried, on-hold, requeued, replaced, given-up or closed
+    ///
+    /// Also undecided (the first two), detached, sent-damaged, and the service's own pending,
+    /// recovering, held and recovered.
     #[arg(
         long = "status",
         value_name = "STATUS",

@@ -454,7 +454,7 @@ fn draw_offer(assessment: &Assessment, now: Instant) -> Screen {
 
 fn explain_offer(offer: &RiskOffer, now: Instant) -> Vec<String> {
     let mut sentences =
-        vec!["That is harmless unless a receiver depends on their order.".to_owned()];
+        vec!["Arriving late is harmless unless a receiver depends on the order.".to_owned()];
     sentences.extend(describe_automatic_retry(offer, now));
     sentences
 }

@@ -53,7 +53,7 @@ pub(super) const STEPS: &[TourStep] = &[
         consent: StepConsent::Given("wrong invoice"),
     },
     TourStep {
-        explanation: "The broker was down for hours. See what died, grouped by error.",
+        explanation: "The broker was down for hours. Group the dead letters by error.",
         command: "dlq groups --limit 3",
         subject: None,
         consent: StepConsent::Unnecessary,

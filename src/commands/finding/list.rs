@@ -169,7 +169,7 @@ impl FindingTotals {
         let open = match (self.critical, self.warnings) {
             (0, 0) => return "None of these findings is open.".to_owned(),
             (0, _) => format!("{open}."),
-            (_, 0) => format!("{open} and critical."),
+            (_, 0) => format!("{open}, with critical severity."),
             (critical, _) => format!("{open}, {critical} of them critical."),
         };
         match self.settled {

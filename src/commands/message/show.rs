@@ -151,6 +151,15 @@ async fn advise_replay(
     service: &str,
     trace: &MessageTrace,
 ) -> Result<ReplayAdvice> {
+    // In era B, `service` may be the schema of the shared dead letters, which is no service.
+    let read_name = async |tx: &mut ReadTx<'_>| Ok(tx.capabilities().service.clone());
+    let in_scope = context.store.read_each(read_name).await?;
+    let service = match &in_scope[..] {
+        [only] => only,
+        _ if in_scope.iter().any(|name| name == service) => service,
+        _ => return Ok(ReplayAdvice::default()),
+    };
+
     let newest = trace
         .dead_letters
         .first()

@@ -24,6 +24,8 @@ pub(super) struct RepairPreview<'c> {
     pub deferred_count: u64,
     pub max_repairs: u64,
     pub warnings: Vec<String>,
+    /// The running sagas to be compensated that still have messages.
+    pub cut_short: Vec<&'c str>,
 }
 
 impl RepairPreview<'_> {
@@ -98,6 +100,15 @@ impl RepairPreview<'_> {
         }
         for warning in &self.warnings {
             screen.line(Text::from(as_sentence(warning)).toned(Tone::Warning));
+        }
+        if !self.cut_short.is_empty() {
+            let sagas = counted(self.cut_short.len(), "saga has", "sagas have");
+            let warning = format!(
+                "{sagas} messages that could still finish the work ({}). If those failed for a \
+                 transient reason, replay them instead.",
+                self.cut_short.join(", ")
+            );
+            screen.line(Text::from(warning).toned(Tone::Warning));
         }
         let compensation = Some(RepairProposal::Make(SagaRepair::Compensate));
         if self.due.iter().any(|case| case.proposal == compensation) {

@@ -46,6 +46,7 @@ pub(super) async fn preview<'c>(
             .saturating_sub(limits.max_repairs),
         max_repairs: limits.max_repairs,
         warnings: Vec::new(),
+        cut_short: Vec::new(),
     };
 
     for index in select_due_cases(reconciliation, limits) {
@@ -56,6 +57,10 @@ pub(super) async fn preview<'c>(
 
         preview.due.push(case);
         if let Some(RepairProposal::Make(_)) = case.proposal {
+            if context.console.is_interactive() && repair::cuts_saga_short(context, &task).await {
+                preview.cut_short.push(&case.saga_id);
+            }
+
             let history = RepairHistory::fetch(context, definition, &case.saga_id).await?;
             for warning in repair::find_warnings(&task, &history, &case.answers) {
                 preview

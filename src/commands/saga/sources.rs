@@ -376,7 +376,12 @@ fn strip_json_quotes(text: &str) -> &str {
 }
 
 pub fn warn_unknown_ids(context: &mut Context<'_>, ids: &[String]) {
+    let scope = if context.settings.sagas.or_default().value.is_empty() {
+        " among the library's sagas, and no other kind is configured"
+    } else {
+        ""
+    };
     for id in ids {
-        context.console.warn(&format!("saga {id} not found"));
+        context.console.warn(&format!("saga {id} not found{scope}"));
     }
 }

@@ -8,6 +8,8 @@ const PROMOTE_MARKER: &str = ": promote: ";
 const IMPORT_MARKER: &str = ": import: ";
 /// Marks a hold for a planned operation, which releases it automatically.
 const RESERVATION_MARKER: &str = ": reserved for operation ";
+/// A repair begins the reason for its holds with its action.
+const COMPENSATION_PREFIXES: [&str; 2] = ["compensate: ", "reconcile: "];
 
 /// An operator's hold on a dead letter.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,6 +22,8 @@ pub struct DeadLetterHolder {
     /// The hold comes from `dlq import`, which holds everything by default, so it is no decision
     /// against this message.
     pub is_imported: bool,
+    /// The compensation of its saga has put it on hold, and has taken its place.
+    pub is_for_compensation: bool,
 }
 
 /// Reads the holder from the notes. A reservation by an operation does not count, because it ends
@@ -44,6 +48,7 @@ pub fn from_notes(notes: &str) -> Option<DeadLetterHolder> {
         description: Warning::new(about_one, "They are held by an operator."),
         is_promoted: false,
         is_imported: last_note.is_some_and(|note| note.contains(IMPORT_MARKER)),
+        is_for_compensation: false,
     })
 }
 
@@ -52,13 +57,30 @@ fn holder_from_decision(line: &str) -> Option<DeadLetterHolder> {
     let promoted = !line.contains(HOLD_MARKER);
     let action = if promoted { "promoted" } else { "put on hold" };
 
-    Some(DeadLetterHolder {
-        description: Warning::new(
+    let is_for_compensation = COMPENSATION_PREFIXES
+        .iter()
+        .any(|prefix| reason.starts_with(prefix));
+
+    let description = if is_for_compensation {
+        Warning::new(
+            format!(
+                "It was put on hold when {actor} compensated its saga at {time}. Running it could \
+                 repeat a refund, or redo a step that was undone."
+            ),
+            "They were put on hold when their sagas were compensated. Running them could repeat \
+             refunds, or redo steps that were undone.",
+        )
+    } else {
+        Warning::new(
             format!("It was {action} by {actor} at {time} (\"{reason}\")."),
             format!("They were {action} by {actor} (\"{reason}\")."),
-        ),
-        is_promoted: promoted,
+        )
+    };
+    Some(DeadLetterHolder {
+        description,
+        is_promoted: promoted && !is_for_compensation,
         is_imported: false,
+        is_for_compensation,
     })
 }
 

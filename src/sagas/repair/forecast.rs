@@ -175,6 +175,17 @@ async fn find_holds(
     Ok(hold::find_pending(context, task).await?.message_ids)
 }
 
+/// Whether a compensation would cancel a running saga that its own messages could still finish.
+pub async fn cuts_saga_short(context: &mut Context<'_>, task: &RepairTask<'_>) -> bool {
+    if task.definition.status(task.saga) != SagaStatus::Running {
+        return false;
+    }
+
+    // If the messages can't be found, the repair itself is refused.
+    let pending = hold::find_pending(context, task).await;
+    pending.is_ok_and(|pending| !pending.message_ids.is_empty())
+}
+
 /// Finds what may change the decision to make a repair, the most serious first.
 pub fn find_warnings(
     task: &RepairTask<'_>,
@@ -253,10 +264,16 @@ fn describe_effect(
     if messages_to_hold > 0 {
         let messages = counted(
             messages_to_hold,
-            "of its messages is",
-            "of its messages are",
+            "message of the saga is",
+            "messages of the saga are",
         );
         sentences.push(format!("{messages} put on hold first."));
+        if task.definition.status(task.saga) == SagaStatus::Running {
+            sentences.push(
+                "If the failure was transient, a replay could still finish the saga instead."
+                    .to_owned(),
+            );
+        }
     }
     sentences.push(format!(
         "The repair can't be undone. It is recorded for the invariant {}.",

@@ -23,7 +23,9 @@ mod task;
 use uuid::Uuid;
 
 use self::attempt::RepairSession;
-pub use self::forecast::{confirm_instead_of_repeating, find_warnings, forecast, plan_for_job};
+pub use self::forecast::{
+    confirm_instead_of_repeating, cuts_saga_short, find_warnings, forecast, plan_for_job,
+};
 pub use self::history::RepairHistory;
 use self::leftovers::cancel_obsolete_plan;
 pub use self::record::{RepairOptions, exit_status, no_unique_saga_error};

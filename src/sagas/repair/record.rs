@@ -238,7 +238,7 @@ fn describe_result(task: &RepairTask<'_>, judged: &RepairResult) -> String {
     if judged.state == RepairState::Done {
         return match task.repair {
             SagaRepair::Compensate => {
-                format!("Compensated {saga}. The probes find nothing left of {confirmed}.")
+                format!("Compensated {saga}. The probes no longer report {confirmed} as done.")
             }
             SagaRepair::Complete => format!("Completed {saga}. The probes confirm {confirmed}."),
         };

@@ -134,7 +134,10 @@ async fn a_list_shows_what_was_undone(db: TestDatabase) {
     let newest = list["data"][0]["operation_id"].as_str().unwrap();
     assert_eq!(
         table.next_steps(),
-        [&format!("audit show {newest}"), "undo"]
+        [
+            format!("audit show {newest}"),
+            format!("undo {}", list["data"][1]["operation_id"].as_str().unwrap())
+        ]
     );
     assert_eq!(
         audit(&db, &["list", "-o", "ndjson"])

@@ -131,6 +131,67 @@ fn a_message_that_a_repair_holds_has_not_failed_again() {
     assert!(!outcomes.contains("failed again"), "{outcomes}");
 }
 
+#[test]
+#[ignore = "full suite"]
+fn a_compensation_says_what_it_cancels_and_what_must_not_run_afterwards() {
+    let demo = start();
+    let program = demo.command(&[
+        "--profile",
+        "demo",
+        "reconcile",
+        "checkout",
+        "--apply",
+        "--id",
+        "8c35bd97",
+    ]);
+    let mut repair = program.spawn_on_terminal();
+    repair.expect("1 saga has messages that could still finish the work");
+    repair.expect("Reason");
+    repair.send_line("r");
+    repair.expect("[y/N]");
+    repair.send_line("y");
+    repair.finish().expect_status(0);
+
+    let held = run(
+        &demo,
+        "dlq list --status on-hold --type CapturePayment -o ids",
+    )
+    .stdout;
+    let shown = run(&demo, &format!("dlq show {}", held.trim()));
+    shown.assert_stdout_contains("Don't replay it, because its saga was compensated");
+    assert!(
+        shown.next_steps()[0].starts_with("dlq give-up"),
+        "{shown:?}"
+    );
+
+    let replay = format!(
+        "replay {} --include-closed-sagas --allow-unknown-order --dry-run",
+        held.trim()
+    );
+    assert!(text_of(&run(&demo, &replay)).contains("could repeat a refund"));
+}
+
+#[test]
+#[ignore = "full suite"]
+fn a_finding_whose_message_was_changed_suggests_another_check() {
+    let demo = start();
+    run(&demo, "invariant check").expect_status(1);
+    let finding = run(
+        &demo,
+        "finding list --invariant stream-blocked-for-ever -o ids",
+    )
+    .stdout;
+    let show = format!("finding show {}", finding.trim());
+
+    let promote = run(&demo, &show).next_steps()[0].replace(" --profile demo", "");
+    run(&demo, &format!("{promote} --reason r --yes")).expect_status(0);
+
+    assert_eq!(
+        run(&demo, &show).next_steps(),
+        ["invariant check --profile demo"]
+    );
+}
+
 #[tokio::test]
 #[ignore = "full suite"]
 async fn a_missing_grant_is_one_problem_and_hides_nothing_silently() {

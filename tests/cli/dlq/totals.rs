@@ -62,8 +62,15 @@ async fn every_command_agrees_on_the_state_of_each_dead_letter(db: TestDatabase)
         assert_eq!(run_line(line).stderr.lines().next(), Some(totals), "{line}");
     }
 
-    assert!(totals.contains(" 11 need a decision,"), "{totals}");
-    run_line("dlq groups").assert_stderr_contains("11 dead letters need a decision");
+    let count = run_line("dlq list --status needs-decision -o ids")
+        .stdout
+        .lines()
+        .count();
+    assert!(
+        totals.contains(&format!(" {count} need a decision,")),
+        "{totals}"
+    );
+    run_line("dlq groups").assert_stderr_contains(&format!("{count} dead letters need a decision"));
 }
 
 #[tokio::test]

@@ -233,7 +233,13 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
 
         let watch = ["operation", "watch", &operation, "-o", "json"];
         let watched = Whizbang::new(&db).args(watch).run().expect_status(0);
-        assert_eq!(watched.json()["data"][0]["outcome"], "settled");
+        // Only the newest service records that its receptors have handled an event.
+        let outcome = if db.era() == Era::EPlus {
+            "processed"
+        } else {
+            "settled"
+        };
+        assert_eq!(watched.json()["data"][0]["outcome"], outcome);
     }
 }
 

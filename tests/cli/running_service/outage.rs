@@ -8,6 +8,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::change;
+use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -16,9 +17,9 @@ use crate::support::message::{Message, MessageKind};
 use crate::support::screens::Screens;
 use crate::support::terminal::Terminal;
 use crate::support::worker::Worker;
-use crate::{on_eras, on_every_era_and_e};
 
-on_every_era_and_e!(the_suggestions_clear_a_large_outage_with_an_approver);
+// In era B, a message's retries start again with each dead letter, so the service never stops.
+on_eras!([C, D, E, EPlus] the_suggestions_clear_a_large_outage_with_an_approver);
 on_eras!([EPlus]
     the_screens_describe_only_what_needs_a_decision_and_what_will_change,
     an_unattended_replay_needs_the_suggested_limit,

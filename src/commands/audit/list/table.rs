@@ -7,6 +7,9 @@ use crate::domain::operation::OperationState;
 use crate::output::format::{Cell, Column, Field, InService, Tone, short_type};
 use crate::store::operator::audit::AuditedOperation;
 
+/// A longer name would leave no room for the reason.
+const MAX_TYPE_LENGTH: usize = 24;
+
 pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
     Column::titled("ID")
         .showing("operation_id")
@@ -22,7 +25,9 @@ pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
     Column::titled("Role")
         .low_priority()
         .with_cell(|line| Cell::from(differing_role(&line.operation)).toned(Tone::Muted)),
-    Column::titled("Change").with_cell(|line| describe_change(line).into()),
+    Column::titled("Change")
+        .no_truncate()
+        .with_cell(|line| describe_change(line).into()),
     Column::titled("Status").with_cell(|line| status_cell(&line.operation)),
     Column::titled("Ticket")
         .low_priority()
@@ -36,6 +41,7 @@ fn describe_change(line: &OperationLine) -> String {
         Some(kind) if line.count > 1 => format!("repaired {} {kind} sagas", line.count),
         _ => {
             let message_type = line.message_type.as_deref().map(short_type);
+            let message_type = message_type.filter(|name| name.len() <= MAX_TYPE_LENGTH);
             OperationFacts::from(operation).label(message_type.as_deref())
         }
     }

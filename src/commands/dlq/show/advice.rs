@@ -4,6 +4,7 @@ use super::DeadLetterDetails;
 use crate::changes::verbs::replay::ReplayOutlook;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::replay::holder;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
 
 pub(super) struct ReplayAdvice {
@@ -32,6 +33,10 @@ impl ReplayAdvice {
             (Some(replay), _) if replay.has_probably_run => {
                 with_obstacle("Don't replay it, because it has probably run.")
             }
+            _ if is_held_by_compensation(details) => only(
+                "Don't replay it, because its saga was compensated instead. It could repeat a \
+                 refund, or redo a step that was undone.",
+            ),
             _ if runs_once => {
                 with_obstacle("Check first whether it took effect, because it must run only once.")
             }
@@ -62,6 +67,13 @@ impl ReplayAdvice {
             },
         }
     }
+}
+
+pub(super) fn is_held_by_compensation(details: &DeadLetterDetails) -> bool {
+    let notes = details.incarnation.operator_notes.as_deref();
+    let holder = notes.and_then(holder::from_notes);
+    details.state == DeadLetterState::OnHold
+        && holder.is_some_and(|holder| holder.is_for_compensation)
 }
 
 /// Says why a replay would skip the dead letter, and which flags it would need.

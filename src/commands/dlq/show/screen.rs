@@ -289,6 +289,7 @@ fn facts(
     let signature = letter.error_text.as_deref().and_then(signature);
     let group = signature.map(|_| layout.ids.group(ErrorGroupKey(signature)));
 
+    let has_room = !layout.is_short();
     let values = [
         ("Cause", cause.map(Text::from)),
         ("Delivery", delivery),
@@ -298,9 +299,15 @@ fn facts(
         ("Also in", copies.map(Text::data)),
         ("Service", service.map(Text::data)),
         ("From", Some(Text::data(origin))),
-        ("Failure", Some(Text::data(letter.failure_reason))),
+        (
+            "Failure",
+            has_room.then(|| Text::data(letter.failure_reason)),
+        ),
         ("Tenant", details.tenant.as_ref().map(Text::data)),
-        ("Generation", Some(Text::data(&letter.generation))),
+        (
+            "Generation",
+            has_room.then(|| Text::data(&letter.generation)),
+        ),
         ("Group", group.map(Text::data)),
         ("Message", Some(Text::data(letter.source_id))),
         ("Event", incarnation.event_id.map(Text::data)),

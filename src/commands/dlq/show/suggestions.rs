@@ -1,6 +1,7 @@
 //! Suggests next steps after `dlq show`.
 
 use super::DeadLetterDetails;
+use super::advice::is_held_by_compensation;
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
@@ -32,11 +33,19 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         let give_up = command!("dlq give-up {id}");
         steps.push((give_up, "give it up if the rejection is final"));
     }
+    let is_compensated = is_held_by_compensation(details);
+    if is_compensated {
+        steps.push((
+            command!("dlq give-up {id}"),
+            "give it up if the compensation succeeded",
+        ));
+    }
     if details.payload.is_none() {
         steps.push((command!("dlq show {id} --payload"), "see its contents"));
     }
 
     match (details.cause, replay_step(details, can_prompt)) {
+        _ if is_compensated => {}
         (_, None) | (Some(ErrorCause::Rejected), _) => {}
         (Some(ErrorCause::Transient), Some(step)) => steps.insert(0, step),
         (Some(ErrorCause::NeedsAFix), Some((replay, _))) => {

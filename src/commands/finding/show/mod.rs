@@ -10,9 +10,11 @@ use uuid::Uuid;
 use super::list::{recheck_step, selected_services};
 use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::text::escape_terminal;
+use crate::base::time_bound::TimeBound;
 use crate::domain::finding::{FindingChange, InvariantFinding};
 use crate::domain::invariant::{RepairPolicy, ViolationRemedy};
 use crate::domain::saga::SagaDefinition;
+use crate::domain::sort_order::TimeOrder;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{lookup_status, parse_id_argument};
 use crate::invocation::suggest::{command, quote};
@@ -23,7 +25,11 @@ use crate::output::format::{
 use crate::reporting::answer::interleave_steps;
 use crate::session::context::Context;
 use crate::store::ReadTx;
+use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::operator::findings;
+
+/// How many operations on a finding's message are searched for one that changed it.
+const MAX_RECENT_CHANGES: i64 = 10;
 
 #[derive(Args, Clone, Debug)]
 pub struct FindingShowArgs {
@@ -110,12 +116,32 @@ async fn read_findings(
         histories.entry(change.finding_id).or_default().push(change);
     }
 
-    let rows = matches.into_iter().map(|finding| FindingWithHistory {
-        history: histories.remove(&finding.finding_id).unwrap_or_default(),
-        remedy: suggest_remedy(&finding, &related, sagas),
-        finding,
-    });
-    Ok(rows.collect())
+    let mut rows = Vec::new();
+    for finding in matches {
+        rows.push(FindingWithHistory {
+            history: histories.remove(&finding.finding_id).unwrap_or_default(),
+            remedy: suggest_remedy(&finding, &related, sagas),
+            is_outdated: has_message_changed(tx, &finding).await?,
+            finding,
+        });
+    }
+    Ok(rows)
+}
+
+/// Whether an operator has changed the message of an open finding since the last check.
+async fn has_message_changed(tx: &mut ReadTx<'_>, finding: &InvariantFinding) -> Result<bool> {
+    let is_about_message = finding.is_open() && finding.built_in_invariant().is_some();
+    let (true, Ok(message)) = (is_about_message, parse_uuid(&finding.key)) else {
+        return Ok(false);
+    };
+
+    let filter = OperationFilter {
+        since: Some(TimeBound::from_instant(finding.checked_at)),
+        target: Some(message),
+        ..OperationFilter::default()
+    };
+    let operations = audit::list(tx, &filter, TimeOrder::Newest, None, MAX_RECENT_CHANGES).await?;
+    Ok(operations.iter().any(|operation| operation.done > 0))
 }
 
 fn matches_input(finding: &InvariantFinding, input: &str) -> bool {
@@ -129,6 +155,8 @@ pub struct FindingWithHistory {
     finding: InvariantFinding,
     history: Vec<FindingChange>,
     remedy: Option<ViolationRemedy>,
+    /// Whether the finding may no longer apply, because its message has been changed since.
+    is_outdated: bool,
 }
 
 /// Suggests how to fix an open finding. `related` must include all findings of its saga.
@@ -160,9 +188,10 @@ fn suggest_remedy(
             "retry the compensation",
             command!("saga compensate {id} --saga {saga} --again"),
         ),
-        (Some(saga), Some(_)) if finding.repair != RepairPolicy::Human.name() => {
-            ("repair its saga", command!("reconcile {saga} --apply"))
-        }
+        (Some(saga), Some(id)) if finding.repair != RepairPolicy::Human.name() => (
+            "repair its saga",
+            command!("reconcile {saga} --apply --id {id}"),
+        ),
         _ => (
             "resolve it after fixing it by hand",
             command!("finding resolve {} --evidence '..'", finding.finding_id),
@@ -176,7 +205,7 @@ fn suggest_remedy(
 }
 
 fn next_steps(row: &FindingWithHistory, sagas: &[SagaDefinition]) -> Vec<NextStep> {
-    let remedy = row.remedy.as_ref();
+    let remedy = row.remedy.as_ref().filter(|_| !row.is_outdated);
     let remedy = remedy.map(|remedy| NextStep::new(&remedy.command, remedy.purpose));
     let show_saga = show_saga_step(&row.finding, sagas);
     let recheck = recheck_step(&row.finding);

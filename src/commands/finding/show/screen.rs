@@ -11,12 +11,19 @@ use crate::output::format::{Entry, Layout, Screen, Text};
 pub(super) fn draw(rows: &[FindingWithHistory], layout: &Layout) -> Screen {
     let mut screen = Screen::default();
     for FindingWithHistory {
-        finding, history, ..
+        finding,
+        history,
+        is_outdated,
+        ..
     } in rows
     {
         screen
             .heading(headline(finding))
             .lines(explain(finding))
+            .lines(is_outdated.then_some(
+                "An operator has changed the message since the last check, so this may no longer \
+                 apply.",
+            ))
             .gap()
             .indented(|body| {
                 add_details(body, finding);

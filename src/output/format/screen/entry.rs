@@ -179,18 +179,21 @@ impl<'a> EntryGrid<'a> {
         grid
     }
 
-    /// Returns the offset at which all commands fit beside their entries, if there is one.
+    /// Returns the offset at which most commands fit beside their entries, if there is one. The
+    /// commands of longer entries go below them.
     fn place_commands(&self, entries: &[Entry]) -> Option<usize> {
         let (ends, widths): (Vec<usize>, Vec<usize>) = entries
             .iter()
             .filter_map(|entry| {
                 let width = entry.command.as_ref()?.plain(self.layout).width();
-                Some((self.unfitted_width(entry), width))
+                Some((self.unfitted_width(entry) + GAP, width))
             })
             .unzip();
 
-        let offset = ends.into_iter().max()? + GAP;
-        (offset + widths.into_iter().max()? <= self.width).then_some(offset)
+        let max_offset = self.width.checked_sub(widths.into_iter().max()?)?;
+        let fitting = ends.iter().filter(|end| **end <= max_offset);
+        let offset = *fitting.clone().max()?;
+        (fitting.count() * 2 > ends.len()).then_some(offset)
     }
 
     /// The offset at which a column begins.
@@ -217,7 +220,8 @@ impl<'a> EntryGrid<'a> {
         for detail in &entry.details {
             lines.extend(self.render_at(detail_offset, detail));
         }
-        match (&entry.command, self.command_offset) {
+        let is_beside = |offset: &usize| self.unfitted_width(entry) + GAP <= *offset;
+        match (&entry.command, self.command_offset.filter(is_beside)) {
             (None, _) => {}
             (Some(command), None) => lines.extend(self.render_at(detail_offset, command)),
             (Some(command), Some(offset)) => {

@@ -27,7 +27,7 @@ async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
     insert_dead_letters(&db, 101).await;
 
     let refused = replay_command(&db, &["--yes"]).run().expect_status(2);
-    refused.assert_stderr_contains("--expect N");
+    refused.assert_stderr_contains("--expect 101");
 
     for flags in [&[][..], &["--max-items", "101"]] {
         let dry_run = replay_command(&db, &[&["--dry-run"], flags].concat())

@@ -3,6 +3,7 @@
 use super::Board;
 use crate::commands::watch::triage::model::action::{ActionKey, KeyCommand, KeyResult};
 use crate::commands::watch::triage::model::facts::KeyOutlook;
+use crate::commands::watch::triage::model::item::Item;
 use crate::commands::watch::triage::model::job::{Job, JobOrigin};
 use crate::commands::watch::triage::model::problem::ProblemId;
 use crate::commands::watch::triage::model::selection::Selection;
@@ -46,9 +47,17 @@ impl Board {
 
     /// The keys for the footer, with the recommended one first.
     pub fn offers(&self, selection: &Selection) -> Vec<(ActionKey, KeyCommand)> {
-        // These two don't act on the selected items, so they are offered only where they are
-        // expected.
+        let has_mixed_causes = self
+            .facts_about(selection)
+            .is_some_and(|facts| facts.causes.len() > 1);
         let is_expected = |key: &ActionKey| match key {
+            // Only a hold suits dead letters of every cause. The other keys still work.
+            ActionKey::Run | ActionKey::Abandon
+                if selection.is_problem() && selection.all(Item::as_group).is_some() =>
+            {
+                !has_mixed_causes && selection.problem.id != ProblemId::OnHold
+            }
+            // These two don't act on the selected items.
             ActionKey::Acknowledge => {
                 selection.is_problem() || selection.problem.id == ProblemId::LIBRARY_SAGAS
             }

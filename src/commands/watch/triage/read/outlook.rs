@@ -168,7 +168,7 @@ fn describe(assessment: &Assessment, action: ChangeAction, total: u64) -> Option
     let refusal = match &assessment.skips.list()[..] {
         [] => None,
         [only] => Some(only.sentences.join(" ")),
-        _ => Some("They have several reasons.".to_owned()),
+        _ => Some("The reasons differ.".to_owned()),
     };
 
     if possible == 0 {

@@ -3,6 +3,7 @@
 use crate::commands::watch::triage::board::Board;
 use crate::commands::watch::triage::model::job::Job;
 use crate::error::ExitStatus;
+use crate::invocation::CommandId;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Mark, Screen, Text};
 use crate::output::terminal::strip_styles;
@@ -49,6 +50,10 @@ fn change_entry(job: &Job, is_undone: bool) -> Entry {
             command!("operation watch {id}").line()
         }
         Some(id) => command!("audit show {id}").line(),
+        // Each of its repairs is an operation, and the command itself could be pasted by mistake.
+        None if job.outline.command == CommandId::Reconcile => {
+            command!("audit list --action reconcile").line()
+        }
         None => job.command_line(),
     };
     let entry =
