@@ -12,7 +12,6 @@ use super::shell::split_words;
 use super::suggest::program_name;
 use super::{Flag, Invocation, TypedCommand};
 use crate::base::ids::{IdSpace, ShortId};
-use crate::domain::signature::{ErrorGroupKey, GroupSelector};
 
 /// The ids that are printed in their short form. The default abbreviates nothing.
 #[derive(Clone, Debug, Default)]
@@ -34,15 +33,6 @@ impl IdAbbreviations {
 
     pub fn is_enabled(&self) -> bool {
         self.is_enabled
-    }
-
-    /// The form in which a group of errors is printed.
-    pub fn group(&self, key: ErrorGroupKey) -> GroupSelector {
-        if self.is_enabled {
-            GroupSelector::short(key)
-        } else {
-            GroupSelector::Whole(key)
-        }
     }
 
     pub fn set_slow_spaces(&mut self, spaces: impl IntoIterator<Item = IdSpace>) {

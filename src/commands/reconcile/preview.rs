@@ -15,6 +15,9 @@ use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::format::{Entry, Screen, Text, Tone};
 use crate::session::context::Context;
 
+/// The lines of the questions. If they push the headline off the terminal, it is repeated.
+const PROMPT_LINES: usize = 3;
+
 /// The work of one run.
 pub(super) struct RepairPreview<'c> {
     /// The kind of saga.
@@ -56,11 +59,22 @@ impl RepairPreview<'_> {
             return resolve_reason(context, flags);
         }
 
-        context.console.show_before_prompt(&self.draw());
+        let mut screen = self.draw();
+        if !context.console.layout().has_room_for(&screen, PROMPT_LINES) {
+            screen.heading(self.headline());
+        }
+        context.console.show_before_prompt(&screen);
         context.console.prepare_prompt();
         let needs_reason = reason_before_preview(context, flags)?.is_none();
         prompt::ask_to_continue(context, needs_reason)?;
         resolve_reason(context, flags)
+    }
+
+    fn headline(&self) -> String {
+        let count = self.due.len();
+        let noun = if count == 1 { "saga" } else { "sagas" };
+        let worth = sum_amounts(&self.due).worth_or_unknown();
+        format!("Repair {count} {} {noun}{worth}", self.kind)
     }
 
     fn draw(&self) -> Screen {
@@ -81,11 +95,7 @@ impl RepairPreview<'_> {
                 .details(details)
         });
 
-        let count = self.due.len();
-        let noun = if count == 1 { "saga" } else { "sagas" };
-        let worth = sum_amounts(&self.due).worth_or_unknown();
-        let mut screen =
-            Screen::with_headline(format!("Repair {count} {} {noun}{worth}", self.kind));
+        let mut screen = Screen::with_headline(self.headline());
         screen.indented(|list| {
             list.entries(entries);
         });

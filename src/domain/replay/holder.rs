@@ -8,7 +8,7 @@ const PROMOTE_MARKER: &str = ": promote: ";
 const IMPORT_MARKER: &str = ": import: ";
 /// Marks a hold for a planned operation, which releases it automatically.
 const RESERVATION_MARKER: &str = ": reserved for operation ";
-/// A repair begins the reason for its holds with its action.
+/// A repair begins the notes of its holds with its action.
 const COMPENSATION_PREFIXES: [&str; 2] = ["compensate: ", "reconcile: "];
 
 /// An operator's hold on a dead letter.
@@ -30,6 +30,9 @@ pub struct DeadLetterHolder {
 /// automatically.
 pub fn from_notes(notes: &str) -> Option<DeadLetterHolder> {
     for line in notes.lines().rev() {
+        if let Some(holder) = holder_from_compensation(line) {
+            return Some(holder);
+        }
         if line.contains(HOLD_MARKER) || line.contains(PROMOTE_MARKER) {
             return holder_from_decision(line);
         }
@@ -57,30 +60,36 @@ fn holder_from_decision(line: &str) -> Option<DeadLetterHolder> {
     let promoted = !line.contains(HOLD_MARKER);
     let action = if promoted { "promoted" } else { "put on hold" };
 
-    let is_for_compensation = COMPENSATION_PREFIXES
-        .iter()
-        .any(|prefix| reason.starts_with(prefix));
+    Some(DeadLetterHolder {
+        description: Warning::new(
+            format!("It was {action} by {actor} at {time} (\"{reason}\")."),
+            format!("They were {action} by {actor} (\"{reason}\")."),
+        ),
+        is_promoted: promoted,
+        is_imported: false,
+        is_for_compensation: false,
+    })
+}
 
-    let description = if is_for_compensation {
-        Warning::new(
+fn holder_from_compensation(line: &str) -> Option<DeadLetterHolder> {
+    let (author, text) = line.split_once(": ")?;
+    let (time, actor) = author.split_once(' ')?;
+    let is_by_repair = COMPENSATION_PREFIXES
+        .iter()
+        .any(|prefix| text.starts_with(prefix));
+
+    is_by_repair.then(|| DeadLetterHolder {
+        description: Warning::new(
             format!(
                 "It was put on hold when {actor} compensated its saga at {time}. Running it could \
                  repeat a refund, or redo a step that was undone."
             ),
             "They were put on hold when their sagas were compensated. Running them could repeat \
              refunds, or redo steps that were undone.",
-        )
-    } else {
-        Warning::new(
-            format!("It was {action} by {actor} at {time} (\"{reason}\")."),
-            format!("They were {action} by {actor} (\"{reason}\")."),
-        )
-    };
-    Some(DeadLetterHolder {
-        description,
-        is_promoted: promoted && !is_for_compensation,
+        ),
+        is_promoted: false,
         is_imported: false,
-        is_for_compensation,
+        is_for_compensation: true,
     })
 }
 

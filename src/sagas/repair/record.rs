@@ -7,6 +7,7 @@ use uuid::Uuid;
 use super::RepairReport;
 use super::result::AttemptResult;
 use super::task::{RepairInitiator, RepairTask};
+use crate::base::ids::ShortId;
 use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::domain::audit_record::{AroundEffect, RepairRecord};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
@@ -284,7 +285,15 @@ pub fn exit_status(tally: ItemTally) -> ExitStatus {
 /// The error for an id that does not match exactly one saga.
 pub fn no_unique_saga_error(saga_id: &str, kinds: &[String]) -> Error {
     match kinds {
-        [] => Error::not_found(format!("no configured saga has the id {saga_id}")),
+        [] => {
+            let error = Error::not_found(format!("no configured saga has the id {saga_id}"));
+            match ShortId::parse(saga_id) {
+                Some(_) => error.hint(
+                    "if that is a short id, use the whole one, which changes with `--yes` need",
+                ),
+                None => error,
+            }
+        }
         [kind, others @ ..] if others.iter().all(|other| other == kind) => Error::conflict(
             format!("the saga.{kind} query returned several rows for {saga_id}"),
         ),

@@ -122,6 +122,8 @@ pub struct AuditedOperation {
     pub glass_broken_at: Option<Instant>,
     /// The number of items undone since, if any.
     pub undone: Option<i64>,
+    /// Whether a repair made this change to hold or release the messages of its saga.
+    pub is_part_of_repair: bool,
     /// The first item, as it was named.
     pub first_item: Option<String>,
     /// When a stored plan was first applied. The fields above describe its planning.

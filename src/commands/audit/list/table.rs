@@ -14,7 +14,10 @@ pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
     Column::titled("ID")
         .showing("operation_id")
         .short_ids(IdSpace::Operations)
-        .with_cell(|line| line.operation.operation_id.into()),
+        .with_cell(|line| match line.count {
+            1 => line.operation.operation_id.into(),
+            _ => Cell::Absent("(many)"),
+        }),
     Column::titled("When").with_cell(|line| Cell::Time(line.operation.ran_at()).toned(Tone::Muted)),
     Column::titled("Who").with_cell(|line| {
         OperationFacts::from(&line.operation)

@@ -21,6 +21,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, lookup_status};
 use crate::invocation::suggest::{command, quote};
+use crate::output::format::NextStep;
 use crate::output::format::{
     Cell, Column, Field, Layout, NestedRows, ReportKind, ReportShape, Summary,
 };
@@ -127,11 +128,8 @@ impl AuditShowArgs {
         if let Some(id) = undoable_id {
             context.suggest(&command!("undo {id}"), "undo it");
         }
-        if let [OperationRow { operation, .. }] = &rows[..]
-            && operation.action == ChangeAction::Runbook.name()
-        {
-            let show = command!("operation show {}", operation.operation_id);
-            context.suggest(&show, "see what its steps changed");
+        if let [OperationRow { operation, .. }] = &rows[..] {
+            context.console.suggest(related_operations(operation));
         }
 
         Ok(warn_about_unknown_ids(
@@ -306,6 +304,22 @@ async fn fetch_progress(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Operatio
         return Ok(None);
     }
     bulk::fetch_operation(tx, id).await
+}
+
+/// Leads to the operations that `audit list` folds into this one's row.
+fn related_operations(operation: &AuditedOperation) -> Option<NextStep> {
+    let (command, purpose) = match operation.action.parse().ok()? {
+        ChangeAction::Runbook => (
+            command!("operation show {}", operation.operation_id),
+            "see what its steps changed",
+        ),
+        ChangeAction::Reconcile => (
+            command!("audit list --action reconcile"),
+            "list the other repairs",
+        ),
+        _ => return None,
+    };
+    Some(NextStep::new(&command, purpose))
 }
 
 /// Returns the id to suggest for `undo`, if exactly one change is shown and it can be undone.

@@ -20,7 +20,7 @@ pub(super) struct TableStyle {
 impl TableStyle {
     pub fn choose(layout: &Layout, rows: &mut [InService<ErrorLine>]) {
         let keys = BTreeSet::from_iter(rows.iter().map(|line| ErrorGroupKey(line.signature)));
-        let shown = BTreeSet::from_iter(keys.iter().map(|&key| layout.ids.group(key)));
+        let shown = BTreeSet::from_iter(keys.iter().map(|&key| layout.group(key)));
 
         for line in &mut *rows {
             line.row.style.has_short_keys = layout.ids.is_enabled() && shown.len() == keys.len();

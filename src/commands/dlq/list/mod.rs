@@ -15,6 +15,7 @@ use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::judgement::Judgement;
 use crate::domain::sort_order::{DeadLetterPosition, TimeOrder, TimePosition};
+use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::short_table_name;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -72,6 +73,15 @@ impl DlqListArgs {
 
         let filter_flags = self.filter.format_flags(&[]);
         let filter = self.filter.into_filter(&context.settings)?;
+        if filter.statuses.contains(&RecoveryStatus::HELD)
+            && context.console.layout().shows_screen()
+        {
+            context.console.note(
+                "The service's status `held` includes those that need a decision. Use `--status \
+                 on-hold` for those that someone has put on hold.",
+            );
+        }
+
         let mut list = DeadLetterListing::new(filter, self.sort, filter_flags);
         let status = listing::run(context, &mut list, &self.page).await?;
 

@@ -287,7 +287,7 @@ fn facts(
     };
     let copies = details.describe_copies().map(|copies| copies.join(", "));
     let signature = letter.error_text.as_deref().and_then(signature);
-    let group = signature.map(|_| layout.ids.group(ErrorGroupKey(signature)));
+    let group = signature.map(|_| layout.group(ErrorGroupKey(signature)));
 
     let has_room = !layout.is_short();
     let values = [

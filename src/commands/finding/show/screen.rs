@@ -76,8 +76,8 @@ fn explain(finding: &InvariantFinding) -> Vec<String> {
     sentences.push(format!("This is {severity}."));
     if finding.is_repaired_by_hand() {
         sentences.push(
-            "whizbang has no repair for it. Correct the service's data, and the next check closes \
-             the finding."
+            "whizbang has no repair for it. Unless a waiting or failed message would correct the \
+             data, correct it in the service. The next check then closes the finding."
                 .to_owned(),
         );
     }

@@ -161,6 +161,10 @@ pub async fn is_worth_undoing(context: &mut Context<'_>, operation: &AuditedOper
     if !has_effect || !action.can_be_undone() || !context.console.layout().is_human_readable() {
         return false;
     }
+    // Ending the hold of a compensation would let a message undo it.
+    if operation.is_part_of_repair {
+        return false;
+    }
     if !runs_messages(action) || operation.done.unsigned_abs() > MAX_DEFAULT_OUTCOMES {
         return true;
     }

@@ -64,7 +64,7 @@ impl SagaShowArgs {
         }
 
         // The first problem is the likeliest cause. The others must not crowd out the saga's step.
-        let mut remedies = problems(&rows).filter_map(|problem| problem.remedy.clone());
+        let mut remedies = problems(&rows).filter_map(investigation);
         context.console.suggest(remedies.next());
         context.console.suggest(next);
         context.console.suggest(remedies);
@@ -81,6 +81,17 @@ impl SagaShowArgs {
 
 fn problems(rows: &[SagaRow<SagaDetails>]) -> impl Iterator<Item = &timeline::SagaTimelineEntry> {
     rows.iter().flat_map(|row| row.details.problems())
+}
+
+/// A dead letter's own screen says whether a replay would help, which this one doesn't know.
+fn investigation(problem: &timeline::SagaTimelineEntry) -> Option<NextStep> {
+    match problem.dead_letter_id {
+        Some(id) => Some(NextStep::new(
+            &command!("dlq show {id}"),
+            "look at the dead letter",
+        )),
+        None => problem.remedy.clone(),
+    }
 }
 
 fn abbreviate_problem_ids(context: &mut Context<'_>, rows: &[SagaRow<SagaDetails>]) {

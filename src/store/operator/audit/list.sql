@@ -74,6 +74,8 @@ SELECT o.operation_id, o.action, o.service, o.current_state AS state, o.actor, o
        o.glass_broken_at, (SELECT w.wait FROM operation_waits AS w WHERE w.operation_id = o.operation_id) AS wait,
        (SELECT sum(u.done)::bigint FROM whizbang_operator.operations AS u
         WHERE u.action = 'undo' AND u.parameters ->> 'operation' = o.operation_id::text AND u.done > 0) AS undone,
+       (SELECT parent.action IN ('compensate', 'complete', 'reconcile')
+        FROM whizbang_operator.operations AS parent WHERE parent.operation_id = o.parent_id) IS TRUE AS is_part_of_repair,
        -- A look has no items.
        coalesce((SELECT i.named FROM whizbang_operator.items AS i WHERE i.operation_id = o.operation_id ORDER BY i.ordinal LIMIT 1),
                 o.selection -> 'ids' ->> 0) AS first_item

@@ -7,6 +7,7 @@ use crate::commands::watch::triage::model::item::Item;
 use crate::commands::watch::triage::model::job::{Job, JobOrigin};
 use crate::commands::watch::triage::model::problem::ProblemId;
 use crate::commands::watch::triage::model::selection::Selection;
+use crate::domain::judgement::ErrorCause;
 use crate::invocation::{CommandId, Invocation};
 
 pub(super) const READ_ONLY_REFUSAL: &str = "This screen is read-only.";
@@ -47,15 +48,21 @@ impl Board {
 
     /// The keys for the footer, with the recommended one first.
     pub fn offers(&self, selection: &Selection) -> Vec<(ActionKey, KeyCommand)> {
-        let has_mixed_causes = self
+        let causes = self
             .facts_about(selection)
-            .is_some_and(|facts| facts.causes.len() > 1);
+            .map_or(&[][..], |facts| &facts.causes);
+        let is_all_dead_letters = selection.is_problem() && selection.all(Item::as_group).is_some();
+        let is_mixed = is_all_dead_letters && causes.len() > 1;
+        let has_transient = causes
+            .iter()
+            .any(|(cause, _)| *cause == ErrorCause::Transient);
+
         let is_expected = |key: &ActionKey| match key {
-            // Only a hold suits dead letters of every cause. The other keys still work.
-            ActionKey::Run | ActionKey::Abandon
-                if selection.is_problem() && selection.all(Item::as_group).is_some() =>
-            {
-                !has_mixed_causes && selection.problem.id != ProblemId::OnHold
+            // No one key suits transient and lasting errors, so Enter comes first. The keys still
+            // work.
+            _ if is_mixed && has_transient => false,
+            ActionKey::Run | ActionKey::Abandon if is_all_dead_letters => {
+                !is_mixed && selection.problem.id != ProblemId::OnHold
             }
             // These two don't act on the selected items.
             ActionKey::Acknowledge => {
