@@ -9,6 +9,8 @@ use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::changes::verbs::replay::predict_replays;
 use crate::domain::correlation::Correlation;
+use crate::domain::incarnation::Incarnation;
+use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::domain::trace::{MessageTrace, TimelineEntry};
@@ -188,7 +190,24 @@ async fn advise_replay(
     let mut letters = trace.unrecovered_dead_letters();
     let is_given_up = letters.all(|letter| letter.recovery_status == RecoveryStatus::GIVEN_UP);
 
+    let is_compensated = trace
+        .dead_letters
+        .iter()
+        .any(Incarnation::is_held_by_compensation);
+
     Ok(match &outlook.flags {
+        // A line to paste would make it too easy to pay twice.
+        Some(flags) if is_compensated || flags.contains(INCLUDE_CLOSED_SAGAS) => {
+            let show = command!("dlq show {id}").for_service(service);
+            ReplayAdvice {
+                step: Some(NextStep::new(&show, "look at its dead letter")),
+                caveat: Some(
+                    "Its saga may no longer expect it, so a replay could repeat a refund or redo a \
+                     step that was undone."
+                        .to_owned(),
+                ),
+            }
+        }
         Some(flags) if flags.is_empty() => {
             let replay = command!("replay {id}").for_service(service);
             ReplayAdvice {

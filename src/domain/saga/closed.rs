@@ -56,7 +56,13 @@ impl MessageSaga {
             }
             Ok(SagaStatus::CompensationFailed) => closed("has a failed compensation")
                 .with_plural("The compensations of their sagas have failed."),
-            Ok(status @ (SagaStatus::Succeeded | SagaStatus::Failed | SagaStatus::Ended)) => {
+            Ok(SagaStatus::Failed) => closed(
+                "has ended (failed), so a replay could repeat a refund or redo an undone step",
+            )
+            .with_plural(
+                "Their sagas have ended, so a replay could repeat refunds or redo undone steps.",
+            ),
+            Ok(status @ (SagaStatus::Succeeded | SagaStatus::Ended)) => {
                 closed(&format!("has ended ({status})")).with_plural("Their sagas have ended.")
             }
             Ok(SagaStatus::Unknown) => {

@@ -289,7 +289,7 @@ pub fn no_unique_saga_error(saga_id: &str, kinds: &[String]) -> Error {
             let error = Error::not_found(format!("no configured saga has the id {saga_id}"));
             match ShortId::parse(saga_id) {
                 Some(_) => error.hint(
-                    "if that is a short id, use the whole one, which changes with `--yes` need",
+                    "short ids work only in changes that prompt, so use the whole id with `--yes`",
                 ),
                 None => error,
             }

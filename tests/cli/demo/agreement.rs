@@ -164,6 +164,9 @@ fn a_compensation_says_what_it_cancels_and_what_must_not_run_afterwards() {
         "{shown:?}"
     );
 
+    let traced = run(&demo, &format!("message show {}", held.trim()));
+    assert!(!traced.stderr.contains("whizbang replay"), "{traced:?}");
+
     let replay = format!(
         "replay {} --include-closed-sagas --allow-unknown-order --dry-run",
         held.trim()

@@ -4,7 +4,6 @@ use super::DeadLetterDetails;
 use crate::changes::verbs::replay::ReplayOutlook;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
-use crate::domain::replay::holder;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
 
 pub(super) struct ReplayAdvice {
@@ -70,10 +69,7 @@ impl ReplayAdvice {
 }
 
 pub(super) fn is_held_by_compensation(details: &DeadLetterDetails) -> bool {
-    let notes = details.incarnation.operator_notes.as_deref();
-    let holder = notes.and_then(holder::from_notes);
-    details.state == DeadLetterState::OnHold
-        && holder.is_some_and(|holder| holder.is_for_compensation)
+    details.state == DeadLetterState::OnHold && details.incarnation.is_held_by_compensation()
 }
 
 /// Says why a replay would skip the dead letter, and which flags it would need.

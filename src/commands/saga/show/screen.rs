@@ -28,7 +28,11 @@ pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
         let steps = details.completion.iter().flat_map(step_entries);
         add_section(
             &mut screen,
-            "Held up by",
+            if row.status.is_terminal() == Some(true) {
+                "Messages that didn't run"
+            } else {
+                "Held up by"
+            },
             details.problems().map(problem_entry),
         );
         add_section(&mut screen, "Steps", steps);
