@@ -121,7 +121,7 @@ async fn overview_watch_metrics_and_check_agree(db: TestDatabase) {
 }
 
 async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::EPlus]);
     db.insert(Row::live_instance()).await;
 
     // The service retries a throttled message.
