@@ -17,6 +17,9 @@ use crate::base::time_input::TimeInput;
 /// are, which keeps the search for ordinary words and ids cheap.
 const ESCAPED_PUNCTUATION: &str = "\"&'+/<=>@\\`";
 
+/// The number of hexadecimal digits in the id of a span, which is the shortest of a trace.
+const MIN_TRACING_ID_LENGTH: usize = 16;
+
 /// A text to search for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchText {
@@ -39,6 +42,17 @@ impl ContentSearch {
     pub fn has_number_at_an_end(&self) -> bool {
         let mut words = self.words.iter().map(SearchText::text);
         words.any(|word| starts_with_digit(word) || ends_with_digit(word))
+    }
+
+    /// Whether this is a search for a tenant, or for what looks like a correlation or trace id. A
+    /// message has those in its hops.
+    pub fn may_be_in_hops(&self) -> bool {
+        self.tenant.as_deref() == Some(self.phrase.text())
+            || self.words.iter().any(|word| {
+                let digits = word.text.replace('-', "");
+                digits.len() >= MIN_TRACING_ID_LENGTH
+                    && digits.chars().all(|c| c.is_ascii_hexdigit())
+            })
     }
 
     /// Creates a search for `words`, or for the tenant's name if there are none. Returns `None` if
@@ -85,6 +99,12 @@ pub struct TextMatch {
     pub path: String,
     /// The value at that path, if it matches in full and `--where` can find it.
     pub value: Option<String>,
+}
+
+impl TextMatch {
+    pub fn is_in_payload(&self) -> bool {
+        self.path.starts_with("payload") || self.path.starts_with(EVENT_KEY)
+    }
 }
 
 /// The key that holds a projection's event in place of an envelope.

@@ -3,7 +3,9 @@
 
 use crate::base::text::{first_chars, first_line, truncate_width};
 use crate::domain::error_text::{brief_headline, headline};
+use crate::domain::signature::{ErrorGroupKey, GroupSelector};
 use crate::domain::signature::{normalize_error, signature};
+use crate::output::format::Layout;
 use crate::output::format::{Cell, short_error};
 
 /// How many characters of an error a field holds.
@@ -60,5 +62,14 @@ fn summarize(error: &str, value: &str) -> Cell {
     Cell::Summarized {
         value: value.to_owned(),
         summary: brief_headline(error),
+    }
+}
+
+/// The form in which a group of errors is printed.
+pub fn group_selector(layout: &Layout, key: ErrorGroupKey) -> GroupSelector {
+    if layout.ids.is_enabled() {
+        GroupSelector::short(key)
+    } else {
+        GroupSelector::Whole(key)
     }
 }

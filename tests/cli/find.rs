@@ -299,11 +299,7 @@ async fn a_text_is_found_behind_many_rows_that_lack_it() {
                 .body(order_body("SO-77")),
         )
         .await;
-    db.execute(
-        "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)
-         SELECT gen_random_uuid(), 'Shop.Order', '{}', '{}' FROM generate_series(1, 3000)",
-    )
-    .await;
+    insert_newer_rows(&db, 3000).await;
 
     let report = run(&db, &["find", "SO-77", "--within", "5m", "-o", "json"])
         .expect_status(0)
@@ -431,4 +427,94 @@ async fn an_empty_result_says_what_narrowed_the_search() {
     screens.add(&run(&db, &["find", "SO-10417"]));
     screens.add(&run(&db, &["find", "SO-104172", "--tenant", "other"]));
     screens.add(&run(&db, &["find", "abcdefab"]));
+}
+
+/// Inserts outbox rows that are newer than those with small ids, and so are searched before them.
+async fn insert_newer_rows(db: &TestDatabase, count: u32) {
+    db.execute(&format!(
+        "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)
+         SELECT gen_random_uuid(), 'Shop.Order', '{{}}', '{{}}' FROM generate_series(1, {count})"
+    ))
+    .await;
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_search_that_may_finish_finds_text_anywhere_in_a_large_table() {
+    let db = TestDatabase::new(Era::D).await;
+    insert_newer_rows(&db, 3000).await;
+    db.execute(
+        r#"INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)
+           SELECT lpad(n::text, 32, '0')::uuid, 'Shop.Order', body::jsonb, metadata::jsonb
+           FROM (VALUES
+               (1, '{"p": {"a": "needle"}, "h": [{"a": "needle"}]}', '{}'),
+               (2, '{"p": {}, "h": [{"a": "needle"}]}', '{"Hops": [{"a": "needle"}]}'),
+               (3, '{"p": {}, "h": []}', '{"Hops": [{"a": "needle"}]}'),
+               (4, '{"p": {}, "h": []}', '{"Hops": [], "a": "needle"}')
+           ) AS t (n, body, metadata)"#,
+    )
+    .await;
+
+    let rows = find_rows(&db, &["needle", "--within", "5m"]);
+    let counts = rows.iter().map(|row| row["count"].as_u64().unwrap());
+    assert_eq!(counts.sum::<u64>(), 4, "{rows:?}");
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn payloads_are_searched_before_the_hops_use_up_the_time() {
+    let mut screens = Screens::new();
+    let db = TestDatabase::new(Era::D).await;
+    insert_newer_rows(&db, 3000).await;
+    let oldest = Row::outbox().id(Uuid::from_u128(1));
+    let oldest = db.insert(oldest.body(order_body("SO-77"))).await;
+
+    // These hops take gigabytes as text, but are copied in their compressed form.
+    db.execute(
+        "CREATE TABLE long_hops AS SELECT jsonb_build_object('Hops', repeat('x', 4000000)) AS value;
+         INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)
+         SELECT lpad(n::text, 32, '0')::uuid, 'Shop.Order', '{}', value
+         FROM long_hops, generate_series(2, 1500) AS n",
+    )
+    .await;
+
+    assert_eq!(find_rows(&db, &["SO-77"])[0]["id"], json!(oldest));
+    screens.add(&run(&db, &["find", "SO-78"]).expect_status(0));
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_batch_with_very_many_near_matches_is_searched_in_parts() {
+    let db = TestDatabase::new(Era::D).await;
+    let oldest = Row::outbox().id(Uuid::from_u128(1));
+    let oldest = db.insert(oldest.body(order_body("needle"))).await;
+
+    // The server takes a key for a match, but whizbang doesn't.
+    insert_newer_rows(&db, 14_000).await;
+    db.execute(r#"UPDATE wh_outbox SET event_data = '{"needle": 1}' WHERE event_data = '{}'"#)
+        .await;
+
+    let rows = find_rows(&db, &["needle", "--within", "5m"]);
+    assert_eq!(rows[0]["ids"], json!([oldest]));
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn many_older_matches_in_payloads_do_not_hide_a_newer_one_in_the_hops() {
+    let db = TestDatabase::new(Era::D).await;
+    insert_newer_rows(&db, 3000).await;
+    db.execute(
+        r#"INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)
+           SELECT lpad(n::text, 32, '0')::uuid, 'Shop.Order',
+                  jsonb_build_object('p', '{}'::jsonb)
+                      || jsonb_build_object(CASE n WHEN 1100 THEN 'h' ELSE 'p' END, 'needle'), '{}'
+           FROM generate_series(1, 1100) AS n"#,
+    )
+    .await;
+
+    let rows = find_rows(&db, &["needle", "--within", "5m"]);
+    assert!(
+        rows.iter().any(|row| row["found_in"] == "body.h"),
+        "{rows:?}"
+    );
 }

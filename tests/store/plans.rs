@@ -123,13 +123,11 @@ fn filter_arguments(min_attempts: Option<i32>, work_rows: bool) -> PgArguments {
     if work_rows {
         arguments.add(None::<Vec<String>>).unwrap();
         arguments.add(false).unwrap();
+        arguments.add(None::<Vec<String>>).unwrap();
     } else {
         arguments.add(None::<Vec<i32>>).unwrap();
         arguments.add(None::<Vec<String>>).unwrap();
-    }
-
-    arguments.add(None::<Vec<String>>).unwrap();
-    if !work_rows {
+        arguments.add(None::<Vec<Uuid>>).unwrap();
         arguments.add(false).unwrap();
         arguments.add(vec![3]).unwrap();
     }
@@ -193,7 +191,7 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         for min_attempts in [None, Some(10)] {
             let plan = explain_query(
                 &db,
-                find_query("verdict_filter::WHICH_WORK_ROWS"),
+                find_query("verdict_filter::WORK_ROWS"),
                 filter_arguments(min_attempts, true),
             )
             .await;
@@ -205,7 +203,7 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
 async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db: TestDatabase) {
     let plan = explain_query(
         &db,
-        find_query("verdict_filter::WHICH_WORK_ROWS"),
+        find_query("verdict_filter::WORK_ROWS"),
         filter_arguments(None, true),
     )
     .await;

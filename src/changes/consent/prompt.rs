@@ -91,7 +91,7 @@ fn risk_options(assessment: &Assessment) -> Vec<(RiskAnswer, ConsentOption)> {
     let accept = ConsentOption {
         label: match assessment.ready_if_confirmed() {
             1 => "accept the risk".to_owned(),
-            count => format!("all {count}"),
+            _ => format!("all {}", count_all(assessment)),
         },
         overrides: assessment.offer.flags.iter().copied().collect(),
     };
@@ -101,6 +101,16 @@ fn risk_options(assessment: &Assessment) -> Vec<(RiskAnswer, ConsentOption)> {
         .into_iter()
         .chain([(RiskAnswer::Accepted, accept)])
         .collect()
+}
+
+/// Says how many items "all" are.
+fn count_all(assessment: &Assessment) -> String {
+    let count = assessment.expected_counts().changed();
+    if assessment.is_estimated() {
+        format!("(about {count})")
+    } else {
+        count.to_string()
+    }
 }
 
 /// Names the items that carry no risk. Returns `None` if there are none.
@@ -119,7 +129,7 @@ fn ask_which_items(
     assessment: &Assessment,
 ) -> Result<RiskAnswer> {
     let verb = ActionWording::of(action).imperative;
-    let all = assessment.ready_if_confirmed();
+    let all = count_all(assessment);
     let safe_items = describe_safe_items(assessment);
     let only = safe_items
         .as_ref()

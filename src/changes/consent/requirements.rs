@@ -102,6 +102,8 @@ pub struct RunRequirements {
     pub ready_with_flags: BTreeMap<SuggestedFlags, u64>,
     /// The flags that each refused dead letter needs, or `None` if no flag helps.
     pub flags_by_letter: BTreeMap<Uuid, Option<SuggestedFlags>>,
+    /// Whether some items were not checked.
+    pub is_partial: bool,
 }
 
 impl RunRequirements {
@@ -190,7 +192,10 @@ impl RunRequirements {
         let count: u64 = self.ready_with_flags.values().sum();
 
         if count > 0 {
-            console.note(&format!("{count}{more} would be changed with {flags}."));
+            let at_least = if self.is_partial { "At least " } else { "" };
+            console.note(&format!(
+                "{at_least}{count}{more} would be changed with {flags}."
+            ));
         }
     }
 }

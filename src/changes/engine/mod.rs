@@ -61,7 +61,9 @@ use crate::error::{Error, Result};
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::terminal::ProgressIndicator;
 use crate::session::context::{ChangeRoute, Context};
+use crate::store::ReadTx;
 use crate::store::operator::bulk::{MemberSelection, count_no_ops, keep_members, select_members};
+use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::{AuditedTx, OperationResult, OperationSpec};
 
 /// One run of a verb, with its items and flags.
@@ -85,6 +87,8 @@ struct ChangeRun<'a> {
     no_ops: NoOpCounts,
     /// The note about those matches, until it is printed.
     no_op_note: Option<String>,
+    /// The rows that were admitted for counting those matches. The preview uses them again.
+    admitted: Option<AdmittedRows>,
 }
 
 /// What this process does with a change.
@@ -228,6 +232,7 @@ impl<'a> ChangeRun<'a> {
             applies_now,
             no_ops: NoOpCounts::default(),
             no_op_note: None,
+            admitted: None,
         })
     }
 
@@ -270,10 +275,13 @@ impl<'a> ChangeRun<'a> {
             return Ok(());
         }
 
-        let counts = context
-            .store
-            .read(async |tx| count_no_ops(tx, members).await)
-            .await?;
+        let count = async |tx: &mut ReadTx<'_>| {
+            let admitted = members.find_admitted(tx).await?;
+            Ok((count_no_ops(tx, members, &admitted).await?, admitted))
+        };
+        let (counts, admitted) = context.store.read(count).await?;
+
+        self.admitted = Some(admitted);
         self.no_op_note = counts.describe();
         self.no_ops = counts;
         Ok(())

@@ -56,7 +56,12 @@ impl<'a> ChangeRun<'a> {
 
         let _progress = self.start_progress(context);
         let list = async |tx: &mut ReadTx<'_>| {
-            list_members(tx, &self.selected.members, self.action()).await
+            let selection = &self.selected.members;
+            let admitted = match &self.admitted {
+                Some(admitted) => admitted,
+                None => &selection.find_admitted(tx).await?,
+            };
+            list_members(tx, selection, admitted, self.action()).await
         };
         let members = context.store.read(list).await?;
 

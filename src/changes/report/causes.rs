@@ -9,13 +9,19 @@ pub(super) struct CauseSummary {
     counts: Vec<(ErrorCause, i64)>,
     /// The number of items that would be changed.
     total: u64,
+    is_estimated: bool,
 }
 
 impl CauseSummary {
     pub fn of(assessment: &Assessment) -> Self {
         Self {
             counts: assessment.description.cause_counts(),
-            total: assessment.ready_if_confirmed(),
+            is_estimated: assessment.is_estimated(),
+            total: if assessment.is_estimated() {
+                assessment.description.cause_total()
+            } else {
+                assessment.ready_if_confirmed()
+            },
         }
     }
 
@@ -41,7 +47,8 @@ impl CauseSummary {
         match lasting[..] {
             [] => None,
             [(count, wording)] => {
-                let subject = match (count, count.unsigned_abs() == self.total) {
+                let is_all = count.unsigned_abs() == self.total && !self.is_estimated;
+                let subject = match (count, is_all) {
                     (1, true) => "It".to_owned(),
                     (_, true) => "They".to_owned(),
                     (_, false) => format!("{count} of them"),

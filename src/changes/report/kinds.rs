@@ -165,8 +165,7 @@ pub static PLAN: ReportKind<PlanRow> = ReportKind {
             .with_cell(|row| row.group.span.count.into()),
         Column::new(
             "at_least",
-            "whether the count is a lower bound, because not all items were checked before the \
-             timeout",
+            "whether the count is a lower bound, because only a sample was checked",
         )
         .with_cell(|row| row.group.is_lower_bound.into()),
         Column::new(
@@ -194,7 +193,10 @@ pub static PLAN: ReportKind<PlanRow> = ReportKind {
             "digest of the action, parameters and items, equal for identical plans; null if this \
              role can't store a plan",
         ),
-        ("judged", "items checked individually before the timeout"),
+        (
+            "judged",
+            "items checked individually, which are a sample if there are very many",
+        ),
         ("ready", "checked items that would be changed"),
     ],
 };

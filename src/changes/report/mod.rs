@@ -148,7 +148,7 @@ pub(super) fn print_item_warnings(
         warnings.add(&outcome.requested_id, &outcome.warnings);
     }
     let lines = match stage {
-        ReportStage::Preview => warnings.format_lines(Some(total)),
+        ReportStage::Preview => warnings.format_lines(total),
         ReportStage::Result => warnings.format_first_lines(total),
     };
     for line in lines {

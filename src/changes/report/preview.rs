@@ -144,13 +144,16 @@ impl PreviewReport<'_> {
 
         let ready = judged - self.assessment.skipped_count();
         let past_tense = self.action.past_tense();
-        let mut text = format!("{action}: {members} matched, {ready} would be {past_tense}");
+        let separator = if judged < members {
+            format!("; in a sample of {judged},")
+        } else {
+            ",".to_owned()
+        };
+        let mut text =
+            format!("{action}: {members} matched{separator} {ready} would be {past_tense}");
         let skipped = judged - ready;
         if skipped > 0 {
             text += &format!(", {skipped} skipped");
-        }
-        if judged < members {
-            text += &format!(" of the {judged} checked so far");
         }
         text
     }

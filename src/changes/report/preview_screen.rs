@@ -10,9 +10,7 @@ use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::base::sentences::{Sentences, as_clause, as_sentence, capitalize};
 use crate::changes::consent::approver::ApprovalNeed;
-use crate::changes::engine::assessment::{
-    Assessment, ItemProspect, RiskOffer, SkipReason, error_headline,
-};
+use crate::changes::engine::assessment::{Assessment, ItemProspect, SkipReason, error_headline};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::recovery_policy::SCAN_INTERVAL;
 use crate::error::Result;
@@ -245,16 +243,26 @@ impl ChangePreview {
     ) -> Screen {
         let matched = assessment.member_count;
         let all_matches = self.wording.count(matched);
-        let items = match assessment.ready_if_confirmed() {
-            0 => return self.begin_without_changes(matched),
-            ready if !assessment.is_fully_judged() => {
-                format!("up to {}", self.wording.count(ready))
-            }
-            ready if ready == matched => all_matches,
-            ready => format!("{ready} of {all_matches}"),
-        };
+        let is_estimated = assessment.is_estimated();
 
-        let mut screen = self.begin(&items, causes);
+        let mut screen = match assessment.expected_counts().changed() {
+            0 if is_estimated => {
+                let headline = format!("Probably few or none of {all_matches} can be changed.");
+                let mut screen = Screen::with_headline(headline);
+                screen.append(draw_warnings(causes.warning()));
+                screen
+            }
+            0 => return self.begin_without_changes(matched),
+            _ if assessment.has_unjudged_stream_ends || assessment.judged_count == 0 => {
+                self.begin(&format!("up to {all_matches}"), causes)
+            }
+            ready if ready == matched && is_estimated => {
+                self.begin(&format!("all or nearly all of {all_matches}"), causes)
+            }
+            ready if is_estimated => self.begin(&format!("about {ready} of {all_matches}"), causes),
+            ready if ready == matched => self.begin(&all_matches, causes),
+            ready => self.begin(&format!("{ready} of {all_matches}"), causes),
+        };
         screen.indented(|summary| {
             summary.entries(describe_members(assessment, layout.abridged_length()));
             if assessment.canary_size > 0 {
@@ -263,17 +271,13 @@ impl ChangePreview {
                     assessment.canary_size
                 ));
             }
-            summary.lines(match assessment.judged_count {
-                _ if assessment.is_fully_judged() => None,
-                0 => Some("They were not checked individually.".to_owned()),
-                count => Some(format!("Only the first {count} were checked.")),
-            });
+            summary.lines(explain_unjudged(assessment));
 
             if assessment.offer.count > 0 {
                 summary
                     .gap()
                     .entries(describe_order(assessment, layout.abridged_length()));
-                summary.lines(explain_offer(&assessment.offer, layout.now));
+                summary.lines(explain_offer(assessment, layout.now));
             }
         });
         screen
@@ -281,12 +285,12 @@ impl ChangePreview {
 
     fn draw_skip_reasons(self, assessment: &Assessment, show_all: bool) -> Screen {
         let mut screen = Screen::default();
-        let skipped_count = assessment.skipped_count();
+        let skipped_count = assessment.expected_counts().of(ItemProspect::Skipped);
         if skipped_count == 0 {
             return screen;
         }
 
-        let mut reasons = assessment.skips.list();
+        let mut reasons = assessment.expected_skip_reasons();
         if !show_all && reasons.len() > MAX_REASONS {
             let others = SkipReason {
                 count: reasons
@@ -305,7 +309,7 @@ impl ChangePreview {
         let title = if assessment.is_fully_judged() {
             format!("Skipping {items}.")
         } else {
-            format!("Skipping at least {items}.")
+            format!("Skipping about {items}.")
         };
         screen.entries([Entry::marked(Mark::Warning, title)]);
         screen.indented(|list| {
@@ -313,6 +317,24 @@ impl ChangePreview {
         });
         screen
     }
+}
+
+/// Says what the numbers rest on, if not every item was judged.
+fn explain_unjudged(assessment: &Assessment) -> Vec<String> {
+    let mut sentences = match assessment.judged_count {
+        _ if assessment.is_fully_judged() => Vec::new(),
+        0 => vec!["They were not checked individually.".to_owned()],
+        count => vec![
+            format!("The numbers are estimates from a sample of {count}."),
+            "The change itself checks every item.".to_owned(),
+        ],
+    };
+
+    if assessment.has_unjudged_stream_ends {
+        let caveat = "It has only the start of long streams, so far more may be skipped.";
+        sentences.insert(1, caveat.to_owned());
+    }
+    sentences
 }
 
 pub(super) fn reason_entry(reason: SkipReason) -> Option<Entry> {
@@ -383,37 +405,27 @@ fn describe_members(assessment: &Assessment, max_lines: usize) -> Vec<Entry> {
 
 /// Counts the items that stay in order, and those that the operator can choose to include.
 fn describe_order(assessment: &Assessment, max_lines: usize) -> Vec<Entry> {
-    let offer = &assessment.offer;
-    let safe_count = assessment.ready_count();
-    let in_order = if safe_count == 1 {
+    let expected = assessment.expected_counts();
+    let in_order = if expected.of(ItemProspect::Ready) == 1 {
         "stays in order"
     } else {
         "stay in order"
     };
     let parts = [
-        (safe_count, in_order, ItemProspect::Ready),
-        (
-            offer.count - offer.follower_count,
-            "may arrive after newer messages",
-            ItemProspect::AtRisk,
-        ),
-        (
-            offer.follower_count,
-            "must wait for those",
-            ItemProspect::BehindRisk,
-        ),
+        (ItemProspect::Ready, in_order),
+        (ItemProspect::AtRisk, "may arrive after newer messages"),
+        (ItemProspect::BehindRisk, "must wait for those"),
     ];
 
-    let entry = |(count, words, prospect): (u64, &str, ItemProspect)| {
+    let entry = |(prospect, words): (ItemProspect, &str)| {
         let types = list_types(assessment, prospect, max_lines);
-        let types = assessment
-            .is_fully_judged()
-            .then(|| Text::data(types).one_line());
-        let entry = Entry::counted(count, words);
-        types.into_iter().fold(entry, Entry::cell)
+        Entry::counted(expected.of(prospect), words).cell(Text::data(types).one_line())
     };
-    let parts = parts.into_iter().filter(|(count, ..)| *count > 0);
-    parts.map(entry).collect()
+    let parts = parts.into_iter();
+    parts
+        .filter(|(prospect, _)| expected.of(*prospect) > 0)
+        .map(entry)
+        .collect()
 }
 
 /// The sentences that are true of every item that would be changed, if all of those are known.
@@ -448,22 +460,25 @@ fn draw_offer(assessment: &Assessment, now: Instant) -> Screen {
     };
 
     let mut screen = Screen::default();
-    screen.entries([Entry::marked(Mark::Warning, risk).details(explain_offer(offer, now))]);
+    screen.entries([Entry::marked(Mark::Warning, risk).details(explain_offer(assessment, now))]);
     screen
 }
 
-fn explain_offer(offer: &RiskOffer, now: Instant) -> Vec<String> {
+fn explain_offer(assessment: &Assessment, now: Instant) -> Vec<String> {
     let mut sentences =
         vec!["Arriving late is harmless unless a receiver depends on the order.".to_owned()];
-    sentences.extend(describe_automatic_retry(offer, now));
+    sentences.extend(describe_automatic_retry(assessment, now));
     sentences
 }
 
 /// Says that leaving the items out doesn't avoid the risk, if the service retries them anyway.
-fn describe_automatic_retry(offer: &RiskOffer, now: Instant) -> Option<String> {
+fn describe_automatic_retry(assessment: &Assessment, now: Instant) -> Option<String> {
+    let offer = &assessment.offer;
+    let is_exact = assessment.is_fully_judged();
     let whom = match offer.automatic_count {
-        count if count < offer.count => format!("{count} of them"),
-        1 => "it".to_owned(),
+        count if count < offer.count && is_exact => format!("{count} of them"),
+        count if count < offer.count => "some of them".to_owned(),
+        1 if is_exact => "it".to_owned(),
         _ => "them".to_owned(),
     };
 

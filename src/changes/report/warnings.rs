@@ -88,16 +88,25 @@ impl ItemWarnings {
         kinds
     }
 
-    /// Formats each kind, the most frequent first. `total` is the number of changed items, or
-    /// `None` if only some of them were checked.
-    pub fn format_lines(&self, total: Option<u64>) -> Vec<String> {
+    /// Formats each kind, the most frequent first. `total` is the number of changed items.
+    pub fn format_lines(&self, total: u64) -> Vec<String> {
         let kinds = self.most_frequent_first().into_iter();
         kinds.map(|kind| kind.format_line(total)).collect()
     }
 
+    /// Formats the warnings of a sample, in which each item stands for `scale` items.
+    pub fn format_estimates(&self, scale: f64) -> Vec<String> {
+        let format_line = |kind: &WarningKind| {
+            let count = (kind.count as f64 * scale).round();
+            format!("(about {count}) {}", kind.first.about_many)
+        };
+        let kinds = self.most_frequent_first().into_iter();
+        kinds.map(format_line).collect()
+    }
+
     /// Like [`format_lines`](Self::format_lines), but only counts the rarer kinds.
     pub fn format_first_lines(&self, total: u64) -> Vec<String> {
-        let mut lines = self.format_lines(Some(total));
+        let mut lines = self.format_lines(total);
         let omitted_count = lines.len().saturating_sub(MAX_PRINTED_KINDS);
         lines.truncate(MAX_PRINTED_KINDS);
 
@@ -128,13 +137,12 @@ impl WarningKind {
         }
     }
 
-    fn format_line(&self, total: Option<u64>) -> String {
+    fn format_line(&self, total: u64) -> String {
         let text = self.text();
-        match (self.count, total) {
-            (1, _) => format!("({}) {text}", self.first_id),
-            (count, Some(total)) if count >= total => text,
-            (count, Some(total)) => format!("({count} of {total}) {text}"),
-            (count, None) => format!("(at least {count}) {text}"),
+        match self.count {
+            1 => format!("({}) {text}", self.first_id),
+            count if count >= total => text,
+            count => format!("({count} of {total}) {text}"),
         }
     }
 }
@@ -179,13 +187,14 @@ mod tests {
         )]));
 
         assert_eq!(
-            warnings.format_lines(Some(3)),
+            warnings.format_lines(3),
             [
                 "(2 of 3) They recur.",
                 "(b) It was requeued without its scope.",
             ]
         );
-        assert_eq!(warnings.format_lines(Some(2))[0], "They recur.");
+        assert_eq!(warnings.format_lines(2)[0], "They recur.");
+        assert_eq!(warnings.format_estimates(20.0)[0], "(about 40) They recur.");
         assert_eq!(warnings.to_json()[0]["count"], 2);
     }
 }

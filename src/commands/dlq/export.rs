@@ -22,7 +22,7 @@ use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters;
 use crate::store::service::dead_letters::copies::{self, CopyFormat, ExportCursor, write_csv_line};
-use crate::store::service::filters::verdict_filter::AdmittedCases;
+use crate::store::service::filters::verdict_filter::AdmittedRows;
 
 #[derive(Args, Clone, Debug)]
 #[command(
@@ -147,7 +147,7 @@ impl DlqExportArgs {
 struct ExportSource {
     filter: DeadLetterFilter,
     only_ids: Option<Vec<Uuid>>,
-    admitted: AdmittedCases,
+    admitted: AdmittedRows,
     format: CopyFormat,
 }
 

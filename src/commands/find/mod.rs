@@ -15,12 +15,13 @@ use serde_json::{Value, json};
 use self::group::HitGroup;
 use crate::base::duration::{self, format_exact};
 use crate::base::ids::parse_uuid;
+use crate::base::sentences::list_in_prose;
 use crate::base::time_input::parse_duration;
 use crate::changes::verbs::replay::predict_replays;
 use crate::domain::scope::ServiceScope;
 use crate::domain::text_search::ContentSearch;
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::suggest::{command, quote};
+use crate::invocation::suggest::{SuggestedCommand, command, quote};
 use crate::output::format::{Column, InService, ReportKind, ReportShape, Summary};
 use crate::reporting::answer::show_answer;
 use crate::session::context::Context;
@@ -121,7 +122,7 @@ impl ServiceResults {
 }
 
 impl FindArgs {
-    /// Searches failed messages first, then waiting ones, then the event store.
+    /// Lists failed messages first, then waiting ones, then stored events.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let query = ContentSearch::new(&self.text, self.tenant.clone()).ok_or_else(|| {
             Error::usage("the search text is empty")
@@ -217,22 +218,14 @@ impl FindArgs {
             }
         }
 
-        for place in SearchPlace::ALL {
+        let mut places = SearchPlace::ALL.to_vec();
+        places.retain(|&place| {
             let is_wanted =
                 self.places.is_empty() || self.places.contains(&SearchArea::for_place(place));
-            if !is_wanted || (place == SearchPlace::DeadLetters && !with_dead_letters) {
-                continue;
-            }
+            is_wanted && (place != SearchPlace::DeadLetters || with_dead_letters)
+        });
 
-            // A large table must not use up the time of those after it.
-            let now = Instant::now();
-            let place_deadline = if Some(&place) == SearchPlace::ALL.last() {
-                deadline
-            } else {
-                now + deadline.saturating_duration_since(now) / 2
-            };
-            let mut outcome = search(tx, place, query, place_deadline).await?;
-
+        for (place, mut outcome) in search(tx, &places, query, deadline).await? {
             let hits = std::mem::take(&mut outcome.hits);
             for group in group::group_hits(tx, place, hits).await? {
                 results.add(group);
@@ -318,8 +311,8 @@ impl FindArgs {
             screen::draw(query, &rows, &extents, layout)
         })?;
 
-        for extent in extents.iter().filter(|extent| !extent.complete) {
-            context.console.note(&self.incomplete_note(query, extent));
+        for note in self.explain_gaps(query, &extents) {
+            context.console.note(&note);
         }
 
         Ok(status)
@@ -332,8 +325,9 @@ impl FindArgs {
                 searched.push(json!({
                     "service": results.service,
                     "place": place.name(),
-                    "rows": outcome.searched_rows,
-                    "complete": outcome.is_complete,
+                    "rows": outcome.payloads.rows,
+                    "complete": outcome.whole.is_complete,
+                    "payloads_complete": outcome.payloads.is_complete,
                 }));
             }
         }
@@ -346,24 +340,50 @@ impl FindArgs {
         ])
     }
 
-    /// Explains why an area was not searched completely.
-    fn incomplete_note(&self, query: &ContentSearch, extent: &SearchExtent) -> String {
-        let rows = extent.area.plural();
-        if extent.reached_hit_limit {
-            return format!("More than {MAX_HITS} {rows} match. Only the newest are counted.");
+    /// Says what was not searched, and how to search it.
+    fn explain_gaps(&self, query: &ContentSearch, extents: &[SearchExtent]) -> Vec<String> {
+        let within = format_exact(self.within);
+        let mut notes = Vec::new();
+        let mut without_hops = Vec::new();
+
+        for extent in extents {
+            let rows = extent.area.plural();
+            match extent.gap {
+                None => {}
+                Some(SearchGap::Hops) => without_hops.push(extent.area),
+                Some(SearchGap::Rows) => notes.push(format!(
+                    "Not all {rows} could be searched within {within}. To search longer, run {}.",
+                    self.retry_command(query, &[extent.area])
+                )),
+                Some(SearchGap::FurtherHits) => notes.push(format!(
+                    "More than {MAX_HITS} {rows} match. Only the newest are counted."
+                )),
+            }
         }
 
+        if !without_hops.is_empty() {
+            let rows: Vec<&str> = without_hops.iter().map(|area| area.plural()).collect();
+            notes.push(format!(
+                "The payloads and errors of all {} were searched, but not all their hops, scopes \
+                 and metadata. To search those too, run {}.",
+                list_in_prose(&rows),
+                self.retry_command(query, &without_hops)
+            ));
+        }
+        notes
+    }
+
+    fn retry_command(&self, query: &ContentSearch, areas: &[SearchArea]) -> SuggestedCommand {
         let words: Vec<String> = self.text.iter().map(|word| quote(word)).collect();
         let text = words.join(" ");
         let tenant = follow_up::tenant_flag(query);
-        let area = extent.area.name();
-        let within = self.retry_timeout();
-        let retry = command!("find {text}{tenant} --in {area} --within {within}");
+        let places: String = areas
+            .iter()
+            .map(|area| format!(" --in {}", area.name()))
+            .collect();
 
-        format!(
-            "Not all {rows} could be searched within {}. To search longer, run {retry}.",
-            format_exact(self.within)
-        )
+        let within = self.retry_timeout();
+        command!("find {text}{tenant}{places} --within {within}")
     }
 
     /// The timeout to suggest for a retry.
@@ -400,27 +420,46 @@ async fn add_replay_outlooks(
 struct SearchExtent {
     area: SearchArea,
     rows: i64,
-    complete: bool,
-    /// Whether any search stopped early because it had [`MAX_HITS`] matches.
-    reached_hit_limit: bool,
+    gap: Option<SearchGap>,
+}
+
+/// What a search has left out. An area reports the most serious gap, which is the last here.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum SearchGap {
+    /// The hops, scopes and metadata of some rows.
+    Hops,
+    Rows,
+    /// The rows after the first [`MAX_HITS`] matches.
+    FurtherHits,
+}
+
+impl SearchGap {
+    fn of(outcome: &SearchOutcome) -> Option<Self> {
+        if outcome.whole.is_complete {
+            None
+        } else if outcome.reached_max_hits {
+            Some(Self::FurtherHits)
+        } else if outcome.payloads.is_complete {
+            Some(Self::Hops)
+        } else {
+            Some(Self::Rows)
+        }
+    }
 }
 
 fn search_extents(results: &[ServiceResults]) -> Vec<SearchExtent> {
     let mut extents: Vec<SearchExtent> = Vec::new();
     for (place, outcome) in results.iter().flat_map(|results| &results.searched) {
         let area = SearchArea::for_place(*place);
+        let rows = outcome.payloads.rows;
+        let gap = SearchGap::of(outcome);
+
         match extents.iter_mut().find(|extent| extent.area == area) {
             Some(extent) => {
-                extent.rows += outcome.searched_rows;
-                extent.complete &= outcome.is_complete;
-                extent.reached_hit_limit |= outcome.reached_max_hits;
+                extent.rows += rows;
+                extent.gap = extent.gap.max(gap);
             }
-            None => extents.push(SearchExtent {
-                area,
-                rows: outcome.searched_rows,
-                complete: outcome.is_complete,
-                reached_hit_limit: outcome.reached_max_hits,
-            }),
+            None => extents.push(SearchExtent { area, rows, gap }),
         }
     }
     extents
@@ -506,8 +545,9 @@ pub static KIND: ReportKind<InService<SearchLine>> = ReportKind {
         ("within", "the search timeout"),
         (
             "searched",
-            "the sources searched, in order, with the number of rows examined and whether the \
-             search was complete; empty if the ID was found through an index",
+            "the sources searched, each with `rows` (how many were examined), `payloads_complete` \
+             (whether all payloads and errors were searched) and `complete` (whether everything \
+             was); empty if the ID was found through an index",
         ),
     ],
 };

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::follow_up::FollowUp;
 use super::group::{GroupKind, HitGroup, HitState, MatchedField};
-use super::{SearchExtent, SearchLine};
+use super::{SearchExtent, SearchGap, SearchLine};
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
@@ -129,7 +129,8 @@ pub(super) fn abbreviate_ids(console: &mut Console, group: &HitGroup) {
 
 fn headline(query: &ContentSearch, lines: &[Line], extents: &[SearchExtent]) -> String {
     let text = query.phrase.text();
-    let is_complete = extents.iter().all(|extent| extent.complete);
+    let gap = extents.iter().filter_map(|extent| extent.gap).max();
+    let is_complete = gap.is_none();
     let count: usize = lines.iter().map(|line| line.group.hits().len()).sum();
     let messages = counted(count, "message", "messages");
 
@@ -139,15 +140,17 @@ fn headline(query: &ContentSearch, lines: &[Line], extents: &[SearchExtent]) -> 
         [] | [_] => String::new(),
         many => format!(" ({} tenants)", many.len()),
     };
+    let of_tenant = match query.tenant.as_deref() {
+        Some(tenant) if tenant != text => format!(" of tenant {tenant}"),
+        _ => String::new(),
+    };
     let is_id = lines.iter().all(|line| line.group.found_in() == "id");
 
     match lines.first() {
-        None if is_complete => match query.tenant.as_deref() {
-            Some(tenant) if tenant != text => {
-                format!("No messages of tenant {tenant} contain \"{text}\".")
-            }
-            _ => format!("No messages contain \"{text}\"."),
-        },
+        None if is_complete => format!("No messages{of_tenant} contain \"{text}\"."),
+        None if gap == Some(SearchGap::Hops) => {
+            format!("\"{text}\" is not in any payload or error{of_tenant}, but may be in the hops.")
+        }
         None => format!("\"{text}\" was not found, but the search is incomplete."),
         Some(first) if count == 0 => format!("{text} is {}.", describe_object(&first.group)),
         Some(_) if is_id => format!("{text}{tenant} is the id of {messages}."),

@@ -55,12 +55,12 @@ const CODE_INTRODUCTIONS: [&str; 7] = [
 ];
 
 /// The prefixes of the error codes of Microsoft Entra, Microsoft's token library and Oracle.
-const CODE_PREFIXES: [&str; 3] = ["AADSTS", "IDX", "ORA-"];
+pub(super) const CODE_PREFIXES: [&str; 3] = ["AADSTS", "IDX", "ORA-"];
 /// The longest error code, which is an HRESULT such as `0x80131904`.
 const MAX_CODE_LENGTH: usize = 10;
 const MAX_NAME_LENGTH: usize = 200;
 /// A name with more digits than this contains a number, like a partition or a temporary queue.
-const MAX_DIGITS_IN_NAME: usize = 2;
+pub(super) const MAX_DIGITS_IN_NAME: usize = 2;
 
 /// How System.Text.Json and Json.NET introduce the path of a value.
 const PATH_INTRODUCTIONS: [&str; 2] = ["Path: $", "Path '"];

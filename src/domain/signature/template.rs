@@ -7,12 +7,12 @@
 
 use std::collections::BTreeMap;
 
-use super::identifiers::introduces_code;
+use super::identifiers::{CODE_PREFIXES, MAX_DIGITS_IN_NAME, introduces_code};
+use super::version_1::RELEASED_CHARS_READ;
 use super::{ErrorSignature, signature};
+use crate::base::text::first_chars;
+use crate::domain::error_text::{MAX_CHARS_READ, last_error};
 
-/// Only this many bytes are blanked, because a text may be cut off after as many characters, even
-/// within an id.
-const MAX_BLANKED_BYTES: usize = super::version_1::RELEASED_CHARS_READ;
 /// How much of the text before a number is examined.
 const LOOKBEHIND_BYTES: usize = 32;
 const BLANK_UUID: &str = "00000000-0000-0000-0000-000000000000";
@@ -70,29 +70,43 @@ impl SignatureCache {
     }
 }
 
-/// Replaces the numbers and UUIDs that no rule reads with zeros.
+/// Replaces the numbers and UUIDs that no rule reads with zeros. The length stays the same.
+fn to_template(text: &str) -> String {
+    // A reader that truncates the text may stop within an id.
+    let cuts = [RELEASED_CHARS_READ, MAX_CHARS_READ].map(|count| first_chars(text, count).len());
+
+    // An inbox error has its values twice, and the second copy follows the frames of the first.
+    let (before, last) = text.split_at(text.len() - last_error(text).len());
+    let mut template = String::with_capacity(text.len());
+    for part in [before, last] {
+        let cuts = cuts.map(|cut| cut.saturating_sub(template.len()));
+        let message = blank_message(part, cuts);
+        template.extend([&message, &part[message.len()..]]);
+    }
+    template
+}
+
+/// Returns the first lines of an error with zeros for their values.
 ///
 /// It stops at the first line that may be a frame, because digits in the name of a method matter,
-/// and at the first line with JSON, which may contain an error code.
-fn to_template(text: &str) -> String {
-    let mut template = String::with_capacity(text.len());
-    for line in text.split_inclusive('\n') {
+/// at the first line with JSON, which may contain an error code, and at one that has a cut.
+fn blank_message(error: &str, cuts: [usize; 2]) -> String {
+    let mut message = String::new();
+    for line in error.split_inclusive('\n') {
         let may_be_frame = line.starts_with(char::is_whitespace) && !line.starts_with(" ---> ");
-        if may_be_frame || line.contains('{') || template.len() + line.len() > MAX_BLANKED_BYTES {
+        let interior = message.len() + 1..message.len() + line.len();
+        if may_be_frame || line.contains('{') || cuts.iter().any(|cut| interior.contains(cut)) {
             break;
         }
 
         for word in line.split_inclusive(' ') {
-            push_blanked(word, &mut template);
+            push_blanked(word, &mut message);
         }
     }
-
-    template.push_str(&text[template.len()..]);
-    template
+    message
 }
 
-/// Appends a word, with zeros for its value if it is like `12`, `(12),` or `order='12'`. The length
-/// stays the same.
+/// Appends a word, with zeros for its value if it is like `12`, `(12),`, `order='12'` or `SO-123`.
 fn push_blanked(word: &str, template: &mut String) {
     let Some(last_digit) = word.as_bytes().iter().rposition(u8::is_ascii_digit) else {
         template.push_str(word);
@@ -102,18 +116,46 @@ fn push_blanked(word: &str, template: &mut String) {
     let after_key = word[..last_digit]
         .rsplit_once('=')
         .map_or(word, |(key, _)| &word[key.len() + 1..]);
-    let rest = after_key.trim_start_matches(['(', '[', '\'', '"', '#']);
+    let rest = skip_label(after_key.trim_start_matches(['(', '[', '\'', '"', '#']));
     let value = rest.trim_end_matches([')', ']', '\'', '"', '.', ',', ':', ';', ' ', '\r', '\n']);
 
     template.push_str(&word[..word.len() - rest.len()]);
     if value.bytes().all(|byte| byte.is_ascii_digit()) && !may_identify_cause(template, value) {
-        template.push_str(&"0".repeat(value.len()));
-    } else if value.len() == BLANK_UUID.len() && uuid::Uuid::try_parse(value).is_ok() {
+        template.extend(std::iter::repeat_n('0', value.len()));
+    } else if is_uuid(value) {
         template.push_str(BLANK_UUID);
     } else {
         template.push_str(value);
     }
     template.push_str(&rest[value.len()..]);
+}
+
+/// Skips the letters before a value, as in `SO-4711` or `Reference:` followed by an id.
+fn skip_label(word: &str) -> &str {
+    let after_letters = word.trim_start_matches(|c: char| c.is_ascii_alphabetic());
+    let Some(value) = after_letters.strip_prefix(['-', ':']) else {
+        return word;
+    };
+
+    let label = &word[..word.len() - value.len()];
+    let digit_count = value.bytes().take_while(u8::is_ascii_digit).count();
+    let is_value = digit_count > MAX_DIGITS_IN_NAME || starts_with_uuid(value);
+    let is_code = CODE_PREFIXES.iter().any(|prefix| label.ends_with(prefix));
+
+    // The first group of a UUID may consist only of letters.
+    if is_value && label.len() > 1 && !is_code && !starts_with_uuid(word) {
+        value
+    } else {
+        word
+    }
+}
+
+fn is_uuid(text: &str) -> bool {
+    text.len() == BLANK_UUID.len() && uuid::Uuid::try_parse(text).is_ok()
+}
+
+fn starts_with_uuid(text: &str) -> bool {
+    text.get(..BLANK_UUID.len()).is_some_and(is_uuid)
 }
 
 /// Whether a number that follows the text `before` may be a status, a SQLSTATE or an error code.
@@ -124,8 +166,8 @@ fn may_identify_cause(before: &str, number: &str) -> bool {
     let line = before.rsplit('\n').next().unwrap_or_default();
     let words = line.trim_end_matches(|c: char| !c.is_alphabetic());
     let starts_line = !words.trim_start().contains(' ');
-    let follows_punctuation = line.trim_end().len() > words.len();
-    let may_be_sqlstate = number.len() == 5 && follows_punctuation;
+    let punctuation = line[words.len()..].trim_end();
+    let may_be_sqlstate = number.len() == 5 && !matches!(punctuation, "" | "-");
 
     let recent = &words[words.floor_char_boundary(words.len().saturating_sub(LOOKBEHIND_BYTES))..];
     may_be_status || starts_line || may_be_sqlstate || introduces_code(&recent.to_ascii_lowercase())
@@ -155,6 +197,17 @@ mod tests {
     }
 
     #[test]
+    fn inbox_errors_that_differ_in_labelled_values_share_a_template() {
+        let template = |n: u128| {
+            let id = uuid::Uuid::from_u128(n << 110 | n);
+            let frames = "\n   at A.B()".repeat(400);
+            let error = format!("A.BException: no order SO-{n}. Reference:{id}{frames}");
+            to_template(&format!("{error}, last error: {error}"))
+        };
+        assert_eq!(template(12345), template(98765));
+    }
+
+    #[test]
     fn numbers_that_matter_are_kept() {
         for text in [
             "status 404",
@@ -162,6 +215,8 @@ mod tests {
             "Npgsql.PostgresException: 23505: x",
             "23505: x",
             "Error code: 50009",
+            "the server said ORA-12541",
+            "it violates the constraint 'fk-12'",
             "Gateway error code:\n1001",
             "Gateway error\ncode 1001",
             r#"refused: {"code": 4711}"#,
@@ -195,7 +250,8 @@ mod tests {
                              |(Inner Exception #|(内部例外 \
                              |error code|error\ncode|errno:\n|hresult - |Error Number:|{\"code\":|}|constraint \"|Path: $.|IDX\
                              |One or more errors occurred. (|for Erika Muster|Detail=\"\
-                             |: |:|.|,|-|/|=|(|)|'|\"|„|“|キー|://|@|0x|db|ms";
+                             |: |:|.|,|-|/|=|(|)|'|\"|„|“|キー|://|@|0x|db|ms\
+                             | for SO-|ORA-| with Reference:|SqlState:|column 'a-|host:";
 
     fn error_text() -> impl Strategy<Value = String> {
         let number = prop_oneof![

@@ -14,7 +14,6 @@ use super::tone::Tone;
 use crate::base::duration;
 use crate::base::instant::Instant;
 use crate::base::text::truncate_width;
-use crate::domain::signature::{ErrorGroupKey, GroupSelector};
 use crate::error::{Error, Result};
 use crate::invocation::short_ids::IdAbbreviations;
 
@@ -130,15 +129,6 @@ impl Layout {
     /// Whether to draw the screen that is designed for people, rather than the fields of a report.
     pub fn shows_screen(&self) -> bool {
         self.is_human_readable() && !self.shows_fields()
-    }
-
-    /// The form in which a group of errors is printed.
-    pub fn group(&self, key: ErrorGroupKey) -> GroupSelector {
-        if self.ids.is_enabled() {
-            GroupSelector::short(key)
-        } else {
-            GroupSelector::Whole(key)
-        }
     }
 
     /// Formats the time of an event: `5m 10s ago`.

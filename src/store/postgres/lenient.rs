@@ -3,6 +3,7 @@
 //!
 //! These decoders lose information. Never write their results back.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde_json::value::RawValue;
@@ -35,7 +36,9 @@ impl Decode<'_, Postgres> for LossyText {
         if value.is_null() {
             return Ok(Self(None));
         }
-        let text = String::from_utf8_lossy(value.as_bytes()?);
+        // The strict check is much faster.
+        let bytes = value.as_bytes()?;
+        let text = str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Cow::from);
         Ok(Self(Some(text.into_owned())))
     }
 }

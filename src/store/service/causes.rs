@@ -16,7 +16,7 @@ use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 use crate::store::service::filters::verdict_filter::{
-    self, AdmittedCases, VerdictCounting, VerdictCounts,
+    self, AdmittedRows, VerdictCounting, VerdictCounts,
 };
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, SCOPED, on_work_rows};
@@ -59,11 +59,11 @@ pub async fn find(
         CauseFilter::DeadLetters(filter) => filters::bind_dead_letter_filter(
             DEAD_LETTER_CAUSES,
             &filter,
-            &AdmittedCases::ANY,
+            &AdmittedRows::ANY,
             FilterContext::from_tx(tx),
         ),
         CauseFilter::WorkRows(filter) => {
-            filters::bind_work_filter(WORK_ROW_CAUSES, &filter, &AdmittedCases::ANY, tx.now())
+            filters::bind_work_filter(WORK_ROW_CAUSES, &filter, &AdmittedRows::ANY, tx.now())
         }
     };
     let with_tenants = matches!(detail, CauseDetail::Full(_));
@@ -108,7 +108,7 @@ async fn count_verdicts(
     let counting = VerdictCounting::Exact;
     let (_, verdicts) = match CauseFilter::new(messages, Arc::clone(judge), tx.now()) {
         CauseFilter::DeadLetters(filter) => {
-            verdict_filter::judge_dead_letters(tx, &filter, counting, |_, _, _| {}).await?
+            verdict_filter::judge_dead_letters(tx, &filter, counting, |_, _| {}).await?
         }
         CauseFilter::WorkRows(filter) => {
             verdict_filter::judge_work_rows(tx, &filter, counting).await?

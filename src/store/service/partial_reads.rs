@@ -6,7 +6,7 @@
 
 use uuid::Uuid;
 
-use super::filters::verdict_filter::AdmittedCases;
+use super::filters::verdict_filter::AdmittedRows;
 use super::filters::{self, FilterContext};
 use super::fragments::FILTERED_DEAD_LETTERS;
 use crate::domain::filter::DeadLetterFilter;
@@ -208,7 +208,7 @@ async fn stop_after(
     let query = filters::bind_dead_letter_filter(
         DEAD_LETTERS,
         &cheap_filter,
-        &AdmittedCases::ANY,
+        &AdmittedRows::ANY,
         FilterContext::from_tx(tx),
     )
     .bind(row_limit)

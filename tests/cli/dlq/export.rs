@@ -9,6 +9,7 @@ use uuid::Uuid;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 use crate::{on_eras, on_two_eras};
@@ -302,4 +303,23 @@ async fn an_export_needs_one_service_and_a_lossless_format(db: TestDatabase) {
     add_billing_service(&db).await;
     export(&db, &[]).expect_status(2);
     export(&db, &["--schema", "orders_svc"]).expect_status(0);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn an_export_of_a_large_group_has_every_member() {
+    let db = TestDatabase::new(Era::D).await;
+    db.insert(DeadLetter::outbox()).await;
+    db.execute(
+        "ALTER TABLE wh_dead_letters DISABLE TRIGGER USER;
+         INSERT INTO wh_dead_letters
+         SELECT copy.*
+         FROM wh_dead_letters AS d, generate_series(1, 21000),
+              jsonb_populate_record(d, jsonb_build_object(
+                  'dead_letter_id', md5(generate_series::text)::uuid, 'error_text', null)) AS copy",
+    )
+    .await;
+
+    let output = export(&db, &["--group", "none"]).expect_status(0);
+    assert_eq!(output.stdout.lines().count(), 21_000);
 }

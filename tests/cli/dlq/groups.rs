@@ -437,3 +437,34 @@ async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
     );
     Screens::new().add(&Whizbang::new(&db).args(["dlq", "groups"]).run());
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole() {
+    let db = TestDatabase::new(Era::D).await;
+    db.insert(DeadLetter::outbox()).await;
+    db.execute(
+        r"ALTER TABLE wh_dead_letters SET (autovacuum_enabled = false), DISABLE TRIGGER USER;
+          INSERT INTO wh_dead_letters
+          SELECT copy.*
+          FROM wh_dead_letters AS d, generate_series(1, 4500) AS n,
+               concat((ARRAY['System.TimeoutException', 'Shop.StockException'])[1 + n % 2],
+                      ': the order SO-', n, ' failed', E'\n   at Shop.Receptor', n % 3, '.Run()',
+                      repeat(E'\n   at Whizbang.Stage.InvokeAsync()', 100)) AS error,
+               jsonb_populate_record(d, jsonb_build_object(
+                   'dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid(),
+                   'dead_lettered_at', now() - n * interval '1 s',
+                   'error_text', error || ', last error: ' || error)) AS copy",
+    )
+    .await;
+
+    // Without statistics, the table counts as too small to look for common stacks.
+    let groups = fetch_groups(&db, &[]);
+    assert_eq!(groups.len(), 7);
+
+    db.execute("ANALYZE wh_dead_letters").await;
+    assert_eq!(fetch_groups(&db, &[]), groups);
+
+    let signature = groups[0]["signature"].as_str().unwrap();
+    assert_eq!(fetch_groups(&db, &["--group", signature]), groups[..1]);
+}

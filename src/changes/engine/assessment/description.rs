@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
+use super::expected::{ExpectedCounts, scale_to_total};
 use crate::base::message_type::MessageType;
 use crate::changes::report::MAX_LISTED_ITEMS;
 use crate::domain::cause::CountsByValue;
@@ -20,11 +21,13 @@ use crate::store::service::messages::subjects::{self, ItemSubject};
 /// How many rows are read in full. In a larger change, each stands for those that have its type and
 /// error.
 const MAX_DESCRIBED_ROWS: usize = 200;
+/// How many rows of a cause a sample needs in order to stand for the others.
+const MIN_REPRESENTATIVE_ROWS: usize = 50;
 
 /// What a change would do with an item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ItemProspect {
-    /// It would be changed, or has not been judged.
+    /// It would be changed.
     Ready,
     /// It would be changed if the operator accepts a risk.
     AtRisk,
@@ -37,7 +40,8 @@ pub enum ItemProspect {
 pub(super) struct AssessedRow {
     pub requested_id: Uuid,
     pub row: ItemRow,
-    pub prospect: ItemProspect,
+    /// `None` if the item has not been judged.
+    pub prospect: Option<ItemProspect>,
 }
 
 #[derive(Debug, Default)]
@@ -45,6 +49,8 @@ pub struct ChangeDescription {
     /// The subjects of all items by their requested ids, if they are few.
     pub subjects: BTreeMap<String, ItemSubject>,
     cases: Vec<ItemCase>,
+    /// The items that would be changed, by the cause of their error if that is known.
+    causes: BTreeMap<Option<ErrorCause>, u64>,
 }
 
 /// Items that have the same type, error and prospect.
@@ -53,7 +59,7 @@ struct ItemCase {
     /// `None` for the rarest cases of a change that has very many.
     subject: Option<ItemSubject>,
     prospect: ItemProspect,
-    count: i64,
+    count: u64,
 }
 
 impl ChangeDescription {
@@ -62,17 +68,19 @@ impl ChangeDescription {
         items: &[AssessedRow],
         judge: Option<&Judge>,
     ) -> Result<Self> {
-        let prospects: BTreeMap<ItemRow, ItemProspect> = items
+        // The skipped items of a sample stand for others that are like them.
+        let is_sample = items.iter().any(|item| item.prospect.is_none());
+        let prospects: BTreeMap<ItemRow, Option<ItemProspect>> = items
             .iter()
-            .filter(|item| item.prospect != ItemProspect::Skipped)
+            .filter(|item| is_sample || item.prospect != Some(ItemProspect::Skipped))
             .map(|item| (item.row, item.prospect))
             .collect();
-        let changed = Vec::from_iter(prospects.keys().copied());
+        let rows = Vec::from_iter(prospects.keys().copied());
 
-        let groups = if changed.len() <= MAX_DESCRIBED_ROWS {
-            changed.into_iter().map(|row| vec![row]).collect()
+        let groups = if rows.len() <= MAX_DESCRIBED_ROWS {
+            rows.into_iter().map(|row| vec![row]).collect()
         } else {
-            bulk::group_alike(tx, &changed).await?
+            bulk::group_alike(tx, &rows).await?
         };
         let listed = if items.len() <= MAX_LISTED_ITEMS {
             items
@@ -92,12 +100,12 @@ impl ChangeDescription {
                 description.subjects.insert(id, subject.clone());
             }
         }
+        let mut rows_by_cause: BTreeMap<Option<ErrorCause>, Vec<ItemRow>> = BTreeMap::new();
         for group in groups {
-            let mut counts = CountsByValue::default();
-            for row in &group {
-                counts.add(prospects.get(row).copied(), 1);
-            }
-            for (prospect, count) in counts.most_frequent_first() {
+            let cause = subjects.get(&group[0]).and_then(|subject| subject.cause);
+            rows_by_cause.entry(cause).or_default().extend(&group);
+
+            for (prospect, count) in count_prospects(&group, &prospects) {
                 description.cases.push(ItemCase {
                     subject: subjects.get(&group[0]).cloned(),
                     prospect,
@@ -105,7 +113,29 @@ impl ChangeDescription {
                 });
             }
         }
+        for (cause, rows) in rows_by_cause {
+            let count = count_possible_changes(&rows, &prospects);
+            description
+                .causes
+                .extend((count > 0).then_some((cause, count)));
+        }
         Ok(description)
+    }
+
+    /// Makes the estimates for the kinds of items add up to those for the whole change.
+    pub(super) fn scale_to(&mut self, expected: ExpectedCounts) {
+        for prospect in [
+            ItemProspect::Ready,
+            ItemProspect::AtRisk,
+            ItemProspect::BehindRisk,
+        ] {
+            let cases = self.cases.iter_mut();
+            let counts = cases
+                .filter(|case| case.prospect == prospect)
+                .map(|case| &mut case.count);
+            scale_to_total(counts.collect(), expected.of(prospect));
+        }
+        self.cases.retain(|case| case.count > 0);
     }
 
     /// Counts the items by a property, the most frequent first.
@@ -117,7 +147,7 @@ impl ChangeDescription {
         for case in &self.cases {
             let subject = case.subject.as_ref();
             let value = subject.and_then(|subject| property(subject, case.prospect));
-            counts.add(value, case.count);
+            counts.add(value, case.count.cast_signed());
         }
         counts.most_frequent_first()
     }
@@ -157,7 +187,16 @@ impl ChangeDescription {
     }
 
     pub fn cause_counts(&self) -> Vec<(ErrorCause, i64)> {
-        self.count_by(|subject, _| subject.cause)
+        let mut counts = CountsByValue::default();
+        for (&cause, count) in &self.causes {
+            counts.add(cause, count.cast_signed());
+        }
+        counts.most_frequent_first()
+    }
+
+    /// The total of [`cause_counts`](Self::cause_counts), and of the items without a known cause.
+    pub fn cause_total(&self) -> u64 {
+        self.causes.values().sum()
     }
 
     /// How many items have rows, but are missing from the counts because their errors are rare.
@@ -165,11 +204,48 @@ impl ChangeDescription {
         let undescribed = self.cases.iter().filter(|case| case.subject.is_none());
         let is_any_described = self.cases.iter().any(|case| case.subject.is_some());
         if is_any_described {
-            undescribed.map(|case| case.count).sum()
+            undescribed.map(|case| case.count.cast_signed()).sum()
         } else {
             0
         }
     }
+}
+
+/// Counts the rows of a group that would be changed, by prospect.
+///
+/// The judged rows stand for the others. If there are none, the whole group counts as ready.
+fn count_prospects(
+    group: &[ItemRow],
+    prospects: &BTreeMap<ItemRow, Option<ItemProspect>>,
+) -> BTreeMap<ItemProspect, u64> {
+    let mut counts = BTreeMap::new();
+    for prospect in group.iter().filter_map(|row| *prospects.get(row)?) {
+        *counts.entry(prospect).or_default() += 1;
+    }
+    if counts.is_empty() {
+        counts.insert(ItemProspect::Ready, 1);
+    }
+
+    scale_to_total(counts.values_mut().collect(), group.len() as u64);
+    counts.remove(&ItemProspect::Skipped);
+    counts
+}
+
+/// Counts the rows of one cause that would be changed. A sample says too little about a rare cause,
+/// which must not go unmentioned, so all its rows count unless they are known to be skipped.
+fn count_possible_changes(
+    rows: &[ItemRow],
+    prospects: &BTreeMap<ItemRow, Option<ItemProspect>>,
+) -> u64 {
+    let judged: Vec<ItemProspect> = rows.iter().filter_map(|row| *prospects.get(row)?).collect();
+    if judged.len() >= MIN_REPRESENTATIVE_ROWS {
+        return count_prospects(rows, prospects).values().sum();
+    }
+
+    let skipped = judged
+        .iter()
+        .filter(|&&prospect| prospect == ItemProspect::Skipped);
+    (rows.len() - skipped.count()) as u64
 }
 
 /// The headline of an item's error without its namespace, if there is an error.

@@ -3,15 +3,16 @@
 //!
 //! The *members* of a change are all its selected items. To *judge* a member is to plan it
 //! individually and predict its outcome, which is too slow to do for every member of a large
-//! change.
+//! change. Such a change is estimated from a sample.
 
 mod description;
+mod expected;
 mod groups;
 mod offer;
 mod remaining;
 mod skips;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -31,14 +32,15 @@ use crate::changes::report::warnings::ItemWarnings;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemRow, PlannedItem};
 use crate::domain::judgement::Judge;
 use crate::domain::objection::{Objection, Warning};
+use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::output::terminal::ProgressIndicator;
 use crate::settings::Settings;
-use crate::store::operator::bulk::{self, MemberList};
+use crate::store::operator::bulk::{self, MemberClaim, MemberList};
 use crate::store::{AuditedTx, ReadTx};
 
-/// The timeout for judging items. After that, counts are reported as "at least".
-const JUDGING_TIMEOUT: Duration = Duration::from_secs(3);
+/// If judging all members would take longer than this, only a sample is judged.
+const MAX_JUDGING_TIME: Duration = Duration::from_secs(3);
 /// How many items are judged at once.
 const BATCH_SIZE: usize = 500;
 
@@ -48,9 +50,12 @@ pub struct Assessment {
     pub member_count: u64,
     /// How many members were judged individually.
     pub judged_count: u64,
+    /// Whether the sample has only the beginnings of long streams. What keeps one member out keeps
+    /// out the rest of its stream, so the estimate may then be far too high.
+    pub has_unjudged_stream_ends: bool,
     /// The predicted outcomes of all named ids, or of the first batch of a filter's matches.
     pub items: Vec<ItemOutcome>,
-    /// All judged items that would not be changed.
+    /// The items that would not be changed, if all were judged.
     pub refused_ids: Vec<Uuid>,
     forecast: ForecastState,
     /// The rows of the items, for the description.
@@ -130,6 +135,12 @@ pub(super) async fn resolve_options(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) 
     Ok(())
 }
 
+fn batches(claims: &[MemberClaim]) -> impl Iterator<Item = (Option<WorkTable>, &[Uuid])> {
+    claims
+        .iter()
+        .flat_map(|claim| claim.ids.chunks(BATCH_SIZE).map(|ids| (claim.table, ids)))
+}
+
 impl Assessment {
     fn new(member_count: u64, will_prompt: bool) -> Self {
         Self {
@@ -187,7 +198,7 @@ impl Assessment {
         Ok(assessment)
     }
 
-    /// Judges as many members as the timeout allows. `canary_size` of them run first.
+    /// Judges the members, or a sample if there are too many. `canary_size` of them run first.
     pub(super) async fn for_members(
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
@@ -196,13 +207,8 @@ impl Assessment {
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<Self> {
-        let mut assessment = Self {
-            canary_size,
-            ..Self::new(members.count(), options.will_prompt)
-        };
-        assessment
-            .judge_members(tx, members, verb, options, progress)
-            .await?;
+        let mut assessment = Self::judge_members(tx, members, verb, options, progress).await?;
+        assessment.canary_size = canary_size;
         assessment
             .add_detail(tx, verb.action(), members, &options.detail)
             .await?;
@@ -237,51 +243,88 @@ impl Assessment {
             AssessmentDetail::Nothing => Ok(()),
             AssessmentDetail::PlanGroups => self.group_members(tx, action, members).await,
             AssessmentDetail::Description(judge) => {
-                let rows = members.claims.iter().flat_map(|claim| {
-                    let table = claim.table;
-                    claim.ids.iter().map(move |&id| ItemRow { table, id })
-                });
-                let unjudged = rows.skip(self.judged_count as usize);
-                self.rows.extend(unjudged.map(|row| AssessedRow {
-                    requested_id: row.id,
-                    row,
-                    prospect: ItemProspect::Ready,
-                }));
+                self.add_unjudged_rows(members);
                 self.describe(tx, judge.as_deref()).await
             }
         }
     }
 
+    fn add_unjudged_rows(&mut self, members: &MemberList) {
+        if self.is_fully_judged() {
+            return;
+        }
+
+        let judged: BTreeSet<Uuid> = self.rows.iter().map(|item| item.requested_id).collect();
+        for claim in &members.claims {
+            let table = claim.table;
+            let unjudged = claim.ids.iter().filter(|id| !judged.contains(id));
+            self.rows.extend(unjudged.map(|&id| AssessedRow {
+                requested_id: id,
+                row: ItemRow { table, id },
+                prospect: None,
+            }));
+        }
+    }
+
     async fn describe(&mut self, tx: &mut ReadTx<'_>, judge: Option<&Judge>) -> Result<()> {
-        self.description = ChangeDescription::read(tx, &self.rows, judge).await?;
+        let mut description = ChangeDescription::read(tx, &self.rows, judge).await?;
+        if self.is_estimated() {
+            description.scale_to(self.expected_counts());
+        }
+        self.description = description;
         Ok(())
     }
 
-    /// Judges the members in batches, until the timeout.
+    /// Judges all members, or starts again with a sample once it is clear that they take too long.
     async fn judge_members(
-        &mut self,
         tx: &mut ReadTx<'_>,
         members: &MemberList,
         verb: &dyn AnyVerb,
         options: &JudgeOptions<'_>,
         progress: &ProgressIndicator,
-    ) -> Result<()> {
-        progress.begin(self.member_count);
-
+    ) -> Result<Self> {
+        progress.begin(members.count());
         let started_at = Instant::now();
-        for claim in &members.claims {
-            for ids in claim.ids.chunks(BATCH_SIZE) {
-                if started_at.elapsed() > JUDGING_TIMEOUT {
-                    return Ok(());
-                }
 
-                let forecast = verb
-                    .forecast(tx, ids, claim.table, options.terms(), &self.forecast)
-                    .await?;
-                self.judge_batch(forecast, options, BATCH_SIZE);
-                progress.set_position(self.judged_count);
+        let mut all = Self::new(members.count(), options.will_prompt);
+        for batch in batches(&members.claims) {
+            if !members.sample.is_empty() && all.would_take_too_long(started_at.elapsed()) {
+                break;
             }
+            all.forecast_batch(tx, verb, batch, options).await?;
+            progress.set_position(all.judged_count);
         }
+        if all.is_fully_judged() {
+            return Ok(all);
+        }
+
+        let mut sample = Self::new(members.count(), options.will_prompt);
+        for batch in batches(&members.sample) {
+            sample.forecast_batch(tx, verb, batch, options).await?;
+        }
+        // A refusal may be due to a member outside the sample, so the change checks these again.
+        sample.refused_ids.clear();
+        sample.has_unjudged_stream_ends = members.has_long_streams;
+        Ok(sample)
+    }
+
+    fn would_take_too_long(&self, elapsed: Duration) -> bool {
+        self.judged_count > 0
+            && elapsed.mul_f64(self.member_count as f64 / self.judged_count as f64)
+                > MAX_JUDGING_TIME
+    }
+
+    async fn forecast_batch(
+        &mut self,
+        tx: &mut ReadTx<'_>,
+        verb: &dyn AnyVerb,
+        (table, ids): (Option<WorkTable>, &[Uuid]),
+        options: &JudgeOptions<'_>,
+    ) -> Result<()> {
+        let forecast = verb
+            .forecast(tx, ids, table, options.terms(), &self.forecast)
+            .await?;
+        self.judge_batch(forecast, options, BATCH_SIZE);
         Ok(())
     }
 
@@ -326,7 +369,7 @@ impl Assessment {
                 self.rows.push(AssessedRow {
                     requested_id: item.requested_id,
                     row,
-                    prospect,
+                    prospect: Some(prospect),
                 });
             }
             if self.items.len() < max_outcomes {
@@ -416,9 +459,14 @@ impl Assessment {
 
     /// Lists the warnings, the most frequent first.
     pub fn warning_lines(&self, max_lines: usize) -> Vec<String> {
-        let total = self.is_fully_judged().then(|| self.ready_if_confirmed());
+        let of_items = if self.is_estimated() {
+            let scale = self.member_count as f64 / self.judged_count as f64;
+            self.warnings.format_estimates(scale)
+        } else {
+            self.warnings.format_lines(self.ready_if_confirmed())
+        };
         let common = self.common_warnings.iter().map(|(text, _)| text.clone());
-        let mut lines: Vec<String> = common.chain(self.warnings.format_lines(total)).collect();
+        let mut lines: Vec<String> = common.chain(of_items).collect();
 
         if lines.len() > max_lines {
             let omitted_count = lines.drain(max_lines - 1..).count();
@@ -456,6 +504,7 @@ impl Assessment {
     pub fn requirements(&self) -> RunRequirements {
         RunRequirements {
             ready_count: self.ready_if_confirmed(),
+            is_partial: !self.is_fully_judged(),
             ..self.requirements.clone()
         }
     }

@@ -85,12 +85,27 @@ impl SkipReasons {
 
     /// Lists the reasons, the most frequent first.
     pub fn list(&self) -> Vec<SkipReason> {
+        self.list_with(|items, about_many| match items.count {
+            1 => vec![items.about_one.to_string()],
+            _ => items.describe_many(about_many),
+        })
+    }
+
+    /// Like [`list`](Self::list), for a sample in which each item stands for many.
+    pub(super) fn list_for_sample(&self) -> Vec<SkipReason> {
+        self.list_with(SkippedItems::describe_many)
+    }
+
+    fn list_with(
+        &self,
+        describe: impl Fn(&SkippedItems, &[String]) -> Vec<String>,
+    ) -> Vec<SkipReason> {
         let mut reasons: Vec<SkipReason> = self
             .groups
             .iter()
             .map(|(about_many, items)| SkipReason {
                 count: items.count,
-                sentences: items.describe(about_many),
+                sentences: describe(items, about_many),
             })
             .collect();
         reasons.sort_by_key(|reason| Reverse(reason.count));
@@ -99,11 +114,7 @@ impl SkipReasons {
 }
 
 impl SkippedItems {
-    fn describe(&self, about_many: &[String]) -> Vec<String> {
-        if self.count == 1 {
-            return vec![self.about_one.to_string()];
-        }
-
+    fn describe_many(&self, about_many: &[String]) -> Vec<String> {
         let with_flags = about_many.iter().zip(&self.flags);
         let details = self.needs_details.then(|| self.about_one.to_string());
         with_flags

@@ -7,6 +7,7 @@ use crate::domain::error_text::brief_headline;
 use crate::domain::signature::{ErrorGroupKey, GroupSelector};
 use crate::output::format::{Cell, Column, Field, InService, Layout, Tone, short_type};
 use crate::reporting::columns::{ERROR, TO_DECIDE, decision_count_cell};
+use crate::reporting::error_cells::group_selector;
 use crate::store::service::dead_letters::groups::SignatureGroup;
 
 /// The choices that depend on all lines of the table.
@@ -20,7 +21,7 @@ pub(super) struct TableStyle {
 impl TableStyle {
     pub fn choose(layout: &Layout, rows: &mut [InService<ErrorLine>]) {
         let keys = BTreeSet::from_iter(rows.iter().map(|line| ErrorGroupKey(line.signature)));
-        let shown = BTreeSet::from_iter(keys.iter().map(|&key| layout.group(key)));
+        let shown = BTreeSet::from_iter(keys.iter().map(|&key| group_selector(layout, key)));
 
         for line in &mut *rows {
             line.row.style.has_short_keys = layout.ids.is_enabled() && shown.len() == keys.len();

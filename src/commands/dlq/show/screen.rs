@@ -17,6 +17,7 @@ use crate::domain::signature::{ErrorGroupKey, signature};
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
 use crate::reporting::columns::{ERROR, dead_letter_state_cell, queue_name};
 use crate::reporting::error_cells::error_cell;
+use crate::reporting::error_cells::group_selector;
 use crate::reporting::error_excerpt;
 use crate::store::DecodedRow;
 use crate::store::service::dead_letters::damage::WAS_DAMAGED;
@@ -287,7 +288,7 @@ fn facts(
     };
     let copies = details.describe_copies().map(|copies| copies.join(", "));
     let signature = letter.error_text.as_deref().and_then(signature);
-    let group = signature.map(|_| layout.group(ErrorGroupKey(signature)));
+    let group = signature.map(|_| group_selector(layout, ErrorGroupKey(signature)));
 
     let has_room = !layout.is_short();
     let values = [

@@ -1,6 +1,7 @@
 //! The members of a change in memory, from which a preview works without writing anything.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use serde_json::Value;
 use sqlx::FromRow;
@@ -30,6 +31,14 @@ queries! {
         )), 'hex')"];
 }
 
+/// How many members a sample has.
+const SAMPLE_SIZE: usize = 2_000;
+/// A sample takes this many members of a stream together.
+const STREAM_PIECE_SIZE: usize = 20;
+/// Longer streams are of no consequence to an estimate if they have less than this share of the
+/// members.
+const NEGLIGIBLE_PERCENT: usize = 5;
+
 /// All members of a change, in the order in which they are changed.
 #[derive(Debug, Default)]
 pub struct MemberList {
@@ -38,6 +47,10 @@ pub struct MemberList {
     pub stream_count: u64,
     /// The members that follow no other member of their stream.
     pub(super) stream_heads: MemberClaim,
+    /// Members that represent all others, in the same order. There are none if the change is small.
+    pub sample: Vec<MemberClaim>,
+    /// Whether many members belong to streams of which the sample has only the beginning.
+    pub has_long_streams: bool,
 }
 
 /// A row of a selection. `insert_members.sql` lists its columns.
@@ -88,17 +101,19 @@ impl MemberList {
             .iter()
             .filter_map(|member| member.stream_id)
             .collect();
-        let claims = members
-            .chunk_by(|a, b| a.table == b.table)
-            .map(|run| to_claim(run.iter(), run[0].table));
-        let heads = members
-            .chunk_by(|a, b| a.stream_id.is_some() && a.stream_id == b.stream_id)
-            .map(|run| &run[0]);
+        let runs = members.chunk_by(|a, b| a.stream_id.is_some() && a.stream_id == b.stream_id);
+        let heads = runs.clone().map(|run| &run[0]);
+        let in_long_streams: usize = runs
+            .map(<[_]>::len)
+            .filter(|&length| length > STREAM_PIECE_SIZE)
+            .sum();
 
         Ok(Self {
-            claims: claims.collect(),
+            claims: to_claims(&Vec::from_iter(&members)),
             stream_count: streams.len() as u64,
             stream_heads: to_claim(heads, None),
+            sample: to_claims(&draw_sample(&members)),
+            has_long_streams: in_long_streams * 100 > members.len() * NEGLIGIBLE_PERCENT,
         })
     }
 
@@ -132,6 +147,43 @@ impl MemberList {
     }
 }
 
+/// Draws a sample at random, but always the same one.
+///
+/// A member's outcome depends on those before it in its stream. So a short stream is drawn whole or
+/// not at all, and a long one contributes its share from its beginning.
+fn draw_sample(members: &[ListedMember]) -> Vec<&ListedMember> {
+    if members.len() <= SAMPLE_SIZE {
+        return Vec::new();
+    }
+
+    let mut streams: BTreeMap<Uuid, Vec<&ListedMember>> = BTreeMap::new();
+    for member in members {
+        let stream = member.stream_id.unwrap_or(member.id);
+        streams.entry(stream).or_default().push(member);
+    }
+
+    let mut pieces = Vec::new();
+    for (stream, members) in &streams {
+        let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(stream);
+        let spacing = u64::MAX / members.len().div_ceil(STREAM_PIECE_SIZE) as u64;
+        for (index, piece) in (0..).zip(members.chunks(STREAM_PIECE_SIZE)) {
+            pieces.push((index * spacing + hash % spacing, piece));
+        }
+    }
+
+    pieces.sort_by_key(|(position, _)| *position);
+    let shuffled = pieces.into_iter().flat_map(|(_, piece)| piece);
+    let mut sample: Vec<&ListedMember> = shuffled.take(SAMPLE_SIZE).copied().collect();
+    sample.sort_by_key(|member| member.ordinal);
+    sample
+}
+
+fn to_claims(members: &[&ListedMember]) -> Vec<MemberClaim> {
+    let runs = members.chunk_by(|a, b| a.table == b.table);
+    runs.map(|run| to_claim(run.iter().copied(), run[0].table))
+        .collect()
+}
+
 fn to_claim<'a>(
     members: impl Iterator<Item = &'a ListedMember>,
     table: Option<WorkTable>,
@@ -141,5 +193,47 @@ fn to_claim<'a>(
         ordinals,
         ids,
         table,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// One stream of 5,000 members, followed by 1,250 streams of four.
+    fn members() -> Vec<ListedMember> {
+        let member = |n: u16| ListedMember {
+            ordinal: n.into(),
+            id: Uuid::from_u128(n.into()),
+            table: None,
+            stream_id: Some(Uuid::from_u128(if n < 5_000 { 0 } else { n / 4 }.into())),
+        };
+        (0..10_000).map(member).collect()
+    }
+
+    #[test]
+    fn a_sample_represents_long_and_short_streams_from_first_to_last() {
+        let members = members();
+        let sample = draw_sample(&members);
+        let share = |ordinals: std::ops::Range<i32>| {
+            let within = sample.iter().filter(|m| ordinals.contains(&m.ordinal));
+            within.count() as f64 / sample.len() as f64
+        };
+
+        assert!((share(0..5_000) - 0.5).abs() < 0.05);
+        assert!((share(7_500..10_000) - 0.25).abs() < 0.05);
+    }
+
+    #[test]
+    fn a_sample_has_the_predecessors_of_each_of_its_members() {
+        let members = members();
+        let sample = draw_sample(&members);
+        let ordinals: BTreeSet<i32> = sample.iter().map(|member| member.ordinal).collect();
+
+        for (before, after) in members.iter().zip(&members[1..]) {
+            if before.stream_id == after.stream_id && ordinals.contains(&after.ordinal) {
+                assert!(ordinals.contains(&before.ordinal), "{}", before.ordinal);
+            }
+        }
     }
 }

@@ -9,6 +9,7 @@ use crate::error::Result;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::Statement;
+use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::service::filters::{self, FilterContext, verdict_filter};
 
 /// The source of an operation's members.
@@ -80,6 +81,21 @@ impl MemberSelection {
         self
     }
 
+    /// Evaluates the conditions of the filter that SQL cannot, which may take seconds.
+    pub async fn find_admitted(&self, tx: &mut ReadTx<'_>) -> Result<AdmittedRows> {
+        let filter = match self {
+            Self::DeadLetters(matching) => &matching.filter,
+            Self::Swept(filter, _) | Self::Finished(filter) => filter,
+            Self::WorkRows(rows) => {
+                return verdict_filter::admitted_work_rows(tx, &rows.filter).await;
+            }
+            _ => return Ok(AdmittedRows::ANY),
+        };
+
+        tx.capabilities().require_dead_letters()?;
+        verdict_filter::admitted_dead_letters(tx, filter).await
+    }
+
     /// The states that are left out because the change would do nothing to them.
     pub fn no_ops(&self) -> &[NoOp] {
         match self {
@@ -110,12 +126,11 @@ impl MatchingDeadLetters {
     }
 
     /// Binds the parameters of `passing.sql` and `matching_dead_letters.sql`.
-    pub(super) async fn bind(&self, tx: &mut ReadTx<'_>, query: Query) -> Result<Statement> {
-        let statement = bind_filter(tx, query, &self.filter).await?;
-        Ok(statement
+    pub(super) fn bind(&self, tx: &ReadTx<'_>, query: Query, admitted: &AdmittedRows) -> Statement {
+        bind_filter(tx, query, &self.filter, admitted)
             .bind(no_op_names(&self.no_ops))
             .bind(self.one_per_message)
-            .bind(self.include_recovered))
+            .bind(self.include_recovered)
     }
 }
 
@@ -128,29 +143,20 @@ pub struct MatchingRows {
 
 impl MatchingRows {
     /// Binds the parameters of the filter and of `work_row_no_op.sql`.
-    pub(super) async fn bind(&self, tx: &mut ReadTx<'_>, query: Query) -> Result<Statement> {
-        let admitted = verdict_filter::admitted_work_rows(tx, &self.filter).await?;
-        Ok(
-            filters::bind_work_filter(query, &self.filter, &admitted, tx.now())
-                .bind(no_op_names(&self.no_ops)),
-        )
+    pub(super) fn bind(&self, tx: &ReadTx<'_>, query: Query, admitted: &AdmittedRows) -> Statement {
+        filters::bind_work_filter(query, &self.filter, admitted, tx.now())
+            .bind(no_op_names(&self.no_ops))
     }
 }
 
 /// Binds the parameters of `passing.sql`.
-pub(super) async fn bind_filter(
-    tx: &mut ReadTx<'_>,
+pub(super) fn bind_filter(
+    tx: &ReadTx<'_>,
     query: Query,
     filter: &DeadLetterFilter,
-) -> Result<Statement> {
-    tx.capabilities().require_dead_letters()?;
-    let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
-    Ok(filters::bind_dead_letter_filter(
-        query,
-        filter,
-        &admitted,
-        FilterContext::from_tx(tx),
-    ))
+    admitted: &AdmittedRows,
+) -> Statement {
+    filters::bind_dead_letter_filter(query, filter, admitted, FilterContext::from_tx(tx))
 }
 
 fn no_op_names(no_ops: &[NoOp]) -> Vec<&'static str> {

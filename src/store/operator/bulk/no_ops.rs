@@ -5,6 +5,7 @@ use super::MemberSelection;
 use crate::domain::no_op::NoOpCounts;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
+use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, MATCHING, on_work_rows};
 
 queries! {
@@ -19,10 +20,14 @@ queries! {
         GROUP BY p.no_op"));
 }
 
-pub async fn count_no_ops(tx: &mut ReadTx<'_>, members: &MemberSelection) -> Result<NoOpCounts> {
+pub async fn count_no_ops(
+    tx: &mut ReadTx<'_>,
+    members: &MemberSelection,
+    admitted: &AdmittedRows,
+) -> Result<NoOpCounts> {
     let query = match members {
-        MemberSelection::DeadLetters(matching) => matching.bind(tx, DEAD_LETTERS).await?,
-        MemberSelection::WorkRows(rows) => rows.bind(tx, WORK_ROWS).await?,
+        MemberSelection::DeadLetters(matching) => matching.bind(tx, DEAD_LETTERS, admitted),
+        MemberSelection::WorkRows(rows) => rows.bind(tx, WORK_ROWS, admitted),
         _ => return Ok(NoOpCounts::default()),
     };
     let counts: Vec<(String, i64)> = tx

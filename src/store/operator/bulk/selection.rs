@@ -12,6 +12,7 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, MATCHING, around_work_rows};
 use crate::store::service::writes::dispositions;
 
@@ -127,7 +128,10 @@ pub async fn select_members(
     let mode = SelectionMode::Store(tx.operation_id());
     let select = match selection {
         MemberSelection::Ids(ids) => return store_ids(tx, ids, action).await,
-        selection => selection_statement(tx, selection, action, mode).await?,
+        selection => {
+            let admitted = selection.find_admitted(tx).await?;
+            selection_statement(tx, selection, &admitted, action, mode).await?
+        }
     };
     tx.execute("select the items", select).await
 }
@@ -194,6 +198,7 @@ async fn store_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) -
 pub async fn list_members(
     tx: &mut ReadTx<'_>,
     selection: &MemberSelection,
+    admitted: &AdmittedRows,
     action: ChangeAction,
 ) -> Result<MemberList> {
     let mode = SelectionMode::Return;
@@ -205,7 +210,7 @@ pub async fn list_members(
                 .bind(ids.clone())
                 .bind(first_ordinal)
         }
-        selection => selection_statement(tx, selection, action, mode).await?,
+        selection => selection_statement(tx, selection, admitted, action, mode).await?,
     };
     MemberList::fetch(tx, select).await
 }
@@ -263,6 +268,7 @@ impl SelectionMode {
 async fn selection_statement(
     tx: &mut ReadTx<'_>,
     selection: &MemberSelection,
+    admitted: &AdmittedRows,
     action: ChangeAction,
     mode: SelectionMode,
 ) -> Result<Statement> {
@@ -296,20 +302,19 @@ async fn selection_statement(
         }
         MemberSelection::DeadLetters(matching) => {
             let query = mode.pick(SELECT_DEAD_LETTERS, STORE_DEAD_LETTERS);
-            matching.bind(tx, query).await?.bind(operation)
+            matching.bind(tx, query, admitted).bind(operation)
         }
         MemberSelection::Swept(filter, generation) => {
             let query = mode.pick(SELECT_SWEPT, STORE_SWEPT);
             let skipped_statuses = dispositions::statuses_skipped_by_sweep(tx);
-            bind_filter(tx, query, filter)
-                .await?
+            bind_filter(tx, query, filter, admitted)
                 .bind(operation)
                 .bind(generation.clone())
                 .bind(skipped_statuses)
         }
         MemberSelection::Finished(filter) => {
             let query = mode.pick(SELECT_FINISHED, STORE_FINISHED);
-            bind_filter(tx, query, filter).await?.bind(operation)
+            bind_filter(tx, query, filter, admitted).bind(operation)
         }
         MemberSelection::Purged(purge) => {
             let query = mode.pick(SELECT_PURGED, STORE_PURGED);
@@ -318,8 +323,7 @@ async fn selection_statement(
         MemberSelection::WorkRows(rows) => {
             let query = mode.pick(SELECT_WORK_ROWS, STORE_WORK_ROWS);
             let is_reversed = action == ChangeAction::Promote;
-            rows.bind(tx, query)
-                .await?
+            rows.bind(tx, query, admitted)
                 .bind(operation)
                 .bind(is_reversed)
         }

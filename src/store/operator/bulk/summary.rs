@@ -16,7 +16,7 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::filters;
-use crate::store::service::filters::verdict_filter::AdmittedCases;
+use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::service::fragments::on_work_rows;
 
 queries! {
@@ -175,7 +175,7 @@ async fn for_each_member(
                 tables: vec![table],
                 ..WorkFilter::default()
             };
-            filters::bind_work_filter(MEMBERS_WORK_ROWS, &filter, &AdmittedCases::ANY, tx.now())
+            filters::bind_work_filter(MEMBERS_WORK_ROWS, &filter, &AdmittedRows::ANY, tx.now())
         }
         None if tx.capabilities().has_dead_letters() => statement(MEMBERS_DEAD_LETTERS),
         None => return Ok(()),

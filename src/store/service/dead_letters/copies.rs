@@ -10,7 +10,7 @@ use crate::domain::filter::DeadLetterFilter;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::filters::verdict_filter::{self, AdmittedCases};
+use crate::store::service::filters::verdict_filter::{self, AdmittedRows};
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::FILTERED_DEAD_LETTERS;
 
@@ -140,7 +140,7 @@ pub fn write_csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, tex
 pub async fn evaluate_filter(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-) -> Result<AdmittedCases> {
+) -> Result<AdmittedRows> {
     tx.capabilities().require_dead_letters()?;
     verdict_filter::admitted_dead_letters(tx, filter).await
 }
@@ -156,7 +156,7 @@ pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     only_ids: Option<&[Uuid]>,
-    admitted: &AdmittedCases,
+    admitted: &AdmittedRows,
 ) -> Result<u64> {
     tx.capabilities().require_dead_letters()?;
     tx.set_timeout(COUNT_TIMEOUT).await?;
@@ -174,7 +174,7 @@ pub async fn fetch_page(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     only_ids: Option<&[Uuid]>,
-    admitted: &AdmittedCases,
+    admitted: &AdmittedRows,
     format: CopyFormat,
     cursor: ExportCursor,
 ) -> Result<ExportPage> {
@@ -184,11 +184,13 @@ pub async fn fetch_page(
         CopyFormat::Ndjson => EXPORT,
         CopyFormat::Csv => EXPORT_CSV,
     };
-    let query = filters::bind_dead_letter_filter(sql, filter, admitted, FilterContext::from_tx(tx))
-        .bind(cursor.after)
-        .bind(cursor.limit)
-        .bind(PAGE_BYTES)
-        .bind(only_ids.map(<[Uuid]>::to_vec));
+    let admitted = admitted.page_after(cursor.after, MAX_PAGE_ROWS as usize);
+    let query =
+        filters::bind_dead_letter_filter(sql, filter, &admitted, FilterContext::from_tx(tx))
+            .bind(cursor.after)
+            .bind(cursor.limit)
+            .bind(PAGE_BYTES)
+            .bind(only_ids.map(<[Uuid]>::to_vec));
 
     let mut page = ExportPage::default();
     let mut bytes = 0;
@@ -217,7 +219,8 @@ pub async fn fetch_page(
         }
     }
 
-    page.next = last.map(|id| ExportCursor {
+    // If all admitted dead letters of this page were deleted, later ones may still exist.
+    page.next = last.or(admitted.last_id()).map(|id| ExportCursor {
         after: Some(id),
         limit: next_limit(i64::try_from(page.count).unwrap_or(i64::MAX), bytes),
     });

@@ -8,7 +8,7 @@ use crate::domain::filter::DeadLetterFilter;
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::store::postgres::read::{DecodedRow, ReadTx, columns};
-use crate::store::service::filters::verdict_filter::AdmittedCases;
+use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::FILTERED_DEAD_LETTERS;
 use crate::store::service::partial_reads;
@@ -56,7 +56,7 @@ pub async fn list(
     let list = filters::bind_dead_letter_filter(
         DUE,
         filter,
-        &AdmittedCases::ANY,
+        &AdmittedRows::ANY,
         FilterContext::from_tx(tx),
     )
     .bind(after.map(|(position, _)| position.due_at))

@@ -19,7 +19,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::filters::verdict_filter::AdmittedCases;
+use super::filters::verdict_filter::AdmittedRows;
 use super::filters::{self, FilterContext};
 use super::fragments::{FILTERED_DEAD_LETTERS, REQUESTED_MESSAGES};
 use super::partial_reads;
@@ -88,7 +88,7 @@ pub async fn list(
     let list = filters::bind_dead_letter_filter(
         LIST,
         filter,
-        &AdmittedCases::ANY,
+        &AdmittedRows::ANY,
         FilterContext::from_tx(tx),
     )
     .bind(previous_time.unwrap_or(Instant::NegInfinity))

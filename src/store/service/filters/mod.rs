@@ -9,7 +9,7 @@ pub mod verdict_filter;
 use serde_json::{Value, json};
 use sqlx::types::Json;
 
-use self::verdict_filter::AdmittedCases;
+use self::verdict_filter::AdmittedRows;
 use super::partial_reads::{self, TablePart};
 use crate::base::glob::Glob;
 use crate::base::instant::Instant;
@@ -59,7 +59,7 @@ pub fn require_evaluable(tx: &ReadTx<'_>, filter: &DeadLetterFilter) -> Result<(
 pub(in crate::store) fn bind_dead_letter_filter(
     query: Query,
     filter: &DeadLetterFilter,
-    admitted: &AdmittedCases,
+    admitted: &AdmittedRows,
     context: FilterContext,
 ) -> Statement {
     let tables = filter.tables.iter().map(|table| table.wh_name()).collect();
@@ -73,7 +73,7 @@ pub(in crate::store) fn bind_dead_letter_filter(
         .bind(non_empty(tables))
         .bind(non_empty(statuses))
         .bind(non_empty(filter.generations.clone()))
-        .bind(admitted.0.clone())
+        .bind(admitted.dead_letter_ids())
         .bind(context.recovery.follows_message)
         .bind(max_attempts_by_reason())
 }
@@ -83,7 +83,7 @@ pub(super) fn bind_empty_filter(query: Query, tx: &ReadTx<'_>) -> Statement {
     bind_dead_letter_filter(
         query,
         &DeadLetterFilter::default(),
-        &AdmittedCases::ANY,
+        &AdmittedRows::ANY,
         FilterContext::from_tx(tx),
     )
 }
@@ -92,7 +92,7 @@ pub(super) fn bind_empty_filter(query: Query, tx: &ReadTx<'_>) -> Statement {
 pub(in crate::store) fn bind_work_filter(
     query: Query,
     filter: &WorkFilter,
-    admitted: &AdmittedCases,
+    admitted: &AdmittedRows,
     now: Instant,
 ) -> Statement {
     bind_work_filter_with_cutoff(query, filter, admitted, now, None)
@@ -102,7 +102,7 @@ pub(in crate::store) fn bind_work_filter(
 pub(super) fn bind_work_filter_with_cutoff(
     query: Query,
     filter: &WorkFilter,
-    admitted: &AdmittedCases,
+    admitted: &AdmittedRows,
     now: Instant,
     cutoff: Option<ScanCutoff>,
 ) -> Statement {
@@ -112,7 +112,7 @@ pub(super) fn bind_work_filter_with_cutoff(
         .bind(non_empty(tables))
         .bind(like_patterns(&filter.handlers))
         .bind(filter.failed_only)
-        .bind(admitted.0.clone())
+        .bind(admitted.work_row_keys())
 }
 
 /// Binds the conditions that dead letters and work rows have in common.

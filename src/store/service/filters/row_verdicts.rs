@@ -9,7 +9,7 @@ use uuid::Uuid;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::judgement::{FailureCase, Judge, Judgement};
 use crate::domain::message::at_most_once_schedule;
-use crate::domain::signature::{ErrorSignature, signature};
+use crate::domain::signature::{ErrorSignature, SignatureCache};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::lenient::{DeepJson, LossyText};
@@ -39,19 +39,19 @@ queries! {
                jsonb_build_array(d.metadata, d.envelope -> 'metadata') AS metadata
         FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = ANY ($1)
-          AND concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'"],
+          AND (may_be_occurrence(d.metadata) OR may_be_occurrence(d.envelope -> 'metadata'))"],
         needs: ["wh_dead_letters"];
 }
 
 /// A row that belongs to a schedule.
 #[derive(FromRow)]
-pub(super) struct OccurrenceRow {
-    pub id: Uuid,
+struct OccurrenceRow {
+    id: Uuid,
     metadata: DeepJson,
 }
 
 impl OccurrenceRow {
-    pub fn runs_once(&self) -> bool {
+    fn runs_once(&self) -> bool {
         at_most_once_schedule(&self.metadata.0).is_some()
     }
 }
@@ -120,6 +120,7 @@ pub async fn fetch_past_failures(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Resu
         statement(NOTHING)
     };
 
+    let mut signatures = SignatureCache::default();
     for rows in tx.batch(error_context, [existing, deleted]).await? {
         for row in read::<PastFailureRow>(error_context, &rows)? {
             if row.is_deleted == Some(false) {
@@ -129,7 +130,7 @@ pub async fn fetch_past_failures(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Resu
             let failure = PastFailure {
                 table: row.source_table.unwrap_or_default(),
                 dead_letter_id: row.dead_letter_id,
-                signature: row.error_text.as_deref().and_then(signature),
+                signature: signatures.get(row.error_text.as_deref()),
                 tries: i64::from(row.attempts.unwrap_or(1).max(1)),
             };
             past_failures

@@ -6,7 +6,7 @@
 -- (facts §6.32).
 -- $20 the states that leave nothing to do  $21 take one dead letter for each message  $22 include recovered messages
 , matching AS NOT MATERIALIZED (
-    SELECT DISTINCT ON (d.source_table, CASE WHEN $21::boolean THEN d.source_id ELSE d.dead_letter_id END)
+    SELECT DISTINCT ON (CASE WHEN $21::boolean THEN d.source_id ELSE d.dead_letter_id END, d.source_table)
            d.*,
            CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' END AS event_id,
            CASE
@@ -53,6 +53,7 @@
         ))
     ) AS latest (is_open)
     WHERE $22 OR latest.is_open
-    ORDER BY d.source_table, CASE WHEN $21::boolean THEN d.source_id ELSE d.dead_letter_id END,
+    -- Sorting is much faster if the first key is distinctive.
+    ORDER BY CASE WHEN $21::boolean THEN d.source_id ELSE d.dead_letter_id END, d.source_table,
              latest.is_open DESC, d.dead_lettered_at DESC, d.dead_letter_id DESC
 )

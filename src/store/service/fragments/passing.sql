@@ -1,11 +1,9 @@
 -- The only definition of the dead letter filter. It is planned with the query that follows.
--- Signatures and verdicts are judged by whizbang and arrive as a list of matching
--- cases.
 -- $1 failure reasons  $2 message types (LIKE)  $3 destinations (LIKE)  $4 perspectives (LIKE)  $5 streams
 -- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 minimum $9 maximum attempts  $10 never attempted
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
 -- $14 source tables  $15 recovery statuses, or the negative ones of domain/status.rs  $16 generations
--- $17 matching cases, and rows that are exceptions to their case (null: any); see verdict_filter/mod.rs
+-- $17 the dead letters whose signature and verdict match (null: any); see verdict_filter/mod.rs
 -- $18 whether status 1 means that the message is back in its queue (facts §6.31)
 -- $19 how often the service retries each failure reason, from 0 on; the last entry applies to all others
 WITH passing AS NOT MATERIALIZED (
@@ -91,8 +89,5 @@ WITH passing AS NOT MATERIALIZED (
                  END
              END)
       AND ($16::text[] IS NULL OR d.generation = ANY ($16))
-      AND ($17::text[] IS NULL
-          OR (concat(md5(error_start(d.error_text)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ', coalesce(d.perspective_name, d.message_type)) = ANY ($17))
-          <> (concat(md5(error_start(d.error_text)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ', coalesce(d.perspective_name, d.message_type), ' ',
-                     d.source_table, ' ', d.dead_letter_id) = ANY ($17)))
+      AND ($17::uuid[] IS NULL OR d.dead_letter_id = ANY ($17))
 )

@@ -3,7 +3,7 @@
 -- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 minimum $9 maximum attempts  $10 never attempted
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
 -- $14 tables  $15 handlers (LIKE)  $16 only failed ones with a schedule
--- $17 matching cases, and rows that are exceptions to their case (null: any); see verdict_filter/mod.rs
+-- $17 the table and id of each row whose signature and verdict match (null: any); see verdict_filter/mod.rs
 , passing AS NOT MATERIALIZED (
     SELECT 'wh_inbox' AS source_table, w.message_id, w.stream_id, w.message_type::text, NULL::text AS destination,
            w.handler_name::text, NULL::text AS perspective_name, NULL::uuid AS event_id, w.status, w.attempts,
@@ -35,8 +35,5 @@
       AND ($14::text[] IS NULL OR 'wh_inbox' = ANY ($14))
       AND ($15::text[] IS NULL OR w.handler_name COLLATE "default" LIKE ANY ($15))
       AND (NOT $16 OR (w.status & 32768) = 32768 AND w.scheduled_for IS NOT NULL)
-      AND ($17::text[] IS NULL
-          OR (concat(md5(error_start(w.error)), ' ', w.failure_reason, ' ', w.attempts, ' ', w.message_type) = ANY ($17))
-          <> (concat(md5(error_start(w.error)), ' ', w.failure_reason, ' ', w.attempts, ' ', w.message_type, ' ',
-                     'wh_inbox', ' ', w.message_id) = ANY ($17)))
+      AND ($17::text[] IS NULL OR 'wh_inbox ' || w.message_id = ANY ($17))
 )

@@ -6,7 +6,7 @@
 -- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 minimum $9 maximum attempts  $10 never attempted
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
 -- $14 tables  $15 handlers (LIKE)  $16 only failed ones with a schedule
--- $17 matching cases, and rows that are exceptions to their case (null: any); see verdict_filter/mod.rs
+-- $17 the table and id of each row whose signature and verdict match (null: any); see verdict_filter/mod.rs
 WITH passing AS NOT MATERIALIZED (
     SELECT 'wh_perspective_events' AS source_table, w.event_work_id AS message_id, w.stream_id,
            NULL::text AS message_type, NULL::text AS destination,
@@ -42,8 +42,5 @@ WITH passing AS NOT MATERIALIZED (
       AND ($14::text[] IS NULL OR 'wh_perspective_events' = ANY ($14))
       AND $15::text[] IS NULL
       AND (NOT $16 OR (w.status & 32768) = 32768 AND w.scheduled_for IS NOT NULL)
-      AND ($17::text[] IS NULL
-          OR (concat(md5(error_start(w.error)), ' ', w.failure_reason, ' ', w.tries, ' ', w.perspective_name) = ANY ($17))
-          <> (concat(md5(error_start(w.error)), ' ', w.failure_reason, ' ', w.tries, ' ', w.perspective_name, ' ',
-                     'wh_perspective_events', ' ', w.event_work_id) = ANY ($17)))
+      AND ($17::text[] IS NULL OR 'wh_perspective_events ' || w.event_work_id = ANY ($17))
 )

@@ -10,7 +10,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::filters::verdict_filter::AdmittedCases;
+use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::{
     FILTERED_DEAD_LETTERS, SCOPED, UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE,
@@ -131,7 +131,7 @@ pub async fn count_held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, 
     let count = filters::bind_dead_letter_filter(
         HELD,
         &filter,
-        &AdmittedCases::ANY,
+        &AdmittedRows::ANY,
         FilterContext::from_tx(tx),
     );
     tx.fetch_all("count the held dead letters", count.bind(limit))

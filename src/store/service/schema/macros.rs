@@ -12,6 +12,9 @@ use crate::domain::error_text::MAX_CHARS_READ;
 fn find_macro(name: &str) -> Option<fn(&str) -> String> {
     Some(match name {
         "error_start" => error_start,
+        "error_message" => error_message,
+        "error_stack" => error_stack,
+        "may_be_occurrence" => may_be_occurrence,
         "unversioned_type" => unversioned_type,
         "type_is_like" => type_is_like,
         "is_wrapper_type" => is_wrapper_type,
@@ -54,6 +57,24 @@ fn error_start(text: &str) -> String {
     format!(
         "CASE WHEN octet_length({text}) > {MAX_CHARS_READ} \
          THEN left({text}, {MAX_CHARS_READ}) ELSE {text} END"
+    )
+}
+
+/// The part of an error before its first frame.
+fn error_message(text: &str) -> String {
+    format!("split_part({text}, chr(10) || '   ', 1)")
+}
+
+/// An error with a placeholder for each copy of its [`error_message`].
+fn error_stack(text: &str) -> String {
+    format!("replace({text}, {}, chr(1))", error_message(text))
+}
+
+/// Whether a message's metadata may name a schedule. The hops are most of it, and never do.
+fn may_be_occurrence(metadata: &str) -> String {
+    format!(
+        "CASE WHEN jsonb_typeof({metadata}) = 'object' \
+         THEN lower((({metadata}) - 'Hops')::text COLLATE \"C\") LIKE '%scheduleid%' END"
     )
 }
 

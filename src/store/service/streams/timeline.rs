@@ -17,7 +17,7 @@ use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{DecodedRow, ReadTx};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::dead_letters::{self, LookupBy};
-use crate::store::service::filters::verdict_filter::AdmittedCases;
+use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::FILTERED_DEAD_LETTERS;
 use crate::store::service::partial_reads::{self, TablePart};
@@ -283,7 +283,7 @@ pub async fn find_matching(
         let search = filters::bind_dead_letter_filter(
             MATCHING_DEAD_LETTERS,
             &filter,
-            &AdmittedCases::ANY,
+            &AdmittedRows::ANY,
             context,
         )
         .bind(limit + 1);

@@ -14,7 +14,7 @@ use crate::error::Result;
 use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::read::{DecodedRow, ReadTx};
 use crate::store::service::filters;
-use crate::store::service::filters::verdict_filter::{self, AdmittedCases};
+use crate::store::service::filters::verdict_filter::{self, AdmittedRows};
 use crate::store::service::fragments::on_work_rows;
 use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::service::work_rows;
@@ -77,7 +77,7 @@ pub async fn list(
     let admitted = if judged {
         verdict_filter::admitted_work_rows(tx, filter).await?
     } else {
-        AdmittedCases::ANY
+        AdmittedRows::ANY
     };
 
     let by_attempts = order == CandidateOrder::Attempts;

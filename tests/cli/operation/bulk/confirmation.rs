@@ -188,3 +188,81 @@ fn add_warnings_and_objections(screens: &mut Screens, plan: &Output) {
     lines.sort();
     screens.add_part(plan, "warnings and objections", lines.join("\n"));
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn the_preview_of_a_very_large_change_is_estimated_from_all_its_streams() {
+    let db = TestDatabase::new(Era::D).await;
+    db.insert(DeadLetter::outbox().error("System.TimeoutException: timed out"))
+        .await;
+
+    // Only the last quarter of the streams has messages that can be replayed.
+    db.execute(
+        "ALTER TABLE wh_dead_letters DISABLE TRIGGER USER;
+         INSERT INTO wh_dead_letters
+         SELECT copy.*
+         FROM wh_dead_letters AS d, generate_series(1, 40000) AS n,
+              jsonb_populate_record(d, jsonb_build_object(
+                  'dead_letter_id', md5('letter' || n)::uuid, 'source_id', md5(n::text)::uuid,
+                  'stream_id', lpad(n::text, 32, '0')::uuid, 'message_type', 'Bulk.Placed',
+                  'envelope', CASE WHEN n > 30000 THEN d.envelope ELSE '{}' END)) AS copy;
+         UPDATE wh_dead_letters SET error_text = 'System.NullReferenceException: boom'
+         WHERE source_id = md5('39999')::uuid;
+         ANALYZE wh_dead_letters",
+    )
+    .await;
+
+    let output = Whizbang::new(&db)
+        .args(["replay", "--type", "Bulk.*", "--dry-run"])
+        .args(OVERRIDES)
+        .run()
+        .expect_status(0);
+    let number_after = |words: &str| -> u64 {
+        let (_, rest) = output.stdout.split_once(words).expect(&output.stdout);
+        rest.split(' ').next().unwrap().parse().unwrap()
+    };
+
+    let replayed = number_after("would replay about ");
+    assert!((8_000..12_000).contains(&replayed), "{output:?}");
+    assert_eq!(replayed + number_after("Skipping about "), 40_000);
+    assert!(
+        output.stdout.contains(&format!("{replayed} Placed")),
+        "{output:?}"
+    );
+    assert!(
+        output.stdout.contains("1 of them needs a fix"),
+        "{output:?}"
+    );
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn an_estimate_makes_no_promise_about_the_end_of_a_long_stream() {
+    let db = TestDatabase::new(Era::D).await;
+    db.insert(DeadLetter::outbox()).await;
+
+    // In each of 400 streams, the 30th of 100 messages is damaged and holds back the rest.
+    db.execute(
+        "ALTER TABLE wh_dead_letters DISABLE TRIGGER USER;
+         INSERT INTO wh_dead_letters
+         SELECT copy.*
+         FROM wh_dead_letters AS d, generate_series(0, 39999) AS n,
+              jsonb_populate_record(d, jsonb_build_object(
+                  'dead_letter_id', md5('letter' || n)::uuid, 'message_type', 'Bulk.Placed',
+                  'source_id', lpad(n::text, 32, '0')::uuid,
+                  'stream_id', md5('stream' || n / 100)::uuid,
+                  'envelope', CASE WHEN n % 100 = 29 THEN '{}' ELSE d.envelope END)) AS copy;
+         ANALYZE wh_dead_letters",
+    )
+    .await;
+
+    let output = Whizbang::new(&db)
+        .args(["replay", "--type", "Bulk.*", "--dry-run"])
+        .args(OVERRIDES)
+        .run()
+        .expect_status(0);
+
+    for words in ["would replay up to 40000", "far more may be skipped"] {
+        assert!(output.stdout.contains(words), "{output:?}");
+    }
+}

@@ -1,17 +1,17 @@
-//! Judges a stream of cases, without repeating the work for errors that differ only in their
+//! Judges a stream of rows, without repeating the work for errors that differ only in their
 //! values.
 
-use super::{CaseRow, JudgedCases, JudgingOptions};
+use super::{FailureRow, JudgingOptions};
 use crate::base::instant::Instant;
-use crate::domain::judgement::VerdictProspects;
-use crate::domain::signature::{ErrorSignature, ErrorTemplateCache, signature};
+use crate::domain::failure_reason::FailureReason;
+use crate::domain::judgement::{FailureCase, VerdictProspects};
+use crate::domain::signature::{ErrorTemplateCache, signature};
 
-/// Judges cases as they are read.
+/// Judges rows as they are read.
 pub(super) struct CaseJudge<'o> {
     options: &'o JudgingOptions<'o>,
     now: Instant,
     cache: ErrorTemplateCache<Option<CaseContext>, CaseFindings>,
-    pub judged: JudgedCases,
 }
 
 /// What a verdict depends on apart from the template of the error.
@@ -24,9 +24,9 @@ struct CaseContext {
 }
 
 #[derive(Clone, Copy)]
-struct CaseFindings {
-    prospects: VerdictProspects,
-    has_wanted_signature: bool,
+pub(super) struct CaseFindings {
+    pub prospects: VerdictProspects,
+    pub has_wanted_signature: bool,
 }
 
 impl<'o> CaseJudge<'o> {
@@ -35,20 +35,24 @@ impl<'o> CaseJudge<'o> {
             options,
             now,
             cache: ErrorTemplateCache::default(),
-            judged: JudgedCases::default(),
         }
     }
 
-    /// Judges a case, and returns its signature.
-    pub fn add(&mut self, row: &CaseRow) -> Option<ErrorSignature> {
+    pub fn judge(&mut self, row: &FailureRow) -> CaseFindings {
         let options = self.options;
         let judge = &options.filter.judge;
         let error = row.error.as_deref().unwrap_or_default();
         let context = options.needs_verdicts().then(|| self.context(row));
 
-        let findings = self.cache.get_or_insert_with(error, context, || {
+        self.cache.get_or_insert_with(error, context, || {
             let prospects = if options.needs_verdicts() {
-                judge.prospects(&row.case(options.is_dead_lettered, self.now))
+                judge.prospects(&FailureCase {
+                    message_type: row.message_type.as_deref(),
+                    reason: row.failure_reason.map(FailureReason::from_i32),
+                    attempts: row.attempts,
+                    is_dead_lettered: options.is_dead_lettered,
+                    ..FailureCase::from_error(row.error.as_deref(), self.now)
+                })
             } else {
                 VerdictProspects {
                     signature: signature(error),
@@ -59,15 +63,10 @@ impl<'o> CaseJudge<'o> {
                 prospects,
                 has_wanted_signature: options.filter.admits_error(Some(error)),
             }
-        });
-
-        if findings.has_wanted_signature {
-            self.judged.add_case(row, findings.prospects, options);
-        }
-        findings.prospects.signature
+        })
     }
 
-    fn context(&self, row: &CaseRow) -> CaseContext {
+    fn context(&self, row: &FailureRow) -> CaseContext {
         let error = row.error.as_deref().unwrap_or_default();
         CaseContext {
             failure_reason: row.failure_reason,

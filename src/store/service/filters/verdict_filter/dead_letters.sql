@@ -1,12 +1,25 @@
--- Lists the distinct cases of dead letters for whizbang to judge, once for each generation. `key` identifies a case in
--- passing.sql, and `hash` identifies its error in groups.sql.
--- $20 whether the keys are needed
-SELECT CASE WHEN $20 THEN concat(md5(c.error), ' ', c.failure_reason, ' ', c.attempts, ' ', c.message_type) END AS key,
-       hashtextextended(c.error, 0) AS hash, c.*
+-- Lists the dead letters for whizbang to judge and group. An error with a common stack is reduced to its message (see
+-- common_stacks.rs). Each OFFSET 0 keeps a value from being decompressed or computed again for every use.
+-- $20 hashes of the common stacks  $21 whether verdicts are needed
+SELECT d.id, d.source_table, d.message_id, d.failure_reason, d.attempts, d.message_type, d.generation, d.dead_lettered_at,
+       d.stream_id, d.fingerprint, d.needs_decision, d.is_open,
+       CASE WHEN may_be_occurrence(d.metadata) OR may_be_occurrence(d.saved_metadata)
+            THEN jsonb_build_array(d.metadata, d.saved_metadata) END AS occurrence,
+       CASE WHEN d.stack = ANY ($20::bigint[]) THEN d.stack END AS stack,
+       CASE WHEN d.stack = ANY ($20) THEN error_message(d.text) ELSE d.text END AS error
 FROM (
-    SELECT error_start(d.error_text) AS error, d.failure_reason, d.attempts_when_dlq AS attempts,
-           coalesce(d.perspective_name, d.message_type) AS message_type, d.generation,
-           count(*) AS count, min(d.dead_lettered_at) AS first_at
-    FROM passing AS d
-    GROUP BY 1, 2, 3, 4, 5
-) AS c
+    SELECT d.*, hashtextextended(error_stack(d.text), 0) AS stack
+    FROM (
+        SELECT d.dead_letter_id AS id, d.source_table, d.source_id AS message_id, d.failure_reason, d.attempts_when_dlq AS attempts,
+               coalesce(d.perspective_name, d.message_type) AS message_type, d.generation, d.dead_lettered_at, d.stream_id,
+               d.error_fingerprint::text AS fingerprint, d.needs_decision,
+               d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AS is_open,
+               -- Occurrences of schedules only go through the outbox.
+               CASE WHEN $21 AND d.source_table = 'wh_outbox' THEN d.metadata END AS metadata,
+               CASE WHEN $21 AND d.source_table = 'wh_outbox' THEN d.envelope -> 'metadata' END AS saved_metadata,
+               error_start(d.error_text) COLLATE "C" || '' AS text
+        FROM letters AS d
+        OFFSET 0
+    ) AS d
+    OFFSET 0
+) AS d

@@ -1,16 +1,12 @@
--- The next batch of dead letters to search, by descending id. Those of projections include their events. This CTE is
--- prepended to having.sql and planned with it.
--- $1 before this id  $2 limit  $3 the first word as a regular expression  $4 the same, JSON-escaped  $5 parts of all words (LIKE)
-WITH next AS NOT MATERIALIZED (
+-- The dead letters, for candidates.sql. Those of projections include their events.
+WITH place AS NOT MATERIALIZED (
     SELECT d.dead_letter_id AS id, coalesce(d.stream_id, d.sent_stream_id) AS stream_id, d.sent_type AS message_type,
            d.dead_lettered_at AS at, d.error_text AS error,
+           coalesce(d.envelope #> '{event_data,p}', d.envelope -> 'event_data', e.event_data) AS payload,
            coalesce(d.envelope -> 'event_data', jsonb_build_object('event', e.event_data)) AS body,
            coalesce(d.envelope -> 'metadata', d.metadata) AS metadata, coalesce(d.envelope -> 'scope', e.scope) AS scope
     FROM dead_letters_as_sent AS d
     LEFT JOIN events AS e
         ON d.source_table = 'wh_perspective_events'
         AND e.event_id = substring(d.envelope ->> 'event_id' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid
-    WHERE d.dead_letter_id < $1
-    ORDER BY d.dead_letter_id DESC
-    LIMIT $2
 )
