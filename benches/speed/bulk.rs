@@ -32,10 +32,8 @@ const LOOP_TARGET: f64 = 8.0;
 const STATEMENT_TARGET: f64 = 1.5;
 /// Minimum throughput of the undo, relative to the replay.
 const UNDO_TARGET: f64 = 0.5;
-/// Maximum time ratio of a plan to a bare INSERT .. SELECT of its keys. This excludes judging
-/// individual members, which has its own time limit that large plans reach.
+/// Maximum time ratio of a plan, including its preview, to a bare INSERT .. SELECT of its keys.
 const PLAN_TARGET: f64 = 4.0;
-const JUDGING: Duration = Duration::from_secs(3);
 const PEAK_MIB: f64 = 64.0;
 /// Minimum throughput of a worker during a replay, relative to its usual throughput.
 const WORKER_TARGET: f64 = 0.8;
@@ -353,8 +351,7 @@ impl BulkBench<'_> {
         let mut inserts = Vec::new();
         for _ in 0..runs(RUNS) {
             let database = self.fresh();
-            let whole = time(&mut self.whizbang(&database, &["--plan-only"])).unwrap();
-            programs.push(whole.saturating_sub(JUDGING));
+            programs.push(time(&mut self.whizbang(&database, &["--plan-only"])).unwrap());
             inserts.push(time(&mut self.psql(&database, KEYS)).unwrap());
         }
 

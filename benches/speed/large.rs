@@ -3,10 +3,14 @@
 //!
 //! `WHIZBANG_BENCH_URL` names a database that is already filled. It is only read.
 
+use std::io::{BufRead, BufReader};
 use std::time::{Duration, Instant};
+
+use serde_json::Value;
 
 use super::data::Bench;
 use super::measure::{self, median, runs};
+use super::terminal;
 
 const TARGET: Duration = Duration::from_secs(1);
 
@@ -39,18 +43,24 @@ const COMMANDS: [&str; 24] = [
 
 /// One pass over the outbox that no index can answer.
 const OUTBOX_SCAN: &str = "SELECT count(*) FROM wh_outbox WHERE error IS NOT NULL";
+const ERROR_HASHES: &str = "SELECT count(md5(error_text)) FROM wh_dead_letters";
 const BODY_SEARCH: &str = "SELECT count(*) FROM wh_outbox WHERE event_data::text LIKE '%SO-77x%'";
 
 /// Commands that read everything, each with the query that it is compared with. Their time limits
 /// are long enough to never cut them short.
-const SCANS: [(&str, &str); 6] = [
+const SCANS: [(&str, &str); 8] = [
     ("overview", OUTBOX_SCAN),
     ("check", OUTBOX_SCAN),
+    ("report --within 10m", OUTBOX_SCAN),
     ("report --since 3d --within 10m", OUTBOX_SCAN),
     ("report --since 40d --within 10m", OUTBOX_SCAN),
-    ("dlq groups -o json", OUTBOX_SCAN),
+    ("dlq groups", ERROR_HASHES),
+    ("dlq groups -o json", ERROR_HASHES),
     ("find SO-77x --within 10m", BODY_SEARCH),
 ];
+
+/// Replays that are too large to check exactly. Each asks for a reason after its preview.
+const PREVIEWS: [&str; 2] = ["replay --all", "replay --cause transient"];
 
 pub fn scans() {
     let bench = Bench::start(false);
@@ -84,6 +94,52 @@ pub fn scans() {
             program.div_duration_f64(psql)
         );
     }
+
+    println!(
+        "find needs a time limit of {:.1} s for all payloads and errors",
+        time_for_payloads(&bench, &url).as_secs_f64()
+    );
+    for line in PREVIEWS {
+        let times = (0..runs(9)).map(|_| time_until_question(&bench, &url, line));
+        println!(
+            "{line} asks after {} ms",
+            median(times.collect()).as_millis()
+        );
+    }
+}
+
+/// The shortest `--within`, in steps of half a second, in which `find` finishes the payloads.
+fn time_for_payloads(bench: &Bench, url: &str) -> Duration {
+    let is_enough = |limit: &Duration| {
+        let within = format!("{}ms", limit.as_millis());
+        let mut find = bench.whizbang(url);
+        find.args(["find", "SO-77x", "-o", "json", "--within", &within]);
+
+        let report: Value = serde_json::from_slice(&find.output().unwrap().stdout).unwrap();
+        let places = report["summary"]["searched"].as_array().unwrap();
+        places
+            .iter()
+            .all(|place| place["payloads_complete"] == true)
+    };
+
+    let mut limits = (1..).map(|steps| Duration::from_millis(500 * steps));
+    limits.find(is_enough).unwrap()
+}
+
+fn time_until_question(bench: &Bench, url: &str, line: &str) -> Duration {
+    let begun = Instant::now();
+    let (child, screen) = terminal::spawn(bench, env!("CARGO_BIN_EXE_whizbang"), url, line);
+
+    let mut screen = BufReader::new(screen);
+    let mut shown = Vec::new();
+    while !String::from_utf8_lossy(&shown).contains("Reason") {
+        let read = screen.read_until(b':', &mut shown);
+        assert!(read.is_ok_and(|length| length > 0), "{line} asked nothing");
+    }
+
+    let took = begun.elapsed();
+    terminal::stop(child);
+    took
 }
 
 /// The URL of a database with this many outbox rows.

@@ -26,6 +26,7 @@ mod large;
 mod many;
 mod measure;
 mod tables;
+mod terminal;
 mod tls;
 mod watch;
 

@@ -11,11 +11,10 @@ use std::sync::mpsc::{self, Receiver};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use nix::pty::{Winsize, openpty};
-
 use super::data::Bench;
 use super::large;
 use super::measure::median;
+use super::terminal::{self, stop};
 
 const PERIOD: Duration = Duration::from_secs(90);
 const KEY_INTERVAL: Duration = Duration::from_secs(1);
@@ -107,11 +106,6 @@ fn measure_load(bench: &Bench, url: &str, work: impl FnOnce()) -> f64 {
     (busy_millis() - before) / millis(elapsed)
 }
 
-fn stop(mut child: Child) {
-    child.kill().unwrap();
-    child.wait().unwrap();
-}
-
 struct Screen {
     child: Child,
     keyboard: File,
@@ -120,29 +114,7 @@ struct Screen {
 
 impl Screen {
     fn open(bench: &Bench, program: &Path, url: &str) -> Self {
-        let size = Winsize {
-            ws_row: 30,
-            ws_col: 120,
-            ws_xpixel: 0,
-            ws_ypixel: 0,
-        };
-        let terminal = openpty(Some(&size), None).unwrap();
-        let stream = || terminal.slave.try_clone().unwrap();
-
-        // Without a controlling terminal, the screen uses the one on its standard streams.
-        let mut command = bench.command("setsid");
-        command.arg(program).arg("watch");
-        command
-            .env("WHIZBANG_DATABASE_URL", url)
-            .env("TERM", "xterm-256color");
-        let child = command
-            .stdin(stream())
-            .stdout(stream())
-            .stderr(stream())
-            .spawn()
-            .unwrap();
-
-        let keyboard = File::from(terminal.master);
+        let (child, keyboard) = terminal::spawn(bench, program, url, "watch");
         let mut output = keyboard.try_clone().unwrap();
         let (sender, repaints) = mpsc::channel();
         thread::spawn(move || {
