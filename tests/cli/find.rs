@@ -518,3 +518,20 @@ async fn many_older_matches_in_payloads_do_not_hide_a_newer_one_in_the_hops() {
         "{rows:?}"
     );
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn the_metadata_of_the_dead_letter_is_searched_beside_that_of_its_message() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(DeadLetter::outbox()).await;
+    db.execute(
+        r#"UPDATE wh_dead_letters SET metadata = '{"queue": "zebrafish"}',
+               envelope = envelope || '{"metadata": {"origin": "lighthouse"}}'"#,
+    )
+    .await;
+
+    for text in ["zebrafish", "lighthouse"] {
+        let found = Whizbang::new(&db).args(["find", text, "-o", "json"]).run();
+        assert_eq!(found.json()["data"][0]["count"], 1, "{found:?}");
+    }
+}

@@ -106,7 +106,9 @@ fn risk_options(assessment: &Assessment) -> Vec<(RiskAnswer, ConsentOption)> {
 /// Says how many items "all" are.
 fn count_all(assessment: &Assessment) -> String {
     let count = assessment.expected_counts().changed();
-    if assessment.is_estimated() {
+    if assessment.has_unjudged_stream_ends {
+        format!("(up to {})", assessment.ready_if_confirmed())
+    } else if assessment.is_estimated() {
         format!("(about {count})")
     } else {
         count.to_string()

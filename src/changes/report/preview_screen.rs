@@ -308,6 +308,8 @@ impl ChangePreview {
         let items = self.wording.count(skipped_count);
         let title = if assessment.is_fully_judged() {
             format!("Skipping {items}.")
+        } else if assessment.has_unjudged_stream_ends {
+            format!("Skipping about {items}, and possibly many more.")
         } else {
             format!("Skipping about {items}.")
         };
@@ -331,7 +333,7 @@ fn explain_unjudged(assessment: &Assessment) -> Vec<String> {
     };
 
     if assessment.has_unjudged_stream_ends {
-        let caveat = "It has only the start of long streams, so far more may be skipped.";
+        let caveat = "Long streams were checked only at their start. Many more may be skipped.";
         sentences.insert(1, caveat.to_owned());
     }
     sentences

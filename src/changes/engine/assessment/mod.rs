@@ -304,7 +304,7 @@ impl Assessment {
         }
         // A refusal may be due to a member outside the sample, so the change checks these again.
         sample.refused_ids.clear();
-        sample.has_unjudged_stream_ends = members.has_long_streams;
+        sample.has_unjudged_stream_ends = members.has_long_streams && runs_messages(verb.action());
         Ok(sample)
     }
 

@@ -262,7 +262,7 @@ async fn an_estimate_makes_no_promise_about_the_end_of_a_long_stream() {
         .run()
         .expect_status(0);
 
-    for words in ["would replay up to 40000", "far more may be skipped"] {
+    for words in ["would replay up to 40000", "Many more may be skipped"] {
         assert!(output.stdout.contains(words), "{output:?}");
     }
 }

@@ -4,7 +4,12 @@ WITH place AS NOT MATERIALIZED (
            d.dead_lettered_at AS at, d.error_text AS error,
            coalesce(d.envelope #> '{event_data,p}', d.envelope -> 'event_data', e.event_data) AS payload,
            coalesce(d.envelope -> 'event_data', jsonb_build_object('event', e.event_data)) AS body,
-           coalesce(d.envelope -> 'metadata', d.metadata) AS metadata, coalesce(d.envelope -> 'scope', e.scope) AS scope
+           -- The column has what the service added, such as the details of a broker import.
+           CASE WHEN jsonb_typeof(d.metadata) = 'object' AND jsonb_typeof(d.envelope -> 'metadata') = 'object'
+                THEN d.metadata || (d.envelope -> 'metadata')
+                ELSE coalesce(nullif(d.envelope -> 'metadata', 'null'), d.metadata)
+           END AS metadata,
+           coalesce(d.envelope -> 'scope', e.scope) AS scope
     FROM dead_letters_as_sent AS d
     LEFT JOIN events AS e
         ON d.source_table = 'wh_perspective_events'
