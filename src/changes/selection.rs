@@ -196,6 +196,11 @@ impl<F: ItemFilter> SelectionArgs<F> {
         // `--table` alone is not a filter, because it is also valid with ids, and a script may have
         // passed an empty list of them. Nor is `--type '*'`, which may come from an empty variable.
         if ids.is_empty() && !filter.is_selective() && !all {
+            if filter.messages().has_exclusions() {
+                return Err(Error::usage("an exclusion alone selects nothing")
+                    .hint("add `--all` to select everything else, or add a filter"));
+            }
+
             let message = if has_filter {
                 "the filter matches everything"
             } else {
@@ -244,6 +249,25 @@ impl SelectionArgs<DeadLetterFilterArgs> {
 }
 
 impl SelectionArgs<WorkFilterArgs> {
+    /// Runs the verb on the rows that pass the filter, if their types have `min_failures` recent
+    /// failures.
+    pub async fn run_on_failing_types<V: Verb>(
+        mut self,
+        context: &mut Context<'_>,
+        verb: &V,
+        change_args: &ChangeArgs,
+        min_failures: u32,
+    ) -> Result<Conclusion> {
+        // The failures are a selection of their own.
+        self.all |= !self.filter.is_selective();
+
+        let bulk = self.bulk.clone();
+        let mut items = self.resolve(context, verb)?;
+        items.members = items.members.of_failing_types(min_failures);
+        items.selection["filter"]["failing-types"] = min_failures.into();
+        changes::run(context, verb, &items, change_args, &bulk).await
+    }
+
     /// Runs the verb on the named rows and all their followers, as one operation.
     ///
     /// Fails with a conflict (exit code 6) if no id names a row.

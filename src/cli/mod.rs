@@ -516,6 +516,7 @@ fn build_layout(
         } else {
             IdAbbreviations::default()
         },
+        redactor: None,
     }
 }
 

@@ -47,6 +47,10 @@ impl ParsedCommand {
 
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let command = self.invocation.command;
+        if let Some(name) = self.invocation.find_unredacted_output() {
+            context.console.forbid_unredacted(&format!("`{name}`"))?;
+        }
+
         let allows_partial_reads = command.spec().allows_partial_reads;
         if allows_partial_reads {
             let is_human_readable =

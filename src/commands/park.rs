@@ -8,6 +8,7 @@ use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
+use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFilterArgs;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::time::FutureTime;
@@ -19,6 +20,16 @@ pub struct ParkArgs {
     /// Park until this time, such as +2h or 2026-01-31T08:00:00Z [default: until unparked]
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
+    /// Park the types of which at least N messages have just failed, as a circuit breaker; messages
+    /// that someone has postponed are left alone
+    #[arg(
+        long,
+        value_name = "N",
+        requires = "until",
+        conflicts_with = "ids",
+        value_parser = at_least(1_u32)
+    )]
+    failing_types: Option<u32>,
     #[command(flatten)]
     selection: SelectionArgs<WorkFilterArgs>,
     #[command(flatten)]
@@ -36,6 +47,14 @@ impl ParkArgs {
         let until = FutureTime::new("--until", self.until, work_rows::RETRY_NOW_HINT)?;
         let guards = self.guards.with_table(self.selection.table());
         let verb = ParkVerb::new(until, self.retention, self.reset, guards);
-        self.selection.run(context, &verb, &self.change).await
+
+        match self.failing_types {
+            Some(count) => {
+                self.selection
+                    .run_on_failing_types(context, &verb, &self.change, count)
+                    .await
+            }
+            None => self.selection.run(context, &verb, &self.change).await,
+        }
     }
 }

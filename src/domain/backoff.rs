@@ -13,6 +13,7 @@ use crate::base::instant::Instant;
 const BASE_SECONDS: u64 = 30;
 /// The maximum delay, as a multiple of [`BASE_SECONDS`].
 const MAX_FACTOR: u64 = 10;
+pub const MAX_DELAY: Duration = Duration::from_secs(BASE_SECONDS * MAX_FACTOR);
 /// The number of attempts at which the delay stops growing.
 pub const ATTEMPTS_AT_MAX_DELAY: i64 = 4;
 

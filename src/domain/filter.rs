@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use uuid::Uuid;
 
+use super::exclusion::{ExclusionKind, Exclusions};
 use super::failure_reason::FailureReason;
 use super::judgement::{ClassFilter, Judge, Judgement};
 use super::signature::GroupSelector;
@@ -45,12 +46,14 @@ pub struct MessageFilter {
     pub newer_than: Option<TimeBound>,
     /// Conditions on metadata, scope or body. For a projection item they apply to its event.
     pub conditions: Vec<WhereClause>,
+    pub exclusions: Exclusions,
 }
 
 impl MessageFilter {
     /// Whether a message with this error passes the condition on groups.
     pub fn admits_error(&self, error: Option<&str>) -> bool {
-        self.groups.is_empty() || GroupSelector::any_selects(&self.groups, error)
+        let is_selected = self.groups.is_empty() || GroupSelector::any_selects(&self.groups, error);
+        is_selected && !self.exclusions.covers_error(error)
     }
 
     /// Whether a message with this error and judgement passes the conditions that are checked on
@@ -61,7 +64,9 @@ impl MessageFilter {
 
     /// Whether there is a condition that the database can't check.
     pub fn has_client_side_conditions(&self) -> bool {
-        !self.groups.is_empty() || !self.classes.is_empty()
+        !self.groups.is_empty()
+            || !self.classes.is_empty()
+            || self.exclusions.has(ExclusionKind::Group)
     }
 
     /// A hint for an empty result that may be due to a mistake in the filter.
@@ -91,6 +96,7 @@ impl MessageFilter {
         !self.error_contains.is_empty()
             || !self.error_matches.is_empty()
             || !self.conditions.is_empty()
+            || self.exclusions.has(ExclusionKind::Tenant)
     }
 
     pub fn without_text_search(&self) -> Self {
@@ -98,6 +104,7 @@ impl MessageFilter {
             error_contains: Vec::new(),
             error_matches: Vec::new(),
             conditions: Vec::new(),
+            exclusions: self.exclusions.without(ExclusionKind::Tenant),
             ..self.clone()
         }
     }
@@ -116,6 +123,7 @@ impl MessageFilter {
     pub fn has_sql_conditions(&self) -> bool {
         !self.failure_reasons.is_empty()
             || !self.message_types.is_empty()
+            || self.exclusions.has(ExclusionKind::Type)
             || !self.destinations.is_empty()
             || !self.perspectives.is_empty()
             || !self.stream_ids.is_empty()

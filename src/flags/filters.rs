@@ -13,6 +13,7 @@ use super::time::parse_bound;
 use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
 use crate::base::ids::parse_uuid;
 use crate::base::json_path::WhereClause;
+use crate::domain::exclusion::Exclusion;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{AttemptBounds, DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::judgement::{ClassFilter, Judge};
@@ -89,6 +90,15 @@ pub struct MessageFilterArgs {
     /// Match a value in the message, such as `payload.OrderNumber=4711`
     #[arg(long = "where", value_name = "PATH=VALUE")]
     conditions: Vec<WhereClause>,
+    /// Leave out this message type or projection; supports * and ? wildcards
+    #[arg(long = "except-type", value_name = "GLOB")]
+    except_types: Vec<Glob>,
+    /// Leave out this group of errors
+    #[arg(long = "except-group", value_name = "GROUP")]
+    except_groups: Vec<GroupSelector>,
+    /// Leave out this tenant
+    #[arg(long = "except-tenant", value_name = "NAME")]
+    except_tenants: Vec<String>,
 }
 
 /// Adds the condition of `--tenant` to those of `--where`.
@@ -143,11 +153,20 @@ impl MessageFilterArgs {
         add_value(&mut conditions, "older-than", self.older_than.clone());
         add_value(&mut conditions, "newer-than", self.newer_than.clone());
         add_values(&mut conditions, "where", &self.conditions);
+        add_values(&mut conditions, "except-type", &self.except_types);
+        add_values(&mut conditions, "except-group", &self.except_groups);
+        add_values(&mut conditions, "except-tenant", &self.except_tenants);
         conditions
     }
 
-    /// The flags that match everything. One catch-all value is enough, because values combine with
-    /// OR.
+    pub fn has_exclusions(&self) -> bool {
+        !self.except_types.is_empty()
+            || !self.except_groups.is_empty()
+            || !self.except_tenants.is_empty()
+    }
+
+    /// The flags that may match everything. One catch-all value is enough, because values combine
+    /// with OR.
     fn catch_all_flags(&self) -> Vec<&'static str> {
         let matches_any_name = |globs: &[Glob]| globs.iter().any(Glob::matches_all);
         let matches_any_text = self.error_contains.iter().any(String::is_empty);
@@ -165,6 +184,10 @@ impl MessageFilterArgs {
             ("error-contains", matches_any_text),
             ("error-matches", matches_any_pattern),
             ("attempts", matches_any_attempts),
+            // A mistyped exclusion leaves out nothing.
+            ("except-type", true),
+            ("except-group", true),
+            ("except-tenant", true),
         ];
 
         catch_all_flags
@@ -207,7 +230,7 @@ impl MessageFilterArgs {
             // A comma is also part of a qualified or generic name.
             let is_list = name.contains(',') && !name.contains([' ', '[', '<']);
             if name.starts_with('!') {
-                console.warn("`--type` can't exclude a type, so name the types that you want");
+                console.warn("`--type` can't exclude a type, so use `--except-type`");
             } else if is_list {
                 let flags = name.replace(',', " --type ");
                 console.warn(&format!(
@@ -239,6 +262,9 @@ impl MessageFilterArgs {
 
         let whole_keys = self.signatures.into_iter().map(GroupSelector::Whole);
         let classes = ClassFilter::from(self.classes);
+        let exclusions = (self.except_types.into_iter().map(Exclusion::Type))
+            .chain(self.except_groups.into_iter().map(Exclusion::Group))
+            .chain(self.except_tenants.into_iter().map(Exclusion::Tenant));
 
         Ok(MessageFilter {
             failure_reasons: self.failure_reasons,
@@ -260,6 +286,7 @@ impl MessageFilterArgs {
             older_than: parse_bound("--older-than", self.older_than)?,
             newer_than: parse_bound("--newer-than", self.newer_than)?,
             conditions: with_tenant(self.conditions, self.tenant),
+            exclusions: exclusions.collect(),
         })
     }
 }

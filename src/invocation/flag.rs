@@ -24,6 +24,7 @@ pub enum Flag {
     Output,
     PlanOnly,
     Profile,
+    Raw,
     ReadOnly,
     Reason,
     Report,

@@ -136,6 +136,16 @@ impl Invocation {
         self.effect() == CommandEffect::Reads || self.command == CommandId::Help
     }
 
+    /// Names the command or flag that reveals data exactly as it is stored, if there is one.
+    pub fn find_unredacted_output(&self) -> Option<&'static str> {
+        match self.command {
+            CommandId::DlqExport | CommandId::DlqEdit | CommandId::AuditExport => {
+                Some(self.command.path())
+            }
+            _ => self.has(Flag::Raw).then(|| Flag::Raw.name()),
+        }
+    }
+
     /// Whether the command is a change that has yet to be given its reason.
     pub fn lacks_reason(&self) -> bool {
         self.effect() == CommandEffect::Changes && !self.has(Flag::Reason)

@@ -72,6 +72,7 @@ impl Settings {
     fn file_rows(&self) -> Vec<SettingRow> {
         vec![
             duration_row("retention_items", self.item_retention.or_default().as_ref()),
+            row("redact", Some(&self.redacts_output)),
             list_row("redact_keys", self.redact_keys.or_default(), String::as_str),
             list_row("invariants", self.invariants.or_default(), |invariant| {
                 &invariant.name

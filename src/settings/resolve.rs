@@ -45,6 +45,8 @@ pub struct Settings {
     pub partial_view: Sourced<bool>,
     /// Whether to look for the library's own sagas.
     pub library_sagas: Sourced<bool>,
+    /// Whether everything that is printed is redacted.
+    pub redacts_output: Sourced<bool>,
     /// The timeout for each statement, between 1 ms and 24 days.
     pub statement_timeout: Sourced<Duration>,
     /// How long to wait for a lock, between 1 ms and 24 days.
@@ -324,6 +326,9 @@ impl SettingSources<'_> {
             trace_url: self.profile_value(|file| file.trace_url.clone()),
             partial_view: partial_view?,
             library_sagas: library_sagas?,
+            redacts_output: self
+                .profile_value(|file| file.redact)
+                .unwrap_or(Sourced::default(false)),
             statement_timeout: statement_timeout?,
             lock_timeout: lock_timeout?,
             connect_timeout: connect_timeout?,

@@ -535,3 +535,19 @@ async fn the_metadata_of_the_dead_letter_is_searched_beside_that_of_its_message(
         assert_eq!(found.json()["data"][0]["count"], 1, "{found:?}");
     }
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn notes_and_tickets_are_searched() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let letter = db.insert(DeadLetter::outbox()).await.to_string();
+    let run = |args: &[&str]| Whizbang::new(&db).args(args).run().expect_status(0);
+    let why = ["--reason", "waiting for finance", "--ticket", "INC-2041"];
+    run(&[&["dlq", "hold", &letter, "--yes"], &why[..]].concat());
+
+    let by_note = run(&["find", "finance", "-o", "json"]).json();
+    assert_eq!(by_note["data"][0]["found_in"], "notes", "{by_note}");
+
+    let mut screens = Screens::new();
+    screens.add(&run(&["find", "inc-2041"]));
+}

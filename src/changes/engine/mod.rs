@@ -24,6 +24,7 @@ pub mod assessment;
 pub mod bulk;
 mod confirmation;
 mod direct;
+mod exclusions;
 pub mod interference;
 pub mod items;
 pub mod locks;
@@ -48,6 +49,7 @@ use self::any_verb::AnyVerb;
 use self::bulk::pace::BulkPace;
 use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use self::direct::DirectResult;
+use self::exclusions::{ExclusionCounts, ExclusionTrials};
 use self::outcome::exit_status;
 use super::consent::requirements::{check_count, has_implied_count, warn_about_unused_flags};
 use super::consent::{approver, prompt};
@@ -89,6 +91,8 @@ struct ChangeRun<'a> {
     no_op_note: Option<String>,
     /// The rows that were admitted for counting those matches. The preview uses them again.
     admitted: Option<AdmittedRows>,
+    /// What the filter's exclusions remove, until that is printed.
+    excluded: ExclusionCounts,
 }
 
 /// What this process does with a change.
@@ -150,6 +154,7 @@ pub async fn run(
     }
 
     change.count_no_ops(context).await?;
+    change.count_excluded(context).await?;
 
     context.console.mark_change_start();
     let result = match mode {
@@ -233,6 +238,7 @@ impl<'a> ChangeRun<'a> {
             no_ops: NoOpCounts::default(),
             no_op_note: None,
             admitted: None,
+            excluded: ExclusionCounts::default(),
         })
     }
 
@@ -287,11 +293,22 @@ impl<'a> ChangeRun<'a> {
         Ok(())
     }
 
+    async fn count_excluded(&mut self, context: &mut Context<'_>) -> Result<()> {
+        if let Some(trials) = ExclusionTrials::new(&self.selected.members, self.action()) {
+            self.excluded = context
+                .store
+                .read(async |tx| trials.count(tx).await)
+                .await?;
+        }
+        Ok(())
+    }
+
     /// Says which matches are ignored. That is done once, below the preview or the result.
     fn note_ignored_matches(&mut self, context: &mut Context<'_>) {
         if let Some(note) = self.no_op_note.take() {
             context.console.note(&note);
         }
+        std::mem::take(&mut self.excluded).print(context.console);
     }
 
     /// Refuses a number of selected matches that the operator does not expect.

@@ -25,7 +25,11 @@ impl ChangeRun<'_> {
     pub(super) async fn dry_run(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let is_requester = matches!(context.route, ChangeRoute::ToRunner(_));
         let items = self.list_items(context).await?;
-        let mut trial = if is_requester {
+        let is_reader = context
+            .store
+            .read(async |tx| Ok(tx.capabilities().is_reader()))
+            .await?;
+        let mut trial = if is_reader {
             TrialRun::default()
         } else {
             self.run_trial(context, &items).await?
@@ -43,7 +47,9 @@ impl ChangeRun<'_> {
             && !is_requester
             && trial.refusal.is_none()
         {
-            digest = Some(self.predict_digest(context, members, &proposal).await?);
+            if !is_reader {
+                digest = Some(self.predict_digest(context, members, &proposal).await?);
+            }
             trial.needs_approver |= self.predict_approval(context, members.count()).await?;
         }
 
@@ -61,6 +67,10 @@ impl ChangeRun<'_> {
                 "Requesters can't do a trial run. The runner decides whether the change needs \
                  approval.",
             );
+        } else if is_reader {
+            context
+                .console
+                .note("Your role can only read, so someone else has to make this change.");
         }
         Ok(conclusion)
     }

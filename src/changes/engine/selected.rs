@@ -17,7 +17,11 @@ pub struct SelectedItems {
 }
 
 impl SelectedItems {
-    pub fn new(members: MemberSelection, selection: Value) -> Self {
+    pub fn new(mut members: MemberSelection, selection: Value) -> Self {
+        if let Some(exclusions) = members.exclusions_mut() {
+            exclusions.covers_unknown = true;
+        }
+
         Self {
             members,
             malformed: Vec::new(),

@@ -138,7 +138,7 @@ pub(super) fn render_all_commands(program: &Command) -> String {
         }
     }
 
-    text + "\nCommand help: whizbang help dlq sweep\n"
+    text + "\nCommand help: whizbang help dlq sweep\nFor AI assistants: whizbang help skill\n"
 }
 
 fn is_everyday(path: &str) -> bool {

@@ -26,9 +26,12 @@ use crate::output::terminal::Console;
 /// The maximum width of a help page.
 const WIDTH: usize = 80;
 
+const SKILL: &str = include_str!("../../../docs/skills/whizbang/SKILL.md");
+
 #[derive(Args, Clone, Debug)]
 pub struct HelpArgs {
-    /// The command, such as `dlq list`; `all` lists all commands, and `flags` the global flags
+    /// The command, such as `dlq list`; `all` lists all commands, `flags` lists the global flags,
+    /// and `skill` prints instructions for an AI assistant
     #[arg(value_name = "COMMAND")]
     command: Vec<String>,
 }
@@ -48,6 +51,7 @@ impl HelpArgs {
             [] => first_page::render(program),
             ["flags"] => first_page::render_global_flags(program),
             ["all"] => first_page::render_all_commands(program),
+            ["skill"] => SKILL.to_owned(),
             words => {
                 let command = find_command(program, words)?;
                 command_page::render(command, PageLength::Full)

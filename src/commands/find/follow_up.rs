@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::group::{GroupKind, HitGroup, MatchedField};
+use super::group::{GroupKind, HitGroup};
 use crate::base::sentences::as_sentence;
 use crate::commands::stream::blocked::explain::{remedy_lines, useful_remedies};
 use crate::commands::stream::blocked::queue::remedy_steps;
@@ -11,7 +11,7 @@ use crate::domain::objection::SuggestedFlags;
 use crate::domain::text_search::{ContentSearch, TextMatch};
 use crate::invocation::suggest::{SuggestedCommand, command, quote};
 use crate::output::format::NextStep;
-use crate::store::service::messages::search::{SearchHit, SearchPlace};
+use crate::store::service::messages::search::{MatchedField, SearchHit, SearchPlace};
 
 /// The maximum number of ids that one suggested command names.
 const MAX_NAMED_IDS: usize = 3;
@@ -178,7 +178,7 @@ impl HitGroup {
                 .is_some_and(|error| error.contains(text))
         };
         let condition = match field {
-            MatchedField::Id => return None,
+            MatchedField::Id | MatchedField::Notes => return None,
             MatchedField::At(TextMatch { path, value }) => {
                 format!("--where {}", quote(&format!("{path}={}", value.as_ref()?)))
             }

@@ -14,14 +14,16 @@ use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::diagnosis::LaneDiagnosis;
 use crate::domain::tables::WorkTable;
-use crate::domain::text_search::TextMatch;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{NextStep, short_type};
-use crate::store::service::messages::search::{SearchHit, SearchPlace};
+use crate::store::service::messages::search::{MatchedField, SearchHit, SearchPlace};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{DecodedRow, ReadTx};
+
+/// The name of the group for a ticket in the audit log.
+pub(super) const TICKET: &str = "ticket";
 
 /// Rows that contain the text in the same field.
 pub struct HitGroup {
@@ -56,26 +58,6 @@ pub(super) enum GroupKind {
         name: &'static str,
         follow_ups: Vec<FollowUp>,
     },
-}
-
-/// Where in a row the text was found.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum MatchedField {
-    Id,
-    Error,
-    At(TextMatch),
-}
-
-impl MatchedField {
-    fn for_hit(hit: &SearchHit) -> Self {
-        if hit.by_id {
-            return Self::Id;
-        }
-        match &hit.inside {
-            Some(text_match) => Self::At(text_match.clone()),
-            None => Self::Error,
-        }
-    }
 }
 
 /// The state of a row as people see it.
@@ -124,7 +106,7 @@ pub async fn group_hits(
 
     let mut groups: Vec<HitGroup> = Vec::new();
     for hit in hits {
-        let field = MatchedField::for_hit(&hit);
+        let field = hit.field.clone();
         let status = statuses.get(&hit.id).copied().unwrap_or(HitStatus::STORED);
         match groups
             .iter_mut()
@@ -230,6 +212,15 @@ impl HitGroup {
             id: None,
             name: "saga",
             follow_ups: vec![FollowUp::Run(NextStep::new(&show, "look at the saga"))],
+        })
+    }
+
+    pub fn for_ticket(ticket: &str, service: &str) -> Self {
+        let list = command!("audit list --ticket {}", quote(ticket));
+        Self::new(GroupKind::Other {
+            id: None,
+            name: TICKET,
+            follow_ups: vec![FollowUp::run(list, service, "list its changes")],
         })
     }
 
@@ -343,7 +334,9 @@ impl HitGroup {
 
     pub fn found_in(&self) -> &str {
         match &self.kind {
+            GroupKind::Other { name: TICKET, .. } => TICKET,
             GroupKind::Other { .. } | GroupKind::Rows(_, MatchedField::Id) => "id",
+            GroupKind::Rows(_, MatchedField::Notes) => "notes",
             GroupKind::Rows(_, MatchedField::Error) => "error",
             GroupKind::Rows(_, MatchedField::At(text_match)) => &text_match.path,
         }

@@ -26,6 +26,7 @@ use crate::output::format::{Column, InService, ReportKind, ReportShape, Summary}
 use crate::reporting::answer::show_answer;
 use crate::session::context::Context;
 use crate::store::ReadTx;
+use crate::store::operator::audit;
 use crate::store::service::messages::search::{MAX_HITS, SearchOutcome, SearchPlace, search};
 use crate::store::service::sagas::{self, library};
 
@@ -42,8 +43,8 @@ const MIN_RETRY_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Args, Clone, Debug)]
 pub struct FindArgs {
-    /// Order number, tenant, any ID or part of an error (case-insensitive); a message must contain
-    /// all the words
+    /// Order number, tenant, ticket, any ID, or part of an error or a note (case-insensitive); a
+    /// message must contain all the words
     #[arg(value_name = "TEXT", required_unless_present = "tenant")]
     text: Vec<String>,
     /// Only this tenant's messages
@@ -233,6 +234,12 @@ impl FindArgs {
             results.searched.push((place, outcome));
         }
 
+        if self.places.is_empty()
+            && let Some(ticket) = audit::find_ticket(tx, query.phrase.text()).await?
+        {
+            let group = HitGroup::for_ticket(&ticket, &results.service);
+            results.groups.push(group);
+        }
         Ok(results)
     }
 
@@ -488,7 +495,7 @@ pub static KIND: ReportKind<InService<SearchLine>> = ReportKind {
         .with_cell(|line| line.group.place_name().into()),
         Column::new(
             "found_in",
-            "the field that matched: id, error or a path in `--where` syntax",
+            "the field that matched: id, error, notes, ticket or a path in `--where` syntax",
         )
         .wide_only()
         .with_cell(|line| line.group.found_in().into()),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::follow_up::FollowUp;
-use super::group::{GroupKind, HitGroup, HitState, MatchedField};
+use super::group::{GroupKind, HitGroup, HitState, TICKET};
 use super::{SearchExtent, SearchGap, SearchLine};
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_sentence;
@@ -17,7 +17,7 @@ use crate::invocation::suggest::command;
 use crate::output::format::{Entry, InService, Layout, NextStep, Screen, Text, Tone};
 use crate::output::terminal::Console;
 use crate::reporting::answer::interleave_steps;
-use crate::store::service::messages::search::SearchPlace;
+use crate::store::service::messages::search::{MatchedField, SearchPlace};
 
 type Line = InService<SearchLine>;
 
@@ -163,6 +163,7 @@ fn headline(query: &ContentSearch, lines: &[Line], extents: &[SearchExtent]) -> 
 fn describe_object(group: &HitGroup) -> String {
     match group.place_name() {
         "record" => "in the audit log".to_owned(),
+        TICKET => "the ticket of changes in the audit log".to_owned(),
         name if name.starts_with(['e', 'i', 'o']) => format!("an {name}"),
         name => format!("a {name}"),
     }
@@ -222,6 +223,7 @@ fn group_entry(line: &Line, names_field: bool, layout: &Layout) -> Option<Entry>
     let field = match field {
         MatchedField::Id => "the id",
         MatchedField::Error => "the error",
+        MatchedField::Notes => "the notes",
         MatchedField::At(text_match) => &text_match.path,
     };
     let entry = Entry::counted(count, Text::from(kind).toned(urgency(&group.states)))

@@ -62,7 +62,9 @@ impl MigrateGrantsArgs {
                 // A pipeline has the exit code of psql, which succeeds on empty input.
                 if !context.console.is_on_terminal() {
                     let message = "whizbang could not generate the grants";
-                    let _ = context.console.print(&assertion::format_failure(message));
+                    let _ = context
+                        .console
+                        .print_script(&assertion::format_failure(message));
                 }
                 return Err(error);
             }
@@ -82,10 +84,12 @@ impl MigrateGrantsArgs {
         if needs_boundary {
             context.console.warn(SERVICE_BOUNDARY_WARNING);
             let statement = format!("{SERVICE_BOUNDARY_COMMENT}{ENABLE_SERVICE_BOUNDARY};\n");
-            context.console.print(&statement)?;
+            context.console.print_script(&statement)?;
         }
 
-        context.console.print(&self.format_script(&required))?;
+        context
+            .console
+            .print_script(&self.format_script(&required))?;
         Ok(ExitStatus::Ok)
     }
 

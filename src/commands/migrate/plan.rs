@@ -20,7 +20,7 @@ impl MigratePlanArgs {
         super::require_table_format(context, "plan")?;
         let (status, stand_alone) = super::run::fetch_status(context, self.stand_alone).await?;
         let script = migrate::render_script(&status, stand_alone.as_ref())?;
-        context.console.print(&script)?;
+        context.console.print_script(&script)?;
         Ok(ExitStatus::Ok)
     }
 }

@@ -157,6 +157,7 @@ impl WatchArgs {
         context: &mut Context<'_>,
         run_command: RunHosted,
     ) -> Result<ExitStatus> {
+        context.console.forbid_unredacted("the triage screen")?;
         if !context.console.is_on_terminal() || !can_move_cursor(context.env.var("TERM")) {
             let hint = format!(
                 "use `-o ndjson` for one line per sample, or {} for a single snapshot",

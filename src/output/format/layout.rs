@@ -1,5 +1,6 @@
 //! The output options (format, columns, width and time display) and the selection of columns.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use clap::ValueEnum;
@@ -8,6 +9,7 @@ use super::cell::Cell;
 use super::column::{Column, ColumnLookup};
 use super::kind::{ReportKind, ReportOutline};
 use super::recorded::RecordedReport;
+use super::redaction::Redact;
 use super::screen::Screen;
 use super::sparkline::{ascii_sparkline, sparkline};
 use super::tone::Tone;
@@ -61,6 +63,8 @@ pub struct Layout {
     /// Draw with ASCII characters, because the locale isn't UTF-8.
     pub is_ascii: bool,
     pub ids: IdAbbreviations,
+    /// The rules by which everything is redacted, if the profile asks for that.
+    pub redactor: Option<Arc<dyn Redact>>,
 }
 
 impl Default for Layout {
@@ -80,6 +84,7 @@ impl Default for Layout {
             now: Instant::Infinity,
             is_ascii: false,
             ids: IdAbbreviations::default(),
+            redactor: None,
         }
     }
 }

@@ -77,13 +77,15 @@ impl<'a> ReportWriter<'a> {
     }
 
     /// Writes a row that is given as one cell for each column.
-    pub fn write_cells(&mut self, cells: Vec<Cell>) -> io::Result<()> {
+    pub fn write_cells(&mut self, mut cells: Vec<Cell>) -> io::Result<()> {
         debug_assert_eq!(
             cells.len(),
             self.selection.outline.columns.len(),
             "cells of a {} row",
             self.selection.outline.name
         );
+
+        self.layout.redact_cells(&mut cells);
 
         let is_first = self.row_count == 0;
         self.row_count += 1;
@@ -131,6 +133,7 @@ impl<'a> ReportWriter<'a> {
     }
 
     pub fn finish(mut self, page: Option<&PageInfo>, summary: &Summary) -> io::Result<()> {
+        let summary = &self.layout.redact_summary(summary);
         if let Some(recorded) = &mut self.recorded {
             recorded.page = page.cloned();
             recorded.summary = summary.clone();

@@ -2,6 +2,7 @@
 
 use std::error::Error as _;
 use std::io::{self, Read, Write};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use anstyle::{AnsiColor, Style};
@@ -19,8 +20,8 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::short_ids::IdAbbreviations;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{
-    Format, Layout, NextStep, PageInfo, RecordedReport, ReportKind, ReportOutline, ReportWriter,
-    Screen, Summary, wrap,
+    Format, Layout, NextStep, PageInfo, RecordedReport, Redact, ReportKind, ReportOutline,
+    ReportWriter, Screen, Summary, wrap,
 };
 
 pub struct Console {
@@ -138,8 +139,27 @@ impl Console {
         self.shows_times = true;
     }
 
+    /// Redacts everything that is printed from now on, and escapes invisible characters even in a
+    /// pipe.
+    pub fn start_redacting(&mut self, redactor: Arc<dyn Redact>) {
+        self.layout.redactor = Some(redactor);
+        self.stdout.enable();
+    }
+
+    /// Refuses something whose output would not be redacted, if the profile asks for redaction.
+    pub fn forbid_unredacted(&self, what: &str) -> Result<()> {
+        if self.layout.redactor.is_none() {
+            return Ok(());
+        }
+
+        let message = format!("{what} is not available, because this profile redacts its output");
+        Err(Error::new(ExitStatus::Forbidden, message))
+    }
+
     pub fn into_transcript(self) -> Transcript {
-        self.transcript.unwrap_or_default()
+        let mut transcript = self.transcript.unwrap_or_default();
+        transcript.redactor = self.layout.redactor;
+        transcript
     }
 
     pub fn layout(&self) -> &Layout {
@@ -358,8 +378,14 @@ impl Console {
         }
     }
 
-    /// Prints text other than a report, such as SQL or completions, on standard output.
+    /// Prints text other than a report on standard output.
     pub fn print(&mut self, text: &str) -> Result<()> {
+        let text = self.layout.redact_formatted(text);
+        self.print_script(&text)
+    }
+
+    /// Like [`print`](Self::print), for SQL of our own, which redaction could break.
+    pub fn print_script(&mut self, text: &str) -> Result<()> {
         if self.transcript.is_some() {
             return self.print_styled(&escape_lines(text));
         }
@@ -495,7 +521,8 @@ impl Console {
         }
         self.last_printed = LastPrinted::Remark;
 
-        let text = self.layout.ids.in_sentence(&escape_terminal(text));
+        let text = self.layout.redact(text);
+        let text = self.layout.ids.in_sentence(&escape_terminal(&text));
         let trimmed = text.trim_start();
         let padding = " ".repeat(text.len() - trimmed.len());
 

@@ -1,4 +1,4 @@
-//! Escapes control characters in standard output when it is a terminal.
+//! Escapes control characters in standard output when it is a terminal, or is redacted.
 
 use std::io::{self, Write};
 
@@ -7,18 +7,22 @@ use crate::base::text::escape_lines;
 /// Wraps standard output. Tables escape their own cells, but CSV, ids and scripts rely on this.
 pub(super) struct EscapingWriter<W: Write> {
     out: W,
-    is_terminal: bool,
+    is_enabled: bool,
     /// Buffers the current line, because a character or line ending may be split across writes.
     line: Vec<u8>,
 }
 
 impl<W: Write> EscapingWriter<W> {
-    pub(super) fn new(out: W, is_terminal: bool) -> Self {
+    pub(super) fn new(out: W, is_enabled: bool) -> Self {
         Self {
             out,
-            is_terminal,
+            is_enabled,
             line: Vec::new(),
         }
+    }
+
+    pub(super) fn enable(&mut self) {
+        self.is_enabled = true;
     }
 
     /// Bypasses escaping for tables, which escape their cells before adding colours.
@@ -41,7 +45,7 @@ impl<W: Write> EscapingWriter<W> {
 
 impl<W: Write> Write for EscapingWriter<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if !self.is_terminal {
+        if !self.is_enabled {
             return self.out.write(bytes);
         }
 

@@ -1,7 +1,9 @@
 //! Records a command's output instead of printing it, so that the output for several databases can
 //! be merged.
 
-use crate::output::format::{NextStep, RecordedReport};
+use std::sync::Arc;
+
+use crate::output::format::{NextStep, RecordedReport, Redact};
 
 #[derive(Debug, Default)]
 pub struct Transcript {
@@ -10,6 +12,8 @@ pub struct Transcript {
     pub text: String,
     pub remarks: Vec<(RemarkKind, String)>,
     pub next_steps: Vec<NextStep>,
+    /// The rules by which whoever prints this must redact it, if its profile asks for that.
+    pub redactor: Option<Arc<dyn Redact>>,
     change_start: TranscriptPosition,
     change_end: Option<TranscriptPosition>,
 }

@@ -147,6 +147,10 @@ impl<'a> Fleet<'a> {
                     let error = Error::bug("its thread ended without a result");
                     (Err(error), Transcript::default())
                 });
+                if let Some(redactor) = transcript.redactor.take() {
+                    self.console.start_redacting(redactor);
+                }
+
                 // Keep the remarks of earlier runs, ahead of the new ones.
                 transcript
                     .remarks

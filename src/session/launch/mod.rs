@@ -5,15 +5,20 @@ mod interruption;
 mod signals;
 
 use std::cell::OnceCell;
+use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use serde_json::Value;
 
 use self::interruption::{Interruption, run_interruptibly};
 pub use self::signals::StopSwitch;
 use crate::base::instant::Instant;
 use crate::base::time_input::parse_time;
+use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
+use crate::output::format::Redact;
 use crate::output::terminal::Console;
 use crate::session::context::{ChangeRoute, Context};
 use crate::settings::{Env, Settings, resolve};
@@ -48,6 +53,9 @@ impl Launch {
         work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
     ) -> Result<T> {
         let settings = resolve(&self.globals.connection, &self.env)?;
+        if settings.redacts_output.value {
+            console.start_redacting(Arc::new(settings.redactor()));
+        }
         console.warn_if_config_ignored(settings.config_file_error.as_deref());
         tracing::debug!("connect to {}", settings.target);
         for note in &settings.target.notes {
@@ -128,6 +136,16 @@ impl Launch {
             work = Some(work.map_or(remaining, |work| work.min(remaining)));
         }
         TimeLimits { work, disconnect }
+    }
+}
+
+impl Redact for Redactor {
+    fn redact_text(&self, text: &str) -> String {
+        Redactor::redact_text(self, text)
+    }
+
+    fn redact(&self, value: &mut Value) -> usize {
+        Redactor::redact(self, value)
     }
 }
 

@@ -106,6 +106,7 @@ pub(super) struct ProfileFile {
     #[serde(default, deserialize_with = "deserialize_trace_url")]
     pub trace_url: Option<String>,
     pub library_sagas: Option<bool>,
+    pub redact: Option<bool>,
 }
 
 impl std::fmt::Debug for ProfileFile {

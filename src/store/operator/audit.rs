@@ -42,6 +42,12 @@ queries! {
         GROUP BY i.operation_id
         HAVING min(type.name) = max(type.name) AND min(type.name) <> ''"];
 
+    // $1 ticket in any case  $2 service
+    FIND_TICKET = ["
+        SELECT o.ticket FROM whizbang_operator.operations AS o
+        WHERE lower(o.ticket) = lower($1::text) AND o.service = $2::text
+        LIMIT 1"];
+
     FIND_MISMATCH = [include_str!("audit/differences.sql")];
 
     // The oldest operation without an audit record.
@@ -180,6 +186,22 @@ pub async fn list(
         .bind(filter.hides_steps);
 
     tx.fetch_all("list the operations", query).await
+}
+
+/// Finds a ticket of this service's operations, whatever its case. Returns `None` too if the log is
+/// hidden or takes too long to search.
+pub async fn find_ticket(tx: &mut ReadTx<'_>, text: &str) -> Result<Option<String>> {
+    if !tx.capabilities().operations_readable {
+        return Ok(None);
+    }
+
+    let query = statement(FIND_TICKET)
+        .bind(text.to_owned())
+        .bind(tx.capabilities().service.clone());
+    let rows: Option<Vec<(String,)>> = tx
+        .fetch_with_timeout(Some(OPTIONAL_QUERY_TIMEOUT), "search the tickets", query)
+        .await?;
+    Ok(rows.into_iter().flatten().next().map(|(ticket,)| ticket))
 }
 
 /// Finds the message type of each operation that changed only one type. Large operations are left

@@ -31,16 +31,16 @@ queries! {
     // Finds the first dead letter beyond the newest or oldest ones that pass the filter. Only one
     // branch runs. Nearly all random ids sort after today's UUIDv7 (facts §1.9). They are not
     // counted, so that they can't displace new ones.
-    // $20 dead letters before it  $21 the newest
+    // $23 dead letters before it  $24 the newest
     DEAD_LETTERS = [FILTERED_DEAD_LETTERS, "
         (SELECT d.dead_letter_id FROM passing AS d
-         WHERE $21 AND d.dead_letter_id <
+         WHERE $24 AND d.dead_letter_id <
                rpad(lpad(to_hex((extract(epoch FROM now() + '1 day') * 1000)::bigint), 12, '0'),
                     32, '0')::uuid
-         ORDER BY d.dead_letter_id DESC OFFSET $20::int LIMIT 1)
+         ORDER BY d.dead_letter_id DESC OFFSET $23::int LIMIT 1)
         UNION ALL
-        (SELECT d.dead_letter_id FROM passing AS d WHERE NOT $21
-         ORDER BY d.dead_letter_id OFFSET $20::int LIMIT 1)"],
+        (SELECT d.dead_letter_id FROM passing AS d WHERE NOT $24
+         ORDER BY d.dead_letter_id OFFSET $23::int LIMIT 1)"],
         needs: ["wh_dead_letters"];
 }
 

@@ -14,7 +14,7 @@ use crate::support::era::Era;
 
 const SECRET: &str = "T000-s3cret";
 
-pub(super) struct Webhook {
+pub struct Webhook {
     pub url: String,
     posts: Arc<Mutex<Vec<Value>>>,
     /// The status lines and headers of the next responses. Once they run out, the response is 200.

@@ -1,6 +1,7 @@
 //! Secrets are redacted from output that is meant to be shared.
 
 use serde_json::json;
+use uuid::Uuid;
 
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -168,4 +169,92 @@ fn checking_a_runbook_redacts_configured_keys() {
     };
     assert!(check(CONFIG).stderr.contains("payload.badge=[redacted]"));
     assert!(!check("[redact]\nkeys = 'badge'").stderr.contains("mauve"));
+}
+
+/// Prepares a command with a profile, or a fleet of it, that redacts its output.
+fn redacting(db: &TestDatabase, line: &str) -> Whizbang {
+    let config = format!(
+        "default_profile = 'assistant'\n{CONFIG}\n\
+         [profile.assistant]\nurl = '{}'\nredact = true\n\
+         [fleet.all]\nprofiles = ['assistant']\n",
+        db.url()
+    );
+    Whizbang::without_database()
+        .config(&config)
+        .args(line.split(' '))
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_profile_can_redact_everything_that_it_prints() {
+    const INVISIBLE: char = '\u{e0041}';
+
+    let db = TestDatabase::new(Era::EPlus).await;
+    let error = ERROR.replace("Host", &format!("{INVISIBLE}Host"));
+    let letter = db.insert(DeadLetter::outbox().error(&error)).await;
+    let stream = Uuid::now_v7();
+    let row = Row::outbox().stream(stream).attempts(10).failed(&error);
+    let row = db.insert(row.parked()).await;
+    db.insert(Row::outbox().stream(stream)).await;
+
+    let held = Whizbang::new(&db)
+        .args(["dlq", "hold", &letter.to_string(), "--reason", ERROR])
+        .args(["--ticket", "erika@example.com", "--yes", "-o", "json"])
+        .run();
+    let operation = &held.expect_status(0).json()["summary"]["operation_id"];
+
+    for line in [
+        "dlq list".to_owned(),
+        "dlq list --fleet all".to_owned(),
+        "dlq groups".to_owned(),
+        "dlq groups --fleet all".to_owned(),
+        "dlq histogram --by signature".to_owned(),
+        format!("dlq show {letter}"),
+        format!("replay {letter} --dry-run"),
+        "poison list".to_owned(),
+        format!("message show {row}"),
+        format!("stream blocked {stream}"),
+        format!("promote {row} --dry-run"),
+        "find StoreException".to_owned(),
+        "audit list".to_owned(),
+        format!("audit show {}", operation.as_str().unwrap()),
+    ] {
+        let outputs = ["-o table", "--wide", "-o json", "-o csv", "-o markdown"]
+            .map(|format| redacting(&db, &format!("{line} {format}")).run());
+        let on_terminal = redacting(&db, &line).run_on_terminal();
+
+        outputs[2].json();
+        for output in outputs.into_iter().chain([on_terminal]) {
+            let output = output.expect_status(0);
+            let text = format!("{}{}", output.stdout, output.stderr);
+            let leaked = SECRETS.iter().find(|secret| text.contains(*secret));
+            assert!(leaked.is_none() && !text.contains(INVISIBLE), "{output:?}");
+        }
+    }
+
+    // The groups are those of the stored errors, so that a colleague can select them.
+    let groups = ["dlq", "groups", "-o", "ids"];
+    assert_eq!(
+        redacting(&db, &groups.join(" ")).run().stdout,
+        Whizbang::new(&db).args(groups).run().stdout
+    );
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_redacting_profile_refuses_what_shows_stored_data() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let letter = db.insert(DeadLetter::outbox().error(ERROR)).await;
+
+    for line in [
+        format!("dlq show {letter} --raw"),
+        format!("message show {letter} --raw"),
+        format!("dlq edit {letter} --dry-run"),
+        "dlq export".to_owned(),
+        "audit export".to_owned(),
+        "watch".to_owned(),
+    ] {
+        let refused = redacting(&db, &line).run().expect_status(9);
+        assert_eq!(refused.stdout, "");
+    }
 }

@@ -4,6 +4,7 @@ mod agreement;
 mod examples;
 mod incident;
 mod provided;
+mod skill;
 mod tour;
 mod winning;
 mod work;

@@ -2,6 +2,7 @@
 //! (facts §16).
 
 mod chunks;
+mod circuit_breaker;
 mod claims;
 mod handover;
 mod lossy_recovery;

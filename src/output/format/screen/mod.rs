@@ -163,12 +163,14 @@ impl Screen {
                     continue;
                 }
                 ScreenPart::Line(text) => text.render(width, layout),
-                ScreenPart::Verbatim(text) => split_lines(&escape_lines(text)),
+                ScreenPart::Verbatim(text) => split_lines(&escape_lines(&layout.redact(text))),
                 ScreenPart::Entries(entries) => entry::render(entries, layout),
                 ScreenPart::Table(table) if table.rows.is_empty() => Vec::new(),
                 ScreenPart::Table(NestedRows { columns, rows }) => {
                     let visible = Vec::from_iter(0..columns.len());
-                    split_lines(&render_list(columns, &visible, rows, layout))
+                    let mut rows = rows.clone();
+                    rows.iter_mut().for_each(|row| layout.redact_cells(row));
+                    split_lines(&render_list(columns, &visible, &rows, layout))
                 }
             };
             lines.extend(texts.into_iter().map(|text| RenderedLine(Some(text))));

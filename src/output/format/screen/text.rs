@@ -68,7 +68,8 @@ impl Text {
 
     /// The escaped text on a single line, without its tone.
     pub(super) fn plain(&self, layout: &Layout) -> String {
-        let escaped = escape_terminal(&self.content);
+        let content = layout.redact(&self.content);
+        let escaped = escape_terminal(&content);
         match self.source {
             TextSource::Sentence => layout.ids.in_sentence(&escaped),
             TextSource::Data => escaped.into_owned(),

@@ -43,7 +43,11 @@ WITH selected AS NOT MATERIALIZED (
       AND ($10::text IS NULL OR o.ticket LIKE $10)
       AND ($11::text[] IS NULL OR current.state = ANY ($11))
       AND ($13::boolean IS NULL OR $13 = (
-          o.state IN ('settled', 'refused') AND o.failed = 0 AND o.action <> 'look' AND CASE
+          o.action <> 'look' AND (o.state IN ('settled', 'refused') AND o.failed = 0 OR o.action = 'runbook' AND o.failed > 0 AND (
+              -- A step that only found something, with exit code 12, may do so on every run of a long incident.
+              SELECT bool_and(i.after -> 'exit_code' IS NOT DISTINCT FROM '12')
+              FROM whizbang_operator.items AS i WHERE i.operation_id = o.operation_id AND i.result = 'failed'
+          ) IS TRUE) AND CASE
               -- The items of a runbook are its steps.
               WHEN o.action = 'runbook' THEN o.operation_id NOT IN (
                   SELECT c.parent_id FROM whizbang_operator.operations AS c WHERE c.parent_id IS NOT NULL AND c.done > 0)

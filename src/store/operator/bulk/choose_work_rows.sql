@@ -1,7 +1,7 @@
 -- Selects the matching work rows, by stream in the service's order. The queries for the three tables follow.
--- $19 operation  $20 reverse the order
-SELECT $19::uuid AS operation_id,
+-- $22 operation  $23 reverse the order
+SELECT $22::uuid AS operation_id,
        abs(row_number() OVER (ORDER BY c.source_table, c.stream_id, c.created_at, c.message_id)
-           - CASE WHEN $20 THEN count(*) OVER () ELSE 1 END)::int AS ordinal,
+           - CASE WHEN $23 THEN count(*) OVER () ELSE 1 END)::int AS ordinal,
        c.message_id AS id, c.source_table, c.message_id, c.stream_id
 FROM (

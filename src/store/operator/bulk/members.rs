@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use crate::domain::exclusion::Exclusions;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::no_op::NoOp;
 use crate::domain::tables::WorkTable;
@@ -11,6 +12,7 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::Statement;
 use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::service::filters::{self, FilterContext, verdict_filter};
+use crate::store::service::work_rows::failing_types;
 
 /// The source of an operation's members.
 #[derive(Clone, Debug)]
@@ -48,7 +50,17 @@ impl MemberSelection {
         Self::WorkRows(Box::new(MatchingRows {
             filter,
             no_ops: Vec::new(),
+            min_type_failures: None,
         }))
+    }
+
+    /// Makes a filter on work rows select only the types with this many recent failures.
+    #[must_use]
+    pub fn of_failing_types(mut self, min_failures: u32) -> Self {
+        if let Self::WorkRows(rows) = &mut self {
+            rows.min_type_failures = Some(min_failures);
+        }
+        self
     }
 
     /// Makes a filter on dead letters select messages to run again, with one dead letter for each.
@@ -81,14 +93,23 @@ impl MemberSelection {
         self
     }
 
+    /// The exclusions of the filter, if this is one.
+    pub fn exclusions_mut(&mut self) -> Option<&mut Exclusions> {
+        let filter = match self {
+            Self::DeadLetters(matching) => &mut matching.filter.messages,
+            Self::Swept(filter, _) | Self::Finished(filter) => &mut filter.messages,
+            Self::WorkRows(rows) => &mut rows.filter.messages,
+            _ => return None,
+        };
+        Some(&mut filter.exclusions)
+    }
+
     /// Evaluates the conditions of the filter that SQL cannot, which may take seconds.
     pub async fn find_admitted(&self, tx: &mut ReadTx<'_>) -> Result<AdmittedRows> {
         let filter = match self {
             Self::DeadLetters(matching) => &matching.filter,
             Self::Swept(filter, _) | Self::Finished(filter) => filter,
-            Self::WorkRows(rows) => {
-                return verdict_filter::admitted_work_rows(tx, &rows.filter).await;
-            }
+            Self::WorkRows(rows) => return rows.find_admitted(tx).await,
             _ => return Ok(AdmittedRows::ANY),
         };
 
@@ -139,9 +160,18 @@ impl MatchingDeadLetters {
 pub struct MatchingRows {
     filter: WorkFilter,
     no_ops: Vec<NoOp>,
+    min_type_failures: Option<u32>,
 }
 
 impl MatchingRows {
+    async fn find_admitted(&self, tx: &mut ReadTx<'_>) -> Result<AdmittedRows> {
+        let admitted = verdict_filter::admitted_work_rows(tx, &self.filter).await?;
+        match self.min_type_failures {
+            Some(count) => failing_types::admit(tx, &self.filter, &admitted, count).await,
+            None => Ok(admitted),
+        }
+    }
+
     /// Binds the parameters of the filter and of `work_row_no_op.sql`.
     pub(super) fn bind(&self, tx: &ReadTx<'_>, query: Query, admitted: &AdmittedRows) -> Statement {
         filters::bind_work_filter(query, &self.filter, admitted, tx.now())

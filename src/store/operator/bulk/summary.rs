@@ -24,13 +24,13 @@ queries! {
         needs: ["wh_dead_letters"];
 
     // Like `MEMBERS_DEAD_LETTERS`, for work rows. Every row has its error.
-    // $18 ids
+    // $21 ids
     MEMBERS_WORK_ROWS = on_work_rows("
         SELECT p.message_id AS id, p.source_table, p.failure_reason,
                coalesce(p.message_type, p.perspective_name) AS message_type, p.created_at AS at,
                error_start(p.error) AS error_text
         FROM passing AS p
-        WHERE p.message_id = ANY ($18::uuid[])");
+        WHERE p.message_id = ANY ($21::uuid[])");
 }
 
 /// A breakdown of an operation's members.

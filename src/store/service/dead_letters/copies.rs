@@ -18,10 +18,10 @@ queries! {
     COLUMNS = [include_str!("copies/columns.sql")], needs: ["wh_dead_letters"];
 
     // Counts the dead letters that pass the filter.
-    // $20 only these ids (null: all)
+    // $23 only these ids (null: all)
     COUNT = [FILTERED_DEAD_LETTERS, "
         SELECT count(*) AS count FROM passing AS d
-        WHERE $20::uuid[] IS NULL OR d.dead_letter_id = ANY ($20)"],
+        WHERE $23::uuid[] IS NULL OR d.dead_letter_id = ANY ($23)"],
         needs: ["wh_dead_letters"];
 
     // Fails if the table cannot store a value of the JSON object $1.

@@ -15,6 +15,7 @@ use crate::base::glob::Glob;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::domain::dead_letter::RecoveryRules;
+use crate::domain::exclusion::Exclusions;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::recovery_policy::max_attempts_by_reason;
 use crate::domain::status::RecoveryStatus;
@@ -69,13 +70,14 @@ pub(in crate::store) fn bind_dead_letter_filter(
         .map(|status| status.as_i32())
         .collect();
 
-    bind_message_filter(query, &filter.messages, context.now, context.cutoff)
+    let statement = bind_message_filter(query, &filter.messages, context.now, context.cutoff)
         .bind(non_empty(tables))
         .bind(non_empty(statuses))
         .bind(non_empty(filter.generations.clone()))
         .bind(admitted.dead_letter_ids())
         .bind(context.recovery.follows_message)
-        .bind(max_attempts_by_reason())
+        .bind(max_attempts_by_reason());
+    bind_exclusions(statement, &filter.messages.exclusions)
 }
 
 /// Like [`bind_dead_letter_filter`], with a filter that every dead letter passes.
@@ -108,11 +110,23 @@ pub(super) fn bind_work_filter_with_cutoff(
 ) -> Statement {
     let tables = filter.tables.iter().map(|table| table.wh_name()).collect();
 
-    bind_message_filter(query, &filter.messages, now, cutoff)
+    let statement = bind_message_filter(query, &filter.messages, now, cutoff)
         .bind(non_empty(tables))
         .bind(like_patterns(&filter.handlers))
         .bind(filter.failed_only)
-        .bind(admitted.work_row_keys())
+        .bind(admitted.work_row_keys());
+    bind_exclusions(statement, &filter.messages.exclusions)
+}
+
+/// Binds the exclusions that SQL can evaluate.
+fn bind_exclusions(statement: Statement, exclusions: &Exclusions) -> Statement {
+    let types = exclusions.types().flat_map(Glob::with_qualified_variants);
+    let tenants = exclusions.tenants().map(str::to_owned);
+
+    statement
+        .bind(like_patterns(&Vec::from_iter(types)))
+        .bind(non_empty(tenants.collect()))
+        .bind(exclusions.covers_unknown)
 }
 
 /// Binds the conditions that dead letters and work rows have in common.

@@ -6,6 +6,7 @@
 -- $17 the dead letters whose signature and verdict match (null: any); see verdict_filter/mod.rs
 -- $18 whether status 1 means that the message is back in its queue (facts §6.31)
 -- $19 how often the service retries each failure reason, from 0 on; the last entry applies to all others
+-- $20 excluded message types (LIKE)  $21 excluded tenants  $22 also exclude those whose type or tenant is unknown
 WITH passing AS NOT MATERIALIZED (
     SELECT d.*
     FROM dead_letters_part AS d
@@ -15,14 +16,7 @@ WITH passing AS NOT MATERIALIZED (
           OR replace(d.perspective_name, '_', '\_') = ANY ($2)
           OR replace(substring(d.perspective_name COLLATE "default" FROM '[^.+]*$'), '_', '\_') = ANY ($2) OR (
           SELECT type_is_like(sent.type, $2)
-          FROM (
-              SELECT CASE
-                  WHEN is_wrapper_type(d.message_type)
-                  THEN (SELECT s.sent_type FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id)
-                  ELSE d.message_type
-              END COLLATE "default"
-              OFFSET 0
-          ) AS sent (type)
+          FROM (SELECT sent_type_of(d) OFFSET 0) AS sent (type)
       ))
       AND ($3::text[] IS NULL OR d.destination COLLATE "default" LIKE ANY ($3))
       AND ($4::text[] IS NULL OR d.perspective_name COLLATE "default" LIKE ANY ($4))
@@ -38,24 +32,7 @@ WITH passing AS NOT MATERIALIZED (
       AND ($12::timestamptz IS NULL OR d.dead_lettered_at > $12)
       AND ($13::jsonb IS NULL OR NOT EXISTS (
           SELECT FROM jsonb_to_recordset($13) AS wanted (path text[], value text)
-          CROSS JOIN LATERAL (
-              -- Use the saved scope, or that of the last current hop (facts §3.6). A projection has the scope of its
-              -- event.
-              SELECT coalesce(nullif(d.envelope -> 'scope', 'null'), (
-                  SELECT hop.value #> '{sc,v,Sc}'
-                  FROM jsonb_array_elements(
-                      CASE WHEN jsonb_typeof(d.envelope #> '{event_data,h}') = 'array' THEN d.envelope #> '{event_data,h}' ELSE '[]' END
-                  ) WITH ORDINALITY AS hop (value, place)
-                  WHERE hop.value -> 'ty' IS DISTINCT FROM '1' AND jsonb_typeof(hop.value #> '{sc,v,Sc}') = 'object'
-                  ORDER BY hop.place DESC
-                  LIMIT 1
-              ), (
-                  SELECT e.scope FROM wh_event_store AS e
-                  WHERE d.source_table = 'wh_perspective_events'
-                    AND e.event_id = substring(d.envelope ->> 'event_id' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid
-              )) AS scope
-              OFFSET 0
-          ) AS effective
+          CROSS JOIN LATERAL (SELECT dead_letter_scope(d) AS scope OFFSET 0) AS effective
           WHERE d.metadata #>> wanted.path IS DISTINCT FROM wanted.value
             AND d.envelope -> 'event_data' #>> wanted.path IS DISTINCT FROM wanted.value
             AND d.envelope -> 'metadata' #>> wanted.path IS DISTINCT FROM wanted.value
@@ -90,4 +67,10 @@ WITH passing AS NOT MATERIALIZED (
              END)
       AND ($16::text[] IS NULL OR d.generation = ANY ($16))
       AND ($17::uuid[] IS NULL OR d.dead_letter_id = ANY ($17))
+      AND ($20::text[] IS NULL OR (
+          SELECT (type_is_like(d.message_type, $20) OR type_is_like(sent.type, $20) OR type_is_like(d.perspective_name, $20)
+                  OR $22::boolean AND d.perspective_name IS NULL AND is_unknown_type(sent.type)) IS NOT TRUE
+          FROM (SELECT sent_type_of(d) OFFSET 0) AS sent (type)
+      ))
+      AND ($21::text[] IS NULL OR coalesce(dead_letter_scope(d) ->> 't' <> ALL ($21), NOT $22))
 )

@@ -4,6 +4,7 @@
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
 -- $14 tables  $15 handlers (LIKE)  $16 only failed ones with a schedule
 -- $17 the table and id of each row whose signature and verdict match (null: any); see verdict_filter/mod.rs
+-- $18 excluded message types (LIKE)  $19 excluded tenants  $20 also exclude those whose type or tenant is unknown
 , passing AS NOT MATERIALIZED (
     SELECT 'wh_inbox' AS source_table, w.message_id, w.stream_id, w.message_type::text, NULL::text AS destination,
            w.handler_name::text, NULL::text AS perspective_name, NULL::uuid AS event_id, w.status, w.attempts,
@@ -36,4 +37,6 @@
       AND ($15::text[] IS NULL OR w.handler_name COLLATE "default" LIKE ANY ($15))
       AND (NOT $16 OR (w.status & 32768) = 32768 AND w.scheduled_for IS NOT NULL)
       AND ($17::text[] IS NULL OR 'wh_inbox ' || w.message_id = ANY ($17))
+      AND ($18::text[] IS NULL OR (type_is_like(w.message_type, $18) OR $20::boolean AND is_unknown_type(w.message_type)) IS NOT TRUE)
+      AND ($19::text[] IS NULL OR coalesce(w.scope ->> 't' <> ALL ($19), NOT $20))
 )

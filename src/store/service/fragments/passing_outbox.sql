@@ -4,6 +4,7 @@
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
 -- $14 tables  $15 handlers (LIKE)  $16 only failed ones with a schedule
 -- $17 the table and id of each row whose signature and verdict match (null: any); see verdict_filter/mod.rs
+-- $18 excluded message types (LIKE)  $19 excluded tenants  $20 also exclude those whose type or tenant is unknown
 WITH passing AS NOT MATERIALIZED (
     SELECT 'wh_outbox' AS source_table, w.message_id, w.stream_id, w.message_type::text, w.destination::text,
            NULL::text AS handler_name, NULL::text AS perspective_name, NULL::uuid AS event_id, w.status, w.attempts,
@@ -37,4 +38,6 @@ WITH passing AS NOT MATERIALIZED (
       AND $15::text[] IS NULL
       AND (NOT $16 OR (w.status & 32768) = 32768 AND w.scheduled_for IS NOT NULL)
       AND ($17::text[] IS NULL OR 'wh_outbox ' || w.message_id = ANY ($17))
+      AND ($18::text[] IS NULL OR (type_is_like(w.message_type, $18) OR $20::boolean AND is_unknown_type(w.message_type)) IS NOT TRUE)
+      AND ($19::text[] IS NULL OR coalesce(w.scope ->> 't' <> ALL ($19), NOT $20))
 )

@@ -7,6 +7,7 @@
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
 -- $14 tables  $15 handlers (LIKE)  $16 only failed ones with a schedule
 -- $17 the table and id of each row whose signature and verdict match (null: any); see verdict_filter/mod.rs
+-- $18 excluded message types (LIKE)  $19 excluded tenants  $20 also exclude those whose type or tenant is unknown
 WITH passing AS NOT MATERIALIZED (
     SELECT 'wh_perspective_events' AS source_table, w.event_work_id AS message_id, w.stream_id,
            NULL::text AS message_type, NULL::text AS destination,
@@ -43,4 +44,6 @@ WITH passing AS NOT MATERIALIZED (
       AND $15::text[] IS NULL
       AND (NOT $16 OR (w.status & 32768) = 32768 AND w.scheduled_for IS NOT NULL)
       AND ($17::text[] IS NULL OR 'wh_perspective_events ' || w.event_work_id = ANY ($17))
+      AND ($18::text[] IS NULL OR (type_is_like(w.perspective_name, $18) OR $20::boolean AND is_unknown_type(w.perspective_name)) IS NOT TRUE)
+      AND ($19::text[] IS NULL OR coalesce(e.scope ->> 't' <> ALL ($19), NOT $20))
 )

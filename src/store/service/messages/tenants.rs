@@ -18,13 +18,13 @@ use crate::store::service::partial_reads;
 queries! {
     // Counts dead letters by tenant, or returns the tenant of each given one. A message without a
     // scope has no tenant.
-    // $20 ids to return individually (null: count all)
+    // $23 ids to return individually (null: count all)
     TENANTS = [FILTERED_DEAD_LETTERS, SCOPED, "
-        SELECT CASE WHEN $20::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id,
+        SELECT CASE WHEN $23::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id,
                d.scope ->> 't' AS tenant, count(*) AS count,
                min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
         FROM scoped AS d
-        WHERE $20::uuid[] IS NULL OR d.dead_letter_id = ANY ($20)
+        WHERE $23::uuid[] IS NULL OR d.dead_letter_id = ANY ($23)
         GROUP BY 1, 2"],
         needs: ["wh_dead_letters"];
 

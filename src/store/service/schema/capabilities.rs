@@ -167,6 +167,11 @@ impl Capabilities {
         self.has_operator_schema && !self.operations_readable
     }
 
+    /// Whether this role can read the audit log, but can't record a change and so can't make one.
+    pub fn is_reader(&self) -> bool {
+        self.operations_readable && !self.may_record_operations
+    }
+
     /// The rules of the service's automatic recovery. We cannot inspect the sweep itself, but it
     /// changed when campaigns were added (facts §3.1), so we check for their table.
     pub fn recovery_rules(&self) -> RecoveryRules {

@@ -19,6 +19,9 @@ fn find_macro(name: &str) -> Option<fn(&str) -> String> {
         "type_is_like" => type_is_like,
         "is_wrapper_type" => is_wrapper_type,
         "is_claim_type" => is_claim_type,
+        "is_unknown_type" => is_unknown_type,
+        "sent_type_of" => sent_type_of,
+        "dead_letter_scope" => dead_letter_scope,
         "payload_of" => payload_of,
         "is_scheduled_ahead" => is_scheduled_ahead,
         "could_be_claimed" => could_be_claimed,
@@ -147,6 +150,49 @@ fn is_claim_type(name: &str) -> String {
         "({} LIKE '%Whizbang.Core.Offloads.BodyClaimEnvelopePayload%')",
         collated(name)
     )
+}
+
+/// Whether a stored type says nothing about the message.
+fn is_unknown_type(name: &str) -> String {
+    format!(
+        "(lower(coalesce({}, '')) IN ('', 'unknown') OR {})",
+        collated(name),
+        is_claim_type(name)
+    )
+}
+
+/// The type that a dead letter's message was sent with.
+fn sent_type_of(letter: &str) -> String {
+    format!(
+        "CASE WHEN {} \
+         THEN (SELECT s.sent_type FROM dead_letters_as_sent AS s \
+         WHERE s.dead_letter_id = {letter}.dead_letter_id) \
+         ELSE {letter}.message_type END COLLATE \"default\"",
+        is_wrapper_type(&format!("{letter}.message_type"))
+    )
+}
+
+/// A dead letter's saved scope, that of the last current hop of its message, or that of a
+/// projection's event (facts §3.6).
+fn dead_letter_scope(letter: &str) -> String {
+    let hops = format!("{letter}.envelope #> '{{event_data,h}}'");
+    let hop_scope = "hop.value #> '{sc,v,Sc}'";
+    let of_last_hop = format!(
+        "SELECT {hop_scope} FROM jsonb_array_elements(\
+         CASE WHEN jsonb_typeof({hops}) = 'array' THEN {hops} ELSE '[]' END\
+         ) WITH ORDINALITY AS hop (value, place) \
+         WHERE hop.value -> 'ty' IS DISTINCT FROM '1' AND jsonb_typeof({hop_scope}) = 'object' \
+         ORDER BY hop.place DESC LIMIT 1"
+    );
+
+    let id = "^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$";
+    let of_event = format!(
+        "SELECT e.scope FROM wh_event_store AS e \
+         WHERE {letter}.source_table = 'wh_perspective_events' \
+         AND e.event_id = substring({letter}.envelope ->> 'event_id' FROM '{id}')::uuid"
+    );
+
+    format!("coalesce(nullif({letter}.envelope -> 'scope', 'null'), ({of_last_hop}), ({of_event}))")
 }
 
 /// Like [`envelope::payload`](crate::domain::envelope::payload), but null without an envelope.

@@ -33,12 +33,12 @@ queries! {
     MATCHING_EVENTS = [include_str!("timeline/matching_events.sql")];
 
     // The messages of dead letters, with their streams.
-    // $20 limit
+    // $23 limit
     MATCHING_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, "
         SELECT d.source_id AS message_id, d.stream_id
         FROM passing AS d
         WHERE d.stream_id IS NOT NULL
-        LIMIT $20"],
+        LIMIT $23"],
         needs: ["wh_dead_letters"];
 }
 

@@ -246,3 +246,28 @@ async fn assert_approver_keeps_working(release: Release) {
         1
     );
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_reader_of_any_release_gets_the_previews_of_an_operator() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(DeadLetter::outbox_without_stream()).await;
+    db.insert(DeadLetter::outbox().status(4)).await;
+    db.insert(Row::outbox().failed("timeout")).await;
+    let operator = Role::new(&db, "", OPERATOR).await;
+
+    for release in [Release::SECOND, Release::THIRD, Release::FOURTH] {
+        let reader = role_with_release_grants(&db, release, "grants-reader.sql").await;
+        for change in [&["replay"][..], &["dlq", "hold"], &["park"], &["promote"]] {
+            let args = [change, &["--all", "--dry-run"]].concat();
+            let preview = reader.run(&args).expect_status(0);
+            let expected = operator.run(&args).json();
+
+            for count in ["matched", "judged", "ready"] {
+                let summary = &preview.json()["summary"];
+                assert_eq!(summary[count], expected["summary"][count], "{preview:?}");
+            }
+            assert!(!preview.stderr.contains("GRANT"), "{preview:?}");
+        }
+    }
+}

@@ -1,5 +1,5 @@
 -- Exports complete dead letters as text fields, oldest first. Returns as many as fit, and at least one.
--- $20 after this id  $21 limit  $22 bytes of texts  $23 only these dead letters
+-- $23 after this id  $24 limit  $25 bytes of texts  $26 only these dead letters
 SELECT p.id, p.fields
 FROM (
     SELECT l.*, sum(l.bytes) OVER (ORDER BY l.id ROWS UNBOUNDED PRECEDING) - l.bytes AS before
@@ -10,11 +10,11 @@ FROM (
             SELECT array_agg(t.value ORDER BY t.ordinal) AS fields, sum(octet_length(t.value)) AS bytes
             FROM json_each_text(row_to_json(d)) WITH ORDINALITY AS t (key, value, ordinal)
         ) AS f
-        WHERE ($20::uuid IS NULL OR d.dead_letter_id > $20)
-          AND ($23::uuid[] IS NULL OR d.dead_letter_id = ANY ($23))
+        WHERE ($23::uuid IS NULL OR d.dead_letter_id > $23)
+          AND ($26::uuid[] IS NULL OR d.dead_letter_id = ANY ($26))
         ORDER BY d.dead_letter_id
-        LIMIT $21
+        LIMIT $24
     ) AS l
 ) AS p
-WHERE p.before < $22
+WHERE p.before < $25
 ORDER BY p.id

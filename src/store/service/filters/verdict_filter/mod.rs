@@ -80,6 +80,14 @@ impl AdmittedRows {
     }
 }
 
+impl FromIterator<ItemRow> for AdmittedRows {
+    fn from_iter<I: IntoIterator<Item = ItemRow>>(rows: I) -> Self {
+        let mut rows = Vec::from_iter(rows);
+        rows.sort_unstable();
+        Self(Some(rows))
+    }
+}
+
 /// Row counts by signature and class.
 pub type VerdictCounts = BTreeMap<Option<ErrorSignature>, BTreeMap<ErrorClass, i64>>;
 

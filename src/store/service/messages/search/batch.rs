@@ -6,7 +6,7 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::{SearchDepth, SearchHit, SearchPlace};
+use super::{MatchedField, SearchDepth, SearchHit, SearchPlace};
 use crate::base::instant::Instant;
 use crate::domain::text_search::{self, ContentSearch, MessageDocument, SearchText};
 use crate::error::Result;
@@ -131,6 +131,8 @@ struct SearchRow {
     at: Option<Instant>,
     #[sqlx(try_from = "LossyText")]
     error: Option<String>,
+    #[sqlx(try_from = "LossyText")]
+    notes: Option<String>,
     body: Option<DeepJson>,
     metadata: Option<DeepJson>,
     scope: Option<DeepJson>,
@@ -152,26 +154,27 @@ impl SearchRow {
             (MessageDocument::Metadata, metadata),
         ];
 
-        // Returns `None` if the text doesn't occur, and `Some(None)` if it matches in the error.
         let locate = |text: &SearchText| {
             let inside = documents
                 .iter()
                 .filter_map(|(document, value)| text.find_match(*document, value.as_ref()?))
                 .min_by_key(|text_match| text_match.value.is_none());
             let in_error = self.error.as_deref().is_some_and(|error| text.is_in(error));
+            let in_notes = || self.notes.as_deref().is_some_and(|notes| text.is_in(notes));
 
             match inside {
                 // A field that equals the text is a better hit than an error that mentions it.
                 Some(text_match) if text_match.value.is_some() || !in_error => {
-                    Some(Some(text_match))
+                    Some(MatchedField::At(text_match))
                 }
-                _ if in_error => Some(None),
+                _ if in_error => Some(MatchedField::Error),
+                _ if in_notes() => Some(MatchedField::Notes),
                 _ => None,
             }
         };
 
-        let (inside, scattered) = match locate(&search.phrase) {
-            Some(inside) => (inside, false),
+        let (field, scattered) = match locate(&search.phrase) {
+            Some(field) => (field, false),
             None => {
                 let word_matches: Vec<_> =
                     search.words.iter().map(locate).collect::<Option<_>>()?;
@@ -188,8 +191,7 @@ impl SearchRow {
             message_type: self.message_type,
             tenant,
             created_at: self.at?,
-            by_id: false,
-            inside,
+            field,
             is_scattered: scattered,
             error: self.error,
         })

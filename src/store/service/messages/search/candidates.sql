@@ -8,12 +8,12 @@
 ), searched AS MATERIALIZED (
     SELECT count(*) AS seen, (array_agg(n.id ORDER BY n.id DESC))[count(*)] AS last,
            array_agg(n.id) FILTER (
-               WHERE lower(concat(n.error, n.documents) COLLATE "C") LIKE ALL ($5::text[])
-                 AND (n.error COLLATE "default" ~* $3 OR n.documents ~* $4)
+               WHERE lower(concat(n.error, n.notes, n.documents) COLLATE "C") LIKE ALL ($5::text[])
+                 AND (n.error COLLATE "default" ~* $3 OR n.notes COLLATE "default" ~* $3 OR n.documents ~* $4)
                  AND ($8::text IS NULL OR lower(concat(n.scope, n.body) COLLATE "C") LIKE $8)
            ) AS ids
     FROM (
-        SELECT n.id, n.error, n.scope, n.body,
+        SELECT n.id, n.error, n.notes, n.scope, n.body,
                CASE
                    WHEN NOT $6::boolean THEN n.payload::text
                    -- The metadata usually repeats the hops of the envelope.
@@ -26,7 +26,7 @@
 SELECT s.seen, s.last, coalesce(cardinality(s.ids), 0)::bigint AS candidates, hit.*
 FROM searched AS s
 LEFT JOIN LATERAL (
-    SELECT n.id, n.stream_id, n.message_type, n.at, error_start(n.error) AS error, n.body, n.metadata, n.scope
+    SELECT n.id, n.stream_id, n.message_type, n.at, error_start(n.error) AS error, n.notes, n.body, n.metadata, n.scope
     FROM place AS n
     WHERE cardinality(s.ids) <= $7::bigint AND n.id = ANY (s.ids)
     OFFSET 0

@@ -83,6 +83,16 @@ impl SearchPlace {
     }
 }
 
+/// Where in a row the text was found.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum MatchedField {
+    Id,
+    Error,
+    /// The notes of a dead letter, which include the reasons and tickets of its changes.
+    Notes,
+    At(TextMatch),
+}
+
 /// A row that contains the search text.
 #[derive(Clone, Debug)]
 pub struct SearchHit {
@@ -94,11 +104,8 @@ pub struct SearchHit {
     pub tenant: Option<String>,
     /// When it was dead-lettered or stored.
     pub created_at: Instant,
-    /// Whether the search text is the row's id.
-    pub by_id: bool,
-    /// Where the text occurs in the message, or `None` if the hit is by error or by id.
-    pub inside: Option<TextMatch>,
-    /// Whether the words were found separately, in which case `inside` locates the first word.
+    pub field: MatchedField,
+    /// Whether the words were found separately, in which case `field` has the first word.
     pub is_scattered: bool,
     /// The start of the error text.
     pub error: Option<String>,
@@ -106,7 +113,10 @@ pub struct SearchHit {
 
 impl SearchHit {
     fn is_in_payload_or_error(&self) -> bool {
-        self.inside.as_ref().is_none_or(TextMatch::is_in_payload)
+        match &self.field {
+            MatchedField::At(text_match) => text_match.is_in_payload(),
+            MatchedField::Id | MatchedField::Error | MatchedField::Notes => true,
+        }
     }
 
     pub fn by_id(
@@ -121,8 +131,7 @@ impl SearchHit {
             message_type: message_type.map(str::to_owned),
             tenant: None,
             created_at: at,
-            by_id: true,
-            inside: None,
+            field: MatchedField::Id,
             is_scattered: false,
             error: None,
         }
