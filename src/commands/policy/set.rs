@@ -79,7 +79,7 @@ impl PolicySetArgs {
                 "changes to more than {} need approval",
                 counted(over, "item", "items")
             ),
-            None => "delete the rule".to_owned(),
+            None => "the rule no longer applies".to_owned(),
         };
         let name = if environment == ANY {
             action.clone()

@@ -23,9 +23,14 @@ pub trait Redact: Debug + Send + Sync {
 impl Layout {
     pub fn redact<'t>(&self, text: &'t str) -> Cow<'t, str> {
         match &self.redactor {
-            Some(redactor) => redactor.redact_text(text).into(),
+            Some(redactor) => redactor.redact_text(&without_cut_words(text)).into(),
             None => text.into(),
         }
+    }
+
+    /// Redacts each quoted value of a command line by itself, so that the rest stays intact.
+    pub(super) fn redact_command(&self, line: &str) -> String {
+        Vec::from_iter(line.split('\'').map(|part| self.redact(part))).join("'")
     }
 
     /// Redacts output that is already in the layout's format. JSON stays valid.
@@ -67,8 +72,20 @@ impl Layout {
     }
 }
 
+/// Removes the word before each ellipsis. It may be the start of a secret that a command has cut
+/// short, and that no rule would recognize.
+fn without_cut_words(text: &str) -> String {
+    let mut parts: Vec<&str> = text.split('…').collect();
+    if let Some((_, cut_parts)) = parts.split_last_mut() {
+        for part in cut_parts {
+            *part = part.trim_end_matches(|c: char| !c.is_whitespace());
+        }
+    }
+    parts.join("…")
+}
+
 fn redact_cell(cell: &mut Cell, redactor: &dyn Redact) {
-    let redact_text = |text: &mut String| *text = redactor.redact_text(text);
+    let redact_text = |text: &mut String| *text = redactor.redact_text(&without_cut_words(text));
 
     match cell {
         Cell::Text(text) => redact_text(text),
@@ -76,7 +93,11 @@ fn redact_cell(cell: &mut Cell, redactor: &dyn Redact) {
             redact_text(value);
             redact_text(summary);
         }
-        Cell::List(texts) => texts.iter_mut().for_each(redact_text),
+        Cell::List(texts) => {
+            for text in texts {
+                redact_text(text);
+            }
+        }
         Cell::Json(value) => {
             redactor.redact(value);
         }
@@ -105,5 +126,49 @@ fn redact_cell(cell: &mut Cell, redactor: &dyn Redact) {
         | Cell::Span(_)
         | Cell::TimedStatus(_)
         | Cell::Bar(_) => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+
+    /// Hides everything from `secret=` on.
+    #[derive(Debug)]
+    struct Rule;
+
+    impl Redact for Rule {
+        fn redact_text(&self, text: &str) -> String {
+            match text.split_once("secret=") {
+                Some((before, _)) => format!("{before}*"),
+                None => text.to_owned(),
+            }
+        }
+
+        fn redact(&self, _: &mut Value) -> usize {
+            0
+        }
+    }
+
+    fn layout() -> Layout {
+        Layout {
+            redactor: Some(Arc::new(Rule)),
+            ..Layout::default()
+        }
+    }
+
+    #[test]
+    fn a_word_that_was_cut_short_is_left_out() {
+        assert_eq!(layout().redact("at postgres://ann:hunt… (3)"), "at … (3)");
+    }
+
+    #[test]
+    fn a_command_keeps_its_quotes_and_later_flags() {
+        assert_eq!(
+            layout().redact_command("dlq list --error-contains 'secret=x' --limit 1"),
+            "dlq list --error-contains '*' --limit 1"
+        );
     }
 }

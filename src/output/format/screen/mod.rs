@@ -169,7 +169,9 @@ impl Screen {
                 ScreenPart::Table(NestedRows { columns, rows }) => {
                     let visible = Vec::from_iter(0..columns.len());
                     let mut rows = rows.clone();
-                    rows.iter_mut().for_each(|row| layout.redact_cells(row));
+                    for row in &mut rows {
+                        layout.redact_cells(row);
+                    }
                     split_lines(&render_list(columns, &visible, &rows, layout))
                 }
             };

@@ -68,7 +68,10 @@ impl Text {
 
     /// The escaped text on a single line, without its tone.
     pub(super) fn plain(&self, layout: &Layout) -> String {
-        let content = layout.redact(&self.content);
+        let content = match self.source {
+            TextSource::Command => layout.redact_command(&self.content).into(),
+            TextSource::Sentence | TextSource::Data => layout.redact(&self.content),
+        };
         let escaped = escape_terminal(&content);
         match self.source {
             TextSource::Sentence => layout.ids.in_sentence(&escaped),
