@@ -4,27 +4,24 @@
 //! connection string. Errors end up in logs and tickets.
 
 use crate::domain::redact::REDACTED;
+use crate::domain::redact::passwords::find_passwords;
 use crate::error::Error;
 
-/// The keys of a password in a connection string.
-const PASSWORD_KEYS: [&str; 2] = ["password=", "pwd="];
-
-/// Each password with the characters around it, and the text that replaces them. A password alone
+/// Each password with its key or user name, and the text that replaces them. A password alone
 /// might be an ordinary word, such as `postgres`.
 pub struct ArgumentPasswords(Vec<(String, String)>);
 
 impl ArgumentPasswords {
     pub fn find(argv: &[String]) -> Self {
-        let in_urls = argv.iter().filter_map(|argument| {
-            let password = find_in_url(argument)?;
-            Some((format!(":{password}@"), format!(":{REDACTED}@")))
-        });
-        let in_pairs = argv.iter().filter_map(|argument| {
-            let (key, rest) = find_in_pairs(argument)?;
-            Some((format!("{key}{rest}"), format!("{key}{REDACTED}")))
-        });
-
-        Self(in_urls.chain(in_pairs).collect())
+        let mut replacements = Vec::new();
+        for argument in argv {
+            for password in find_passwords(argument) {
+                let label = label_before(&argument[..password.start]);
+                let secret = format!("{label}{}", &argument[password]);
+                replacements.push((secret, format!("{label}{REDACTED}")));
+            }
+        }
+        Self(replacements)
     }
 
     pub fn hide_in(&self, error: Error) -> Error {
@@ -37,28 +34,11 @@ impl ArgumentPasswords {
     }
 }
 
-/// Finds the password in `user:password@host`, which may follow a scheme.
-fn find_in_url(argument: &str) -> Option<&str> {
-    let (credentials, _host) = argument.rsplit_once('@')?;
-    let credentials = match credentials.split_once(":/") {
-        Some((_scheme, rest)) => rest,
-        // Without a scheme, this is more likely a sentence.
-        None if credentials.contains(' ') => return None,
-        None => credentials,
-    };
-
-    let (_user, password) = credentials.split_once(':')?;
-    (!password.is_empty()).then_some(password)
-}
-
-/// Finds a password's key, and all that follows it. The value may contain any separator.
-fn find_in_pairs(argument: &str) -> Option<(&str, &str)> {
-    let lowercase = argument.to_ascii_lowercase();
-    PASSWORD_KEYS.iter().find_map(|key| {
-        let start = lowercase.find(key)?;
-        let (key, rest) = argument[start..].split_at(key.len());
-        (!rest.is_empty()).then_some((key, rest))
-    })
+/// The last word of `text` with the separator after it, such as `Password=`.
+fn label_before(text: &str) -> &str {
+    let without_separator = text.trim_end_matches(['=', ':', ' ']);
+    let start = without_separator.trim_end_matches(char::is_alphanumeric);
+    &text[start.len()..]
 }
 
 #[cfg(test)]
@@ -77,6 +57,7 @@ mod tests {
             ("postgres://a:postgres@db", "postgres://a:[redacted]@db"),
             ("a:p@ss@db:5432/x", "a:[redacted]@db:5432/x"),
             ("Host=db;Password='a;b'", "Host=db;Password=[redacted]"),
+            ("Host=x;PSW=secret", "Host=x;PSW=[redacted]"),
             ("postgres://a@db:5432", "postgres://a@db:5432"),
             ("note: ask a@b", "note: ask a@b"),
         ] {

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::base::text::escape_terminal;
+use crate::domain::redact::passwords::find_passwords;
 
 pub(super) const MASK: &str = "***";
 
@@ -34,35 +35,27 @@ impl fmt::Display for Secret {
     }
 }
 
-/// Masks likely passwords in external text, such as a command's output: everything between `://`
-/// and the last `@` of a word, and the value of any `password=`.
-pub(super) fn mask_passwords(text: &str) -> String {
-    text.split_inclusive(char::is_whitespace)
-        .map(mask_word)
-        .collect()
-}
+/// Masks the passwords in external text, such as a command's output, and everything between `://`
+/// and the last `@` of a word.
+fn mask_passwords(text: &str) -> String {
+    let words = text.split_inclusive(char::is_whitespace);
+    let mut masked: String = words.map(mask_url).collect();
 
-fn mask_word(word: &str) -> String {
-    if let Some((before, after)) = word.split_once("://") {
-        // Without an `@`, this may be a truncated URL that ends in the password.
-        return match after.rsplit_once('@') {
-            Some((_, host)) => format!("{before}://{MASK}@{}", mask_assignment(host)),
-            None => format!("{before}://{MASK}{}", trailing_space(word)),
-        };
+    for password in find_passwords(&masked).into_iter().rev() {
+        masked.replace_range(password, MASK);
     }
-    mask_assignment(word)
+    masked
 }
 
-fn mask_assignment(word: &str) -> String {
-    let lowercase = word.to_ascii_lowercase();
-    let value_start = ["password=", "pwd="]
-        .iter()
-        .filter_map(|key| lowercase.find(key).map(|index| index + key.len()))
-        .min();
+fn mask_url(word: &str) -> String {
+    let Some((before, after)) = word.split_once("://") else {
+        return word.to_owned();
+    };
 
-    match value_start {
-        Some(index) => format!("{}{MASK}{}", &word[..index], trailing_space(word)),
-        None => word.to_owned(),
+    // Without an `@`, this may be a webhook, or a truncated URL that ends in the password.
+    match after.rsplit_once('@') {
+        Some((_, host)) => format!("{before}://{MASK}@{host}"),
+        None => format!("{before}://{MASK}{}", trailing_space(word)),
     }
 }
 

@@ -6,7 +6,7 @@ use super::connection_string::SEPARATOR_HINT;
 use super::env::Env;
 use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
-use crate::domain::redact::command_line::has_password_key;
+use crate::domain::redact::passwords::has_password_key;
 use crate::error::{Error, Result};
 
 /// Settings to start the session with.

@@ -1,14 +1,12 @@
 //! Redacts secrets from command lines and connection URLs before they are recorded or shown.
 
+use super::passwords::has_password_key;
 use super::{REDACTED, Redactor, redact_credentials};
 
 /// Options that take a connection URL or DSN.
 const CONNECTION_OPTIONS: [&str; 2] = ["--database-url", "--url"];
 /// URL parameters that often contain `@`. Anywhere else, `@` is assumed to end a password.
 const PARAMETERS_WITH_AT: [&str; 4] = ["user", "dbname", "options", "application_name"];
-
-/// The keys of the password in a connection string.
-pub(super) const PASSWORD_KEYS: [&str; 3] = ["password", "pwd", "psw"];
 
 /// Makes arguments safe to record.
 ///
@@ -115,20 +113,6 @@ fn redact_query(url: &str) -> String {
     format!("{location}?{}", query.join("&"))
 }
 
-/// Whether a value runs on into a password, as in `ann;password=..` or `ann,Pasword:..`.
-pub fn has_password_key(value: &str) -> bool {
-    // These survive the usual typos, and don't occur in ordinary words such as "compass".
-    const KEY_PARTS: [&str; 6] = ["passw", "passo", "pasw", "ssword", "pwd", "psw"];
-
-    // Npgsql ignores the spaces in a key.
-    let value = value.to_lowercase().replace(' ', "");
-    value.match_indices(['=', ':']).any(|(end, _)| {
-        let mut words = value[..end].rsplit(|c: char| !c.is_alphabetic());
-        let key = words.next().unwrap_or_default();
-        KEY_PARTS.iter().any(|part| key.contains(part))
-    })
-}
-
 /// Finds the `@` that ends the user name and password. `rest` is the part of a URL after `://`.
 pub(super) fn find_userinfo_end(rest: &str) -> Option<usize> {
     let last_at = rest.rfind('@')?;
@@ -178,9 +162,8 @@ pub fn has_credentials(text: &str) -> bool {
 }
 
 fn has_secret_pairs(text: &str) -> bool {
-    let text = text.to_lowercase().replace(' ', "");
-    let has_any = |keys: &[&str]| keys.iter().any(|key| text.contains(&format!("{key}=")));
-    has_any(&["host", "server"]) && has_any(&PASSWORD_KEYS)
+    let compact = text.to_lowercase().replace(' ', "");
+    (compact.contains("host=") || compact.contains("server=")) && has_password_key(text)
 }
 
 /// Redacts the URLs and other connection strings in a text, preserving whitespace.

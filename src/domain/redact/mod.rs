@@ -8,6 +8,7 @@ mod assignments;
 pub mod command_line;
 mod formats;
 mod keys;
+pub mod passwords;
 mod personal;
 mod placeholders;
 mod text;

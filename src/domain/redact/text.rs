@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use super::command_line::{PASSWORD_KEYS, has_credentials};
+use super::command_line::has_credentials;
+use super::passwords::KEY_PARTS;
 use super::{REDACTED, Redactor, assignments, formats, webhooks};
 use crate::base::json_escape::escape_layers;
 
@@ -34,7 +35,7 @@ pub fn redact_credentials(text: &str) -> String {
         return text.to_owned();
     }
 
-    let passwords = Redactor::new(PASSWORD_KEYS);
+    let passwords = Redactor::new(KEY_PARTS);
     let text = redact_ranges(text, formats::find_url_password);
     redact_ranges(&text, |text, at| {
         assignments::find_sensitive_value(text, at, &passwords)

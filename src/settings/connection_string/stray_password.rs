@@ -2,7 +2,7 @@
 //! printed.
 
 use super::drivers::{self, DriverParameter};
-use crate::domain::redact::command_line::has_password_key;
+use crate::domain::redact::passwords::has_password_key;
 
 /// Whether the value of a parameter runs on into the password.
 pub(super) fn is_in_value(name: &str, value: &str) -> bool {
@@ -29,12 +29,10 @@ pub(super) fn may_be_password(name: &str, previous: Option<&str>, after_name: &s
     // Generated passwords often end in `=` or `==`.
     let has_value = after_name.starts_with(|c| !"=; ".contains(c));
     let is_plain = |c: char| c.is_ascii_alphanumeric() || " _-".contains(c);
-    let lowercase = name.to_lowercase();
+    let begins_with_key = (1..name.len()).any(|end| name.get(..end).is_some_and(is_password));
 
     previous.is_some_and(is_password)
         || !has_value
         || !name.chars().all(is_plain)
-        || ["password", "pwd"]
-            .iter()
-            .any(|key| lowercase.starts_with(key) && lowercase != *key)
+        || begins_with_key
 }
