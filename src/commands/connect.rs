@@ -8,7 +8,7 @@ use clap::Args;
 use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
-use crate::invocation::suggest::command;
+use crate::invocation::suggest::{ConnectionFlags, command};
 use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Screen, Summary, Text};
 use crate::output::terminal::{self, AtomicFile, Console};
 use crate::platform::FileAccess;
@@ -28,7 +28,7 @@ pub struct ConnectArgs {
     /// Name of the new profile [default: that of the connection string or project]
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// Name of the connection string, if there are several
+    /// Name of the connection string, or the key of its setting, such as Database:ConnectionString
     #[arg(long, value_name = "NAME")]
     connection: Option<String>,
     /// Environment whose settings to use, such as production [default: as in .NET]
@@ -137,11 +137,17 @@ impl ConnectArgs {
         } else {
             ServiceScope::Named(flags.schemas.clone())
         };
-        let services = list_services(
-            &target,
-            scope,
-            flags.connect_timeout.unwrap_or(DEFAULT_TIMEOUT),
-        )?;
+        let timeout = flags.connect_timeout.unwrap_or(DEFAULT_TIMEOUT);
+
+        // No profile leads to this database yet, so a hint must not run on the default one.
+        let unsaved = ConnectionFlags {
+            secret_url: true,
+            ..ConnectionFlags::default()
+        };
+        unsaved.set_for_thread();
+        let services = list_services(&target, scope, timeout)?;
+        flags.for_suggestions().set_for_thread();
+
         profile.schema = Some(self.choose_schema(services)?);
         profile.environment = self.choose_environment(&profile.connection)?;
 
@@ -188,7 +194,12 @@ impl ConnectArgs {
             [only] => discovery.accept(only)?,
             choices => {
                 let labels = Vec::from_iter(choices.iter().map(ConnectionChoice::label));
-                discovery.accept(&choices[terminal::choose("Connection string", &labels)?])?
+                let choice = &choices[terminal::choose("Connection string", &labels)?];
+
+                // The next question's default must agree with the label that was chosen.
+                let mut connection = discovery.accept(choice)?;
+                connection.looks_like_production |= choice.is_for_production();
+                connection
             }
         };
 
@@ -293,6 +304,8 @@ fn list_services(
             && *store.scope() == ServiceScope::Only;
         let services = if has_choice {
             Ok(capabilities.services)
+        } else if capabilities.services.is_empty() {
+            Err(no_tables_error(target))
         } else {
             store
                 .read(async |tx| Ok(vec![tx.capabilities().service.clone()]))
@@ -302,6 +315,15 @@ fn list_services(
         store.close().await;
         services
     })
+}
+
+fn no_tables_error(target: &ConnectTarget) -> Error {
+    let database = &target.database.value;
+    Error::schema(format!(
+        "the database {database} has no Whizbang tables that this role can see"
+    ))
+    .hint("if the service has never run, start it once, so that it creates its tables")
+    .hint("if it uses another database, pass that setting's name or key to `--connection`")
 }
 
 struct ProfileLocation {

@@ -453,3 +453,18 @@ async fn the_cron_job_runs_with_the_services_own_connection_string() {
             .starts_with("WHIZBANG OK")
     );
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_database_without_tables_gets_no_hint_that_acts_on_another() {
+    let db = TestDatabase::empty().await;
+    let program = Whizbang::without_database();
+    let file = program.home().join(".env");
+    let string = connection_string_with_password(&db);
+    write_file(&file, &format!("ConnectionStrings__orders={string}"));
+
+    let refused = program.args(["connect", "--yes"]).args([&file]).run();
+    let refused = refused.expect_status(7);
+    assert!(refused.stderr.contains(db.name()), "{refused:?}");
+    assert!(!refused.stderr.contains("`whizbang "), "{refused:?}");
+}

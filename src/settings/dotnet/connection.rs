@@ -56,6 +56,17 @@ impl ResolvedString {
             .is_some_and(|own| own.eq_ignore_ascii_case(name))
     }
 
+    pub fn is_other_setting(&self) -> bool {
+        self.effective()
+            .is_some_and(|own| own.definition.is_other_setting)
+    }
+
+    /// Whether it is a PostgreSQL connection string in the section `ConnectionStrings`.
+    pub fn is_declared_for_postgres(&self) -> bool {
+        let is_for_postgres = |own: &EffectiveString| own.value.is_for_postgres();
+        self.effective().is_some_and(is_for_postgres) && !self.is_other_setting()
+    }
+
     pub fn location(&self) -> &str {
         match &self.outcome {
             Ok(effective) => &effective.definition.location,
@@ -140,18 +151,19 @@ impl ResolvedString {
 
         let environment = &self.environment;
         let message = format!(
-            "in {environment}, the connection string {name} comes from {location}, where it {problem}"
+            "in {environment}, the connection string {name} comes from {location}, where it \
+             {problem}"
         );
         Err(Error::config(message)
             .hint(format!(
-                "set the variable ConnectionStrings__{name} to the real value, or pass a file that \
-                 has it"
+                "write `{}=..` with the real value into a .env file, and pass that file",
+                effective.definition.variable()
             ))
             .hint("to fetch it from a secret store, write a profile with `url_command`"))
     }
 
-    /// The service resolves relative paths against its own folder, which a profile finds only if the
-    /// string's file is in it.
+    /// The service resolves relative paths against its own folder, which a profile finds only if
+    /// the string's file is in it.
     fn locate_files(&self, address: &DatabaseAddress, source: &UrlSource) -> ParameterOverrides {
         let dir = self.project_dir.as_deref();
         let dir = dir.filter(|dir| match source {
@@ -172,7 +184,10 @@ impl DiscoveredConnection {
     /// Suggests a profile name. For a generic name such as `DefaultConnection`, it uses the
     /// project's name instead.
     pub fn profile_name(&self) -> String {
-        let is_generic = self.name.to_lowercase().starts_with("default");
+        let lowercase = self.name.to_lowercase();
+        let is_generic = lowercase.starts_with("default")
+            || lowercase.contains(':')
+            || lowercase == "connectionstring";
         let name = match self.project_dir.as_deref().map(file_name) {
             Some(project) if is_generic => project,
             _ => &self.name,

@@ -4,7 +4,8 @@ use std::path::Path;
 
 use super::DEVELOPMENT;
 use super::connection::{DiscoveredConnection, ResolvedString};
-use super::project::{LAUNCH_FILE, ProjectKind};
+use super::layer::StringDefinition;
+use super::project::LAUNCH_FILE;
 use super::resolve::ProjectResolver;
 use super::search::find_projects;
 use super::value::StringValue;
@@ -31,14 +32,14 @@ const FOREIGN_NAMES: [&str; 12] = [
 ];
 const ASPIRE_ADVICE: &str = "Aspire passes the connection string to the service when it starts. \
                              Copy the service's ConnectionStrings__NAME variable from the Aspire \
-                             dashboard, and set it here.";
+                             dashboard into a .env file, and pass that file to `connect`.";
 
 pub struct ConnectionSearch<'s> {
     /// A folder, a solution or project file, or a file with settings.
     pub path: &'s Path,
     /// The requested environment. The default is the one that .NET would use.
     pub environment: Option<&'s str>,
-    /// The requested name of the connection string.
+    /// The requested name of the connection string, or the whole key of its setting.
     pub name: Option<&'s str>,
     pub overrides: &'s ParameterOverrides,
 }
@@ -49,15 +50,28 @@ pub struct DotnetDiscovery<'s> {
     strings: Vec<ResolvedString>,
     /// The strings of the default environment that can't be assumed, each with the reason.
     doubts: Vec<(ResolvedString, String)>,
-    has_app_host: bool,
+    uses_aspire: bool,
 }
 
 /// A connection string that the user may choose.
 pub struct ConnectionChoice<'d>(&'d ResolvedString);
 
 impl ConnectionChoice<'_> {
+    pub fn is_for_production(&self) -> bool {
+        is_production(&self.0.environment)
+    }
+
+    /// Describes it for a menu, which may cut off the end.
     pub fn label(&self) -> String {
-        format!("{}: {}", self.0.environment, self.0.label())
+        let string = self.0;
+        let environment = &string.environment;
+        match string.database().zip(string.name()) {
+            Some((address, name)) => {
+                let (database, location) = (address.name_first(), string.location());
+                format!("{environment}: {database} ({name} in {location})")
+            }
+            None => format!("{environment}: {}", string.label()),
+        }
     }
 }
 
@@ -67,18 +81,23 @@ impl ConnectionSearch<'_> {
             search: self,
             strings: Vec::new(),
             doubts: Vec::new(),
-            has_app_host: false,
+            uses_aspire: false,
         };
 
         for project in &find_projects(self.path, env)? {
-            discovery.has_app_host |= project.kind == ProjectKind::AppHost;
+            discovery.uses_aspire |= project.uses_aspire;
             let resolver = ProjectResolver {
                 project,
                 search: self,
                 env,
             };
 
-            for string in resolver.resolve_all() {
+            let mut strings = resolver.resolve_all();
+            if self.name.is_none() && strings.iter().any(ResolvedString::is_declared_for_postgres) {
+                strings.retain(|string| !string.is_other_setting());
+            }
+
+            for string in strings {
                 if string.is_in_scope && self.environment.is_none() {
                     let doubt = find_doubt(&resolver, &string);
                     discovery
@@ -93,8 +112,15 @@ impl ConnectionSearch<'_> {
         Ok(discovery)
     }
 
-    pub(super) fn asks_for(&self, name: &str) -> bool {
-        self.name.is_some_and(|own| own.eq_ignore_ascii_case(name))
+    pub(super) fn asks_for(&self, definition: &StringDefinition) -> bool {
+        let has_name = |name: &str| name.eq_ignore_ascii_case(&definition.name);
+        self.name.is_some_and(has_name) || self.asks_for_key(definition)
+    }
+
+    /// Whether the request is a key with its sections, separated by `:` or `__`.
+    pub(super) fn asks_for_key(&self, definition: &StringDefinition) -> bool {
+        let key = self.name.unwrap_or_default().replace(':', "__");
+        key.contains("__") && key.eq_ignore_ascii_case(&definition.variable())
     }
 }
 
@@ -106,15 +132,15 @@ fn find_doubt(resolver: &ProjectResolver<'_>, string: &ResolvedString) -> Option
         return None;
     }
 
-    if let Some(overlay) = resolver.doubtful_overlay() {
-        let environment = &overlay.environment;
+    if let Some((environment, overlay)) = resolver.doubtful_overlay() {
         let when = if environment.eq_ignore_ascii_case(&string.environment) {
             "only on Windows, or if"
         } else {
             "only if"
         };
         return Some(format!(
-            "appsettings.{environment}.json applies {when} the environment is called {environment}"
+            "{} applies {when} the environment is called {environment}",
+            overlay.file_name
         ));
     }
 
@@ -246,10 +272,15 @@ impl DotnetDiscovery<'_> {
             .map(|string| format!("Ignored {}.", string.label()))
             .collect();
 
-        if self.has_app_host && matches!(connection.source, UrlSource::File { .. }) {
-            notes.push(format!(
+        match &connection.source {
+            UrlSource::Variable { env } => notes.push(format!(
+                "The profile works only where {env} is set. To use it in any terminal, put that \
+                 variable into a .env file, and pass the file to `connect`."
+            )),
+            UrlSource::File { .. } if self.uses_aspire => notes.push(format!(
                 "The AppHost may override this string. {ASPIRE_ADVICE}"
-            ));
+            )),
+            UrlSource::File { .. } => {}
         }
         notes
     }
@@ -276,14 +307,16 @@ impl DotnetDiscovery<'_> {
     /// The strings that have the requested name, and that are for PostgreSQL in some environment.
     /// An unreadable file could have such a string.
     fn relevant(&self) -> impl Iterator<Item = &ResolvedString> {
-        self.strings.iter().filter(|string| match string.name() {
-            None => true,
-            Some(name) if self.search.name.is_some() => self.search.asks_for(name),
-            Some(name) => {
-                self.any_value(string, StringValue::is_for_postgres)
-                    && !self.is_for_migrations(name)
-            }
-        })
+        self.strings
+            .iter()
+            .filter(|string| match string.effective() {
+                None => true,
+                Some(own) if self.search.name.is_some() => self.search.asks_for(&own.definition),
+                Some(own) => {
+                    self.any_value(string, StringValue::is_for_postgres)
+                        && !self.is_for_migrations(&own.definition.name)
+                }
+            })
     }
 
     /// The strings of which no environment tells whether they are for PostgreSQL.
@@ -330,13 +363,13 @@ impl DotnetDiscovery<'_> {
         let hints = others.map(describe_environment);
         let error = hints.fold(Error::new(ExitStatus::Empty, message), Error::hint);
         self.add_aspire_hint(error.hint(
-            "pass the folder with appsettings.json, a .env file or a mounted Secret, or set \
-             ConnectionStrings__NAME",
+            "pass the folder with appsettings.json, a mounted Secret, or a .env file with the line \
+             `ConnectionStrings__NAME=..`",
         ))
     }
 
     fn add_aspire_hint(&self, error: Error) -> Error {
-        if self.has_app_host {
+        if self.uses_aspire {
             error.hint(ASPIRE_ADVICE)
         } else {
             error

@@ -1,6 +1,6 @@
 //! Sets of variables that a service is started with: launch profiles and `.env` files.
 
-use super::layer::{SourceFile, StringDefinition, UnreadableSource, connection_name};
+use super::layer::{SourceFile, StringDefinition, UnreadableSource};
 use super::settings_file::SettingsEntry;
 
 /// The variables that name the environment. The first one that is set wins.
@@ -25,8 +25,8 @@ impl LaunchProfile {
             let (_, entry) = variables().rfind(|(name, _)| name.eq_ignore_ascii_case(wanted))?;
             Some(entry.value.clone())
         });
-        let definitions = variables()
-            .filter_map(|(variable, entry)| Some(file.define(&connection_name(variable)?, entry)));
+        let definitions =
+            variables().map(|(variable, entry)| file.define_variable(variable, entry));
 
         Self {
             environment,

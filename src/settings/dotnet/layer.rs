@@ -1,9 +1,10 @@
-//! One source of a service's configuration, reduced to its connection strings.
+//! One source of a service's configuration, reduced to what may be a connection string.
 
 use std::path::Path;
 
 use super::settings_file::{self, SettingsEntry};
 use crate::settings::env::Env;
+use crate::settings::looks_like_connection_string;
 use crate::settings::mask::Secret;
 use crate::settings::url_source::UrlSource;
 
@@ -22,11 +23,32 @@ pub type ConfigLayer = Result<Vec<StringDefinition>, UnreadableSource>;
 
 #[derive(Clone, Debug)]
 pub struct StringDefinition {
+    /// The name in the section `ConnectionStrings`, or the whole key of any other setting.
     pub name: String,
+    /// Whether it is outside that section, so that only its value can tell what it is.
+    pub is_other_setting: bool,
     pub value: Secret,
     /// The file or variable, for display.
     pub location: String,
     pub source: UrlSource,
+}
+
+impl StringDefinition {
+    /// The variable that sets it, such as `ConnectionStrings__orders`.
+    pub fn variable(&self) -> String {
+        let section = if self.is_other_setting { "" } else { SECTION };
+        format!("{section}{}", self.name).replace(':', "__")
+    }
+
+    /// Whether its section or its value says that it is a connection string.
+    pub fn is_connection_string(&self) -> bool {
+        !self.is_other_setting || looks_like_connection_string(self.value.reveal())
+    }
+
+    pub fn has_same_key(&self, other: &Self) -> bool {
+        self.is_other_setting == other.is_other_setting
+            && self.name.eq_ignore_ascii_case(&other.name)
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -61,16 +83,33 @@ impl SourceFile<'_> {
 
     pub fn json_layer(self) -> ConfigLayer {
         let entries = self.read_json()?.into_iter();
-        let definitions = entries.filter_map(|entry| {
-            let name = strip_prefix_ignoring_case(&entry.key, SECTION)?;
+        let definitions = entries.map(|entry| {
             // A deeper key is a section of its own.
-            (!name.contains(':')).then(|| self.define(name, &entry))
+            let name = strip_prefix_ignoring_case(&entry.key, SECTION);
+            match name.filter(|name| !name.contains(':')) {
+                Some(name) => self.define(name, &entry),
+                None => self.define_other(&entry.key, &entry),
+            }
         });
         Ok(definitions.collect())
     }
 
-    pub fn define(self, name: &str, entry: &SettingsEntry) -> StringDefinition {
+    pub fn define_variable(self, variable: &str, entry: &SettingsEntry) -> StringDefinition {
+        match connection_name(variable) {
+            Some(name) => self.define(&name, entry),
+            None => self.define_other(&variable.replace("__", ":"), entry),
+        }
+    }
+
+    fn define(self, name: &str, entry: &SettingsEntry) -> StringDefinition {
         self.define_at(name, &entry.value, Some(&entry.key))
+    }
+
+    fn define_other(self, key: &str, entry: &SettingsEntry) -> StringDefinition {
+        StringDefinition {
+            is_other_setting: true,
+            ..self.define(key, entry)
+        }
     }
 
     /// Defines a connection string that is the whole file, as in a mounted Kubernetes Secret.
@@ -81,6 +120,7 @@ impl SourceFile<'_> {
     fn define_at(self, name: &str, value: &str, key: Option<&str>) -> StringDefinition {
         StringDefinition {
             name: name.to_owned(),
+            is_other_setting: false,
             value: Secret::new(value),
             location: self.location.to_owned(),
             source: UrlSource::File {
@@ -106,6 +146,18 @@ pub fn variable_layer(env: &Env, prefix: &str) -> Vec<StringDefinition> {
     })
 }
 
+/// The other settings in this process's variables.
+pub fn other_variables(env: &Env) -> Vec<StringDefinition> {
+    let mut definitions = define_variables(env, |variable, _| {
+        let is_other = connection_name(variable).is_none();
+        is_other.then(|| variable.replace("__", ":"))
+    });
+    for definition in &mut definitions {
+        definition.is_other_setting = true;
+    }
+    definitions
+}
+
 /// Aspire also sets `MY_DB_URI` for `my-db`, which .NET itself doesn't read.
 pub fn aspire_uris(env: &Env) -> Vec<StringDefinition> {
     define_variables(env, |variable, value| {
@@ -125,6 +177,7 @@ fn define_variables(
         let value = value.to_str()?;
         Some(StringDefinition {
             name: to_name(variable, value)?,
+            is_other_setting: false,
             value: Secret::new(value),
             location: format!("${variable}"),
             source: UrlSource::Variable {

@@ -4,6 +4,7 @@
 //! stacks those as .NET does for each environment, and `discovery` chooses among the results.
 //! `tests/fixtures/dotnet/` has the answers of .NET itself.
 
+mod build_file;
 mod connection;
 mod discovery;
 mod launch;

@@ -3,14 +3,15 @@
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
+use super::build_file::BuildFile;
 use super::launch::{self, LaunchProfile};
-use super::layer::{ConfigLayer, SourceFile, UnreadableSource, connection_name};
+use super::layer::{ConfigLayer, SourceFile, StringDefinition, UnreadableSource, connection_name};
 use super::settings_file::{self, SettingsFormat};
 use super::{DEVELOPMENT, STAGING, user_secrets};
 use crate::settings::env::Env;
 use crate::settings::resolve::is_production;
 
-const BASE_FILE: &str = "appsettings.json";
+const COMMON_STEM: &str = "appsettings";
 pub const LAUNCH_FILE: &str = "launchSettings.json";
 /// Text in a project file that only a test project has.
 const TEST_MARKERS: [&str; 5] = [
@@ -21,12 +22,15 @@ const TEST_MARKERS: [&str; 5] = [
     "\"xunit",
 ];
 
+/// Text in the project file of an AppHost, or of a service that one starts.
+const ASPIRE_MARKERS: [&str; 3] = ["Aspire.", "IsAspireHost", "ServiceDefaults"];
+
 pub struct DotnetProject {
     pub dir: Option<PathBuf>,
     pub kind: ProjectKind,
-    /// The layers that apply in every environment.
-    pub base: Vec<ConfigLayer>,
-    pub overlays: Vec<EnvironmentOverlay>,
+    pub uses_aspire: bool,
+    /// The files with settings, from the lowest precedence to the highest.
+    pub files: Vec<SettingsLayer>,
     pub user_secrets: Option<ConfigLayer>,
     pub launch_profiles: Result<Vec<LaunchProfile>, UnreadableSource>,
 }
@@ -38,15 +42,15 @@ pub enum ProjectKind {
     /// A worker service, which ignores the `ASPNETCORE_` variables.
     Worker,
     Test,
-    /// An Aspire AppHost, which passes connection strings to the services that it starts.
-    AppHost,
     /// A file that the user named. Nothing overrides it.
     SingleFile,
 }
 
-/// The settings of one environment, such as `appsettings.Staging.json`.
-pub struct EnvironmentOverlay {
-    pub environment: String,
+/// The settings of one file.
+pub struct SettingsLayer {
+    pub file_name: String,
+    /// The only environment in which it applies, as for `appsettings.Staging.json`.
+    pub environment: Option<String>,
     pub layer: ConfigLayer,
 }
 
@@ -62,11 +66,36 @@ impl DotnetProject {
         Self {
             dir: None,
             kind,
-            base: Vec::new(),
-            overlays: Vec::new(),
+            uses_aspire: false,
+            files: Vec::new(),
             user_secrets: None,
             launch_profiles: Ok(Vec::new()),
         }
+    }
+
+    /// The files that belong to one environment, each with that environment.
+    pub fn overlays(&self) -> impl Iterator<Item = (&str, &SettingsLayer)> + Clone {
+        let files = self.files.iter();
+        files.filter_map(|file| Some((file.environment.as_deref()?, file)))
+    }
+
+    /// Whether any of its sources, for any environment, has a connection string under this key.
+    pub fn has_string_at(&self, key: &StringDefinition) -> bool {
+        let layers = self.files.iter().map(|file| &file.layer);
+        let in_files = layers.chain(&self.user_secrets).flatten().flatten();
+        let launch_profiles = self.launch_profiles.iter().flatten();
+
+        in_files
+            .chain(launch_profiles.flat_map(|profile| &profile.definitions))
+            .any(|other| other.has_same_key(key) && other.is_connection_string())
+    }
+
+    fn add_file(&mut self, path: &Path, environment: Option<&str>, layer: ConfigLayer) {
+        self.files.push(SettingsLayer {
+            file_name: file_name(path).to_owned(),
+            environment: environment.map(str::to_owned),
+            layer,
+        });
     }
 }
 
@@ -74,19 +103,24 @@ impl ProjectReader<'_> {
     /// Reads the project in `dir`, which has these `files`. Returns `None` if there is none.
     pub fn read_dir(self, dir: &Path, files: &[PathBuf]) -> Option<DotnetProject> {
         let project_file = files.iter().find(|file| is_project_file(file));
+        let project_text = project_file.and_then(|file| settings_file::read_text(file).ok());
+        let project_text = project_text.unwrap_or_default();
         let mut project = DotnetProject {
             dir: Some(dir.to_owned()),
-            ..DotnetProject::empty(project_file.map_or(ProjectKind::Web, |file| detect_kind(file)))
+            uses_aspire: ASPIRE_MARKERS
+                .iter()
+                .any(|marker| project_text.contains(marker)),
+            ..DotnetProject::empty(detect_kind(&project_text))
         };
 
-        for path in files.iter().filter(|path| is_app_settings(path)) {
-            let layer = self.open(path, |file| file.json_layer());
-            add_layer(&mut project, environment_of_file(path), layer);
+        self.add_json_files(&mut project, files, COMMON_STEM);
+        if let Some(application) = find_application_name(project_file, files) {
+            self.add_json_files(&mut project, files, &format!("{application}.settings"));
         }
         if dir == self.root {
-            project.base.extend(self.read_mounted_keys(files));
+            self.add_mounted_keys(&mut project, files);
         }
-        if project_file.is_none() && project.base.is_empty() && project.overlays.is_empty() {
+        if project_file.is_none() && project.files.is_empty() {
             return None;
         }
 
@@ -119,7 +153,8 @@ impl ProjectReader<'_> {
             environment = variables
                 .environment
                 .or_else(|| environment_of_dotenv(name).map(str::to_owned));
-            if !variables.definitions.is_empty() || is_dotenv(name) {
+            let mut definitions = variables.definitions.iter();
+            if is_dotenv(name) || definitions.any(|defined| !defined.is_other_setting) {
                 return Ok(variables.definitions);
             }
 
@@ -127,19 +162,37 @@ impl ProjectReader<'_> {
             Ok(vec![file.define_whole(&connection, &text)])
         });
 
-        add_layer(&mut project, environment.as_deref(), layer);
+        project.add_file(path, environment.as_deref(), layer);
         project
     }
 
-    /// Reads the files of a mounted Kubernetes Secret that are named like variables.
-    fn read_mounted_keys(self, files: &[PathBuf]) -> Vec<ConfigLayer> {
-        let read = |path: &PathBuf| {
-            let name = connection_name(file_name(path))?;
-            Some(self.open(path, |file| {
-                Ok(vec![file.define_whole(&name, &file.read_text()?)])
-            }))
-        };
-        files.iter().filter_map(read).collect()
+    /// Adds `STEM.json`, and then each `STEM.ENVIRONMENT.json`.
+    fn add_json_files(self, project: &mut DotnetProject, files: &[PathBuf], stem: &str) {
+        let mut found: Vec<(Option<&str>, &PathBuf)> = files
+            .iter()
+            .filter_map(|path| {
+                let middle = file_name(path).strip_prefix(stem)?.strip_suffix(".json")?;
+                let environment = middle.strip_prefix('.');
+                (middle.is_empty() || environment.is_some()).then_some((environment, path))
+            })
+            .collect();
+        found.sort();
+
+        for (environment, path) in found {
+            project.add_file(path, environment, self.open(path, |file| file.json_layer()));
+        }
+    }
+
+    /// Adds the files of a mounted Kubernetes Secret that are named like variables.
+    fn add_mounted_keys(self, project: &mut DotnetProject, files: &[PathBuf]) {
+        for path in files {
+            if let Some(name) = connection_name(file_name(path)) {
+                let layer = self.open(path, |file| {
+                    Ok(vec![file.define_whole(&name, &file.read_text()?)])
+                });
+                project.add_file(path, None, layer);
+            }
+        }
     }
 
     fn read_user_secrets(self, project_file: &Path) -> Option<ConfigLayer> {
@@ -167,22 +220,24 @@ impl ProjectReader<'_> {
     }
 }
 
-fn add_layer(project: &mut DotnetProject, environment: Option<&str>, layer: ConfigLayer) {
-    match environment {
-        Some(environment) => project.overlays.push(EnvironmentOverlay {
-            environment: environment.to_owned(),
-            layer,
-        }),
-        None => project.base.push(layer),
-    }
+/// The name of the application's assembly, after which .NET 10 names further settings files.
+fn find_application_name(project_file: Option<&PathBuf>, files: &[PathBuf]) -> Option<String> {
+    let Some(project_file) = project_file else {
+        // A published application has no project file.
+        let mut names = files.iter().map(|file| file_name(file));
+        let name = names.find_map(|name| name.strip_suffix(".runtimeconfig.json"));
+        return name.map(str::to_owned);
+    };
+
+    let project_name = project_file.file_stem()?.to_str()?;
+    let assembly_name = BuildFile::read(project_file).ok()?.assembly_name;
+    let name = assembly_name.as_deref().unwrap_or(project_name);
+    Some(name.replace("$(MSBuildProjectName)", project_name))
 }
 
-fn detect_kind(project_file: &Path) -> ProjectKind {
-    let text = settings_file::read_text(project_file).unwrap_or_default();
+fn detect_kind(text: &str) -> ProjectKind {
     if TEST_MARKERS.iter().any(|marker| text.contains(marker)) {
         ProjectKind::Test
-    } else if text.contains("Aspire.AppHost.Sdk") || text.contains("<IsAspireHost>true") {
-        ProjectKind::AppHost
     } else if text.contains("Microsoft.NET.Sdk.Worker") {
         ProjectKind::Worker
     } else {
@@ -197,10 +252,6 @@ pub fn is_project_file(path: &Path) -> bool {
 
 pub fn file_name(path: &Path) -> &str {
     path.file_name().and_then(OsStr::to_str).unwrap_or_default()
-}
-
-fn is_app_settings(path: &Path) -> bool {
-    file_name(path) == BASE_FILE || environment_of_file(path).is_some()
 }
 
 fn is_dotenv(name: &str) -> bool {
@@ -223,9 +274,12 @@ fn environment_of_dotenv(name: &str) -> Option<&str> {
     name.split('.').find(is_environment)
 }
 
-/// Extracts the environment from a file name: `Staging` for `appsettings.Staging.json`.
+/// Extracts the environment from a file name: `Staging` for `appsettings.Staging.json` or
+/// `Orders.settings.Staging.json`.
 fn environment_of_file(path: &Path) -> Option<&str> {
-    file_name(path)
-        .strip_prefix("appsettings.")?
-        .strip_suffix(".json")
+    let name = file_name(path).strip_suffix(".json")?;
+    match name.split_once(".settings.") {
+        Some((_, environment)) => Some(environment),
+        None => name.strip_prefix(COMMON_STEM)?.strip_prefix('.'),
+    }
 }

@@ -4,7 +4,7 @@ use super::connection::{EffectiveString, ResolvedString};
 use super::discovery::ConnectionSearch;
 use super::launch::{ENVIRONMENT_VARIABLES, LaunchProfile};
 use super::layer::{self, ConfigLayer, StringDefinition, UnreadableSource};
-use super::project::{DotnetProject, EnvironmentOverlay, ProjectKind};
+use super::project::{DotnetProject, ProjectKind, SettingsLayer};
 use super::value::StringValue;
 use super::{DEVELOPMENT, PRODUCTION};
 use crate::settings::env::Env;
@@ -18,19 +18,30 @@ pub struct ProjectResolver<'r> {
 
 /// The connection strings of the layers so far, each with whether it is specific to the
 /// environment.
-#[derive(Default)]
-struct LayerStack {
+struct LayerStack<'s> {
+    resolver: &'s ProjectResolver<'s>,
     definitions: Vec<(StringDefinition, bool)>,
     unreadable: Option<UnreadableSource>,
 }
 
-impl LayerStack {
+impl LayerStack<'_> {
     fn add(&mut self, definitions: &[StringDefinition], is_specific: bool) {
         for definition in definitions {
-            self.definitions
-                .retain(|(lower, _)| !lower.name.eq_ignore_ascii_case(&definition.name));
-            self.definitions.push((definition.clone(), is_specific));
+            let is_relevant = definition.is_connection_string()
+                || self.resolver.project.has_string_at(definition)
+                || self.resolver.search.asks_for_key(definition);
+
+            if is_relevant {
+                self.definitions
+                    .retain(|(lower, _)| !lower.has_same_key(definition));
+                self.definitions.push((definition.clone(), is_specific));
+            }
         }
+    }
+
+    fn has_key(&self, definition: &StringDefinition) -> bool {
+        let mut definitions = self.definitions.iter();
+        definitions.any(|(lower, _)| lower.has_same_key(definition))
     }
 
     fn add_layer(&mut self, layer: &ConfigLayer, is_specific: bool) {
@@ -79,20 +90,19 @@ impl ProjectResolver<'_> {
 
     /// The overlay that differs from the default environment only in case or by an abbreviation.
     /// It depends on the deployment whether .NET loads it.
-    pub fn doubtful_overlay(&self) -> Option<&EnvironmentOverlay> {
+    pub fn doubtful_overlay(&self) -> Option<(&str, &SettingsLayer)> {
         let environment = self.default_environment();
-        let mut overlays = self.project.overlays.iter();
-        if self.project.kind == ProjectKind::SingleFile
-            || overlays
-                .clone()
-                .any(|other| other.environment == environment)
-        {
+        if self.project.kind == ProjectKind::SingleFile || self.has_overlay(environment) {
             return None;
         }
 
-        overlays.find(|overlay| {
-            environment_name(&overlay.environment) == environment_name(environment)
-                && overlay.layer.as_ref().is_ok_and(|layer| !layer.is_empty())
+        self.project.overlays().find(|(name, overlay)| {
+            environment_name(name) == environment_name(environment)
+                && overlay
+                    .layer
+                    .iter()
+                    .flatten()
+                    .any(StringDefinition::is_connection_string)
         })
     }
 
@@ -125,10 +135,10 @@ impl ProjectResolver<'_> {
 
     /// Lists the environments that the project mentions, beginning with the one in scope.
     fn environments(&self) -> Vec<&str> {
-        let overlays = self.project.overlays.iter();
+        let overlays = self.project.overlays();
         let launched = self.launch_profiles().iter();
         let known: Vec<&str> = overlays
-            .map(|overlay| overlay.environment.as_str())
+            .map(|(environment, _)| environment)
             .chain(launched.filter_map(|profile| profile.environment.as_deref()))
             .chain([self.default_environment(), PRODUCTION, DEVELOPMENT])
             .collect();
@@ -137,7 +147,7 @@ impl ProjectResolver<'_> {
         let in_scope = self.search.environment.map(|requested| {
             let mut names = known.iter().copied();
             let is_alias = |name: &&str| environment_name(name) == environment_name(requested);
-            let has_overlay = |name: &&str| self.overlay(name).is_some();
+            let has_overlay = |name: &&str| self.has_overlay(name);
 
             let overlays = names.clone().filter(has_overlay);
             let exact = overlays
@@ -155,9 +165,8 @@ impl ProjectResolver<'_> {
         environments
     }
 
-    fn overlay(&self, environment: &str) -> Option<&EnvironmentOverlay> {
-        let mut overlays = self.project.overlays.iter();
-        overlays.find(|overlay| overlay.environment == environment)
+    fn has_overlay(&self, environment: &str) -> bool {
+        self.project.overlays().any(|(name, _)| name == environment)
     }
 
     fn resolve(&self, environment: &str, launch: Option<&LaunchProfile>) -> Vec<ResolvedString> {
@@ -176,7 +185,7 @@ impl ProjectResolver<'_> {
         let is_running_here = self.environment_from_variables() == Some(environment);
         let strings = stack.definitions.into_iter();
         let strings = strings.map(|(definition, is_specific)| {
-            let is_named = self.search.asks_for(&definition.name);
+            let is_named = self.search.asks_for(&definition);
             resolved(Ok(EffectiveString {
                 value: StringValue::classify(&definition, self.search.overrides, is_named),
                 is_specific: is_specific || is_running_here,
@@ -187,11 +196,15 @@ impl ProjectResolver<'_> {
     }
 
     /// Adds the layers from the lowest precedence to the highest.
-    fn stack_layers(&self, environment: &str, launch: Option<&LaunchProfile>) -> LayerStack {
+    fn stack_layers(&self, environment: &str, launch: Option<&LaunchProfile>) -> LayerStack<'_> {
         let project = self.project;
         let is_development = environment.eq_ignore_ascii_case(DEVELOPMENT);
         let reads_variables = project.kind != ProjectKind::SingleFile;
-        let mut stack = LayerStack::default();
+        let mut stack = LayerStack {
+            resolver: self,
+            definitions: Vec::new(),
+            unreadable: None,
+        };
 
         if reads_variables {
             if project.kind != ProjectKind::Worker {
@@ -199,11 +212,12 @@ impl ProjectResolver<'_> {
             }
             stack.add(&layer::variable_layer(self.env, "DOTNET_"), false);
         }
-        for layer in &project.base {
-            stack.add_layer(layer, false);
-        }
-        if let Some(overlay) = self.overlay(environment) {
-            stack.add_layer(&overlay.layer, true);
+        for file in &project.files {
+            match &file.environment {
+                None => stack.add_layer(&file.layer, false),
+                Some(own) if own == environment => stack.add_layer(&file.layer, true),
+                Some(_) => {}
+            }
         }
         if is_development && let Some(secrets) = &project.user_secrets {
             stack.add_layer(secrets, true);
@@ -211,6 +225,7 @@ impl ProjectResolver<'_> {
 
         if reads_variables {
             stack.add(&layer::variable_layer(self.env, ""), false);
+            self.add_other_variables(&mut stack);
             self.add_aspire_uris(&mut stack);
         }
 
@@ -224,8 +239,16 @@ impl ProjectResolver<'_> {
         stack
     }
 
+    /// Adds the variables for other settings. One such as `DATABASE_URL` may be meant for any
+    /// program, so it counts only if the service has that setting.
+    fn add_other_variables(&self, stack: &mut LayerStack<'_>) {
+        let mut variables = layer::other_variables(self.env);
+        variables.retain(|variable| variable.name.contains(':') || stack.has_key(variable));
+        stack.add(&variables, false);
+    }
+
     /// Adds Aspire's URIs for the names that have no connection string.
-    fn add_aspire_uris(&self, stack: &mut LayerStack) {
+    fn add_aspire_uris(&self, stack: &mut LayerStack<'_>) {
         let mut uris = layer::aspire_uris(self.env);
         uris.retain(|uri| {
             let mut names = stack.definitions.iter().map(|(defined, _)| &defined.name);

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::settings_file::read_text;
+use super::build_file::BuildFile;
 use crate::settings::env::Env;
 
 /// Returns the file with the project's user secrets if it exists, or else why it is unknown which
@@ -42,31 +42,4 @@ fn find_id(project_file: &Path) -> Result<Option<String>, String> {
         }
     }
     Ok(None)
-}
-
-struct BuildFile {
-    user_secrets_id: Option<String>,
-    imports_parent: bool,
-}
-
-impl BuildFile {
-    fn read(path: &Path) -> Result<Self, String> {
-        let name = path.file_name().unwrap_or_default().display();
-        let text = read_text(path).map_err(|cause| format!("{name} can't be read: {cause}"))?;
-        let document = roxmltree::Document::parse(&text)
-            .map_err(|cause| format!("{name} has invalid XML on line {}", cause.pos().row))?;
-
-        let elements = |tag: &'static str| {
-            let nodes = document.descendants();
-            nodes.filter(move |node| node.tag_name().name().eq_ignore_ascii_case(tag))
-        };
-        let id = elements("UserSecretsId").next_back();
-        let id = id.and_then(|node| node.text()).map(str::trim);
-        let mut imported = elements("Import").filter_map(|node| node.attribute("Project"));
-
-        Ok(Self {
-            user_secrets_id: id.filter(|id| !id.is_empty()).map(str::to_owned),
-            imports_parent: imported.any(|file| file.contains("Directory.Build.props")),
-        })
-    }
 }

@@ -115,6 +115,18 @@ impl DatabaseAddress {
         is_same_host && self.ports == other.ports && self.database == other.database
     }
 
+    /// Formats it as `orders on db.example`, so that the name survives if the end is cut off.
+    pub fn name_first(&self) -> String {
+        format!("{} on {}", self.database, self.server())
+    }
+
+    fn server(&self) -> String {
+        match self.ports.as_str() {
+            "5432" => self.hosts.clone(),
+            ports => format!("{}:{ports}", self.hosts),
+        }
+    }
+
     pub fn is_local(&self) -> bool {
         // Without a host, it comes from a variable, and could be any.
         self.hosts.split(',').all(|host| {
@@ -128,10 +140,7 @@ impl DatabaseAddress {
 
 impl fmt::Display for DatabaseAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.ports.as_str() {
-            "5432" => write!(f, "{}/{}", self.hosts, self.database),
-            ports => write!(f, "{}:{ports}/{}", self.hosts, self.database),
-        }
+        write!(f, "{}/{}", self.server(), self.database)
     }
 }
 

@@ -371,3 +371,85 @@ fn a_profile_overrides_or_removes_parameters_under_any_of_their_names() {
     let target = resolve(&with_profile("p"), &env).unwrap().target;
     assert_eq!(target.to_string(), "ann@tunnel:5432/a");
 }
+
+#[test]
+fn a_string_in_another_setting_is_used_if_there_is_no_other() {
+    let home = tempfile::tempdir().unwrap();
+    let service = home.path().join("Orders");
+    let write_setting = |file: &str, value: &str| {
+        let settings = json!({
+            "ConnectionStrings": {"cache": "localhost:6379"},
+            "Logging": {"Level": "Warning"},
+            "Database": {"Main": value},
+        });
+        write_file(&service.join(file), settings.to_string());
+    };
+    let env = env_with_home(home.path()).with_var("DATABASE_URL", "postgres://db/unrelated");
+    let chosen = |env: &Env| saved_database(choose(&service, None, env).unwrap(), env);
+
+    write_setting("appsettings.json", "");
+    write_setting(
+        "appsettings.Development.json",
+        "Host=localhost;Database=dev",
+    );
+    let error = choose(&service, None, &env).unwrap_err();
+    assert!(error_text(&error).contains("is empty"), "{error}");
+
+    write_setting("appsettings.json", "Host=db;Database=base");
+    assert_eq!(chosen(&env), "base");
+    let connection = choose(&service, None, &env).unwrap();
+    assert_eq!(connection.profile_name(), "orders");
+
+    let overridden = env.clone().with_var("Database__Main", "Host=db;Database=v");
+    assert_eq!(chosen(&overridden), "v");
+
+    write_setting("appsettings.Production.json", "");
+    let error = choose(&service, None, &env).unwrap_err();
+    assert!(
+        error_text(&error).contains("`Database__Main=..`"),
+        "{error}"
+    );
+
+    write_file(
+        &service.join("appsettings.Production.json"),
+        settings_with("Host=db;Database=declared"),
+    );
+    assert_eq!(chosen(&env), "declared");
+
+    for (key, database) in [
+        ("database:main", "base"),
+        ("Database__Main", "base"),
+        ("ConnectionStrings:orders", "declared"),
+    ] {
+        let search = ConnectionSearch {
+            path: &service,
+            environment: None,
+            name: Some(key),
+            overrides: &ParameterOverrides::default(),
+        };
+        let connection = search.run(&env).unwrap().choose().unwrap();
+        assert_eq!(saved_database(connection, &env), database);
+    }
+}
+
+#[test]
+fn the_advice_for_an_aspire_service_can_be_followed() {
+    let home = tempfile::tempdir().unwrap();
+    let env = env_with_home(home.path());
+    let service = home.path().join("Chat");
+    let project = r#"<Project><ProjectReference Include="../Chat.ServiceDefaults"/></Project>"#;
+    write_file(&service.join("Chat.csproj"), project);
+
+    let error = error_text(&choose(&service, None, &env).unwrap_err());
+    assert!(
+        error.contains("Aspire dashboard into a .env file"),
+        "{error}"
+    );
+
+    let file = service.join(".env");
+    for key in ["ConnectionStrings__chat-db", "ConnectionStrings:chat-db"] {
+        write_file(&file, format!("{key}=Host=localhost;Database=chat"));
+        let connection = choose(&file, None, &env).unwrap();
+        assert_eq!(saved_database(connection, &env), "chat");
+    }
+}
