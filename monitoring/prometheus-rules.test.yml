@@ -8,40 +8,40 @@ tests:
   - name: each trouble is told with its number and its command
     interval: 1m
     input_series:
-      - series: 'whizbang_collected_timestamp_seconds{database="shop", service="orders"}'
+      - series: 'whizbang_collected_timestamp_seconds{database="shop", schema="orders"}'
         values: '0+60x60'
-      - series: 'whizbang_stalled_streams{database="shop", service="orders", table="outbox"}'
+      - series: 'whizbang_stalled_streams{database="shop", schema="orders", table="outbox"}'
         values: '2x60'
-      - series: 'whizbang_stalled_streams{database="shop", service="orders", table="inbox"}'
+      - series: 'whizbang_stalled_streams{database="shop", schema="orders", table="inbox"}'
         values: '1x60'
-      - series: 'whizbang_check_value{database="shop", service="orders", check="dead-letters", measure="dead-letters"}'
+      - series: 'whizbang_check_value{database="shop", schema="orders", check="dead-letters", measure="dead-letters"}'
         values: '36x60'
-      - series: 'whizbang_check_value{database="shop", service="orders", check="compensation-failed", measure="compensation-failed"}'
+      - series: 'whizbang_check_value{database="shop", schema="orders", check="compensation-failed", measure="compensation-failed"}'
         values: '0x29 2x30'
-      - series: 'whizbang_work_rows{database="shop", service="orders", table="outbox", state="waiting"}'
+      - series: 'whizbang_work_rows{database="shop", schema="orders", table="outbox", state="waiting"}'
         values: '0+100x60'
-      - series: 'whizbang_work_rows{database="shop", service="orders", table="outbox", state="parked"}'
+      - series: 'whizbang_work_rows{database="shop", schema="orders", table="outbox", state="parked"}'
         values: '0+900x60'
-      - series: 'whizbang_oldest_waiting_row_age_seconds{database="shop", service="orders", table="outbox"}'
+      - series: 'whizbang_oldest_waiting_row_age_seconds{database="shop", schema="orders", table="outbox"}'
         values: '0+60x60'
-      - series: 'whizbang_instances{database="shop", service="orders", state="live"}'
+      - series: 'whizbang_instances{database="shop", schema="orders", state="live"}'
         values: '2x40 0x20'
-      - series: 'whizbang_check_state{database="shop", service="orders", check="audit-chain"}'
+      - series: 'whizbang_check_state{database="shop", schema="orders", check="audit-chain"}'
         values: '2x60'
-      - series: 'whizbang_check_state{database="shop", service="orders", check="oldest"}'
+      - series: 'whizbang_check_state{database="shop", schema="orders", check="oldest"}'
         values: '2x60'
     alert_rule_test:
       - eval_time: 50m
         alertname: WhizbangStreamsStuck
         exp_alerts:
-          - exp_labels: {severity: warning, database: shop, service: orders}
+          - exp_labels: {severity: warning, database: shop, schema: orders}
             exp_annotations:
               summary: 'Stuck streams in orders on shop: 3'
               description: whizbang stream blocked --stalled --schema orders
       - eval_time: 50m
         alertname: WhizbangDeadLettersUndecided
         exp_alerts:
-          - exp_labels: {severity: warning, database: shop, service: orders, check: dead-letters, measure: dead-letters}
+          - exp_labels: {severity: warning, database: shop, schema: orders, check: dead-letters, measure: dead-letters}
             exp_annotations:
               summary: 'Dead letters that need a decision or will be retried in orders on shop: 36'
               description: whizbang dlq groups --status undecided --schema orders
@@ -50,7 +50,7 @@ tests:
       - eval_time: 50m
         alertname: WhizbangBacklogGrows
         exp_alerts:
-          - exp_labels: {severity: warning, database: shop, service: orders}
+          - exp_labels: {severity: warning, database: shop, schema: orders}
             exp_annotations:
               summary: 'The backlog of orders on shop grew by 3000 messages in 30 minutes'
               description: whizbang overview --schema orders
@@ -59,7 +59,7 @@ tests:
       - eval_time: 50m
         alertname: WhizbangOldestMessageWaits
         exp_alerts:
-          - exp_labels: {severity: critical, database: shop, service: orders}
+          - exp_labels: {severity: critical, database: shop, schema: orders}
             exp_annotations:
               summary: 'The oldest runnable message in orders on shop has been waiting for 50m 0s'
               description: whizbang overview --schema orders
@@ -68,7 +68,7 @@ tests:
       - eval_time: 50m
         alertname: WhizbangCompensationFailed
         exp_alerts:
-          - exp_labels: {severity: critical, database: shop, service: orders, check: compensation-failed, measure: compensation-failed}
+          - exp_labels: {severity: critical, database: shop, schema: orders, check: compensation-failed, measure: compensation-failed}
             exp_annotations:
               summary: 'Failed saga compensations in orders on shop: 2'
               description: whizbang saga list --standing compensation-failed --schema orders
@@ -77,14 +77,14 @@ tests:
       - eval_time: 50m
         alertname: WhizbangNoInstance
         exp_alerts:
-          - exp_labels: {severity: critical, database: shop, service: orders, state: live}
+          - exp_labels: {severity: critical, database: shop, schema: orders, state: live}
             exp_annotations:
               summary: 'No instance of orders on shop is running'
               description: whizbang overview --schema orders
       - eval_time: 50m
         alertname: WhizbangCheckCritical
         exp_alerts:
-          - exp_labels: {severity: critical, database: shop, service: orders, check: audit-chain}
+          - exp_labels: {severity: critical, database: shop, schema: orders, check: audit-chain}
             exp_annotations:
               summary: The audit-chain check is critical for orders on shop
               description: whizbang check audit-chain --schema orders
@@ -94,7 +94,7 @@ tests:
   - name: a file that is not replaced any more, or is gone, is told
     interval: 1m
     input_series:
-      - series: 'whizbang_collected_timestamp_seconds{database="shop", service="orders"}'
+      - series: 'whizbang_collected_timestamp_seconds{database="shop", schema="orders"}'
         values: '0+60x10 600x20 stale'
     alert_rule_test:
       - eval_time: 20m
@@ -102,14 +102,14 @@ tests:
       - eval_time: 30m
         alertname: WhizbangMetricsOld
         exp_alerts:
-          - exp_labels: {severity: warning, database: shop, service: orders}
+          - exp_labels: {severity: warning, database: shop, schema: orders}
             exp_annotations:
               summary: The metrics for orders on shop are 20m 0s old
               description: whizbang metrics --schema orders
       - eval_time: 60m
         alertname: WhizbangMetricsOld
         exp_alerts:
-          - exp_labels: {severity: warning, database: shop, service: orders}
+          - exp_labels: {severity: warning, database: shop, schema: orders}
             exp_annotations:
               summary: The metrics for orders on shop are 50m 0s old
               description: whizbang metrics --schema orders
@@ -124,32 +124,32 @@ tests:
   - name: critical checks alert until they are acknowledged
     interval: 1m
     input_series:
-      - series: 'whizbang_check_state{database="shop", service="orders", check="blocked-streams"}'
+      - series: 'whizbang_check_state{database="shop", schema="orders", check="blocked-streams"}'
         values: '2x60'
-      - series: 'whizbang_stalled_streams{database="shop", service="orders", table="outbox"}'
+      - series: 'whizbang_stalled_streams{database="shop", schema="orders", table="outbox"}'
         values: '1x60'
-      - series: 'whizbang_check_acknowledged{database="shop", service="orders", check="blocked-streams"}'
+      - series: 'whizbang_check_acknowledged{database="shop", schema="orders", check="blocked-streams"}'
         values: '0x19 1x40'
-      - series: 'whizbang_check_state{database="shop", service="orders", check="instances"}'
+      - series: 'whizbang_check_state{database="shop", schema="orders", check="instances"}'
         values: '2x60'
-      - series: 'whizbang_check_value{database="shop", service="orders", check="instances", measure="instances"}'
+      - series: 'whizbang_check_value{database="shop", schema="orders", check="instances", measure="instances"}'
         values: '2x39 0x20'
     alert_rule_test:
       - eval_time: 10m
         alertname: WhizbangCheckCritical
         exp_alerts:
-          - exp_labels: {severity: critical, database: shop, service: orders, check: blocked-streams}
+          - exp_labels: {severity: critical, database: shop, schema: orders, check: blocked-streams}
             exp_annotations:
               summary: 'The blocked-streams check is critical for orders on shop'
               description: whizbang check blocked-streams --schema orders
-          - exp_labels: {severity: critical, database: shop, service: orders, check: instances}
+          - exp_labels: {severity: critical, database: shop, schema: orders, check: instances}
             exp_annotations:
               summary: 'The instances check is critical for orders on shop'
               description: whizbang check instances --schema orders
       - eval_time: 30m
         alertname: WhizbangCheckCritical
         exp_alerts:
-          - exp_labels: {severity: critical, database: shop, service: orders, check: instances}
+          - exp_labels: {severity: critical, database: shop, schema: orders, check: instances}
             exp_annotations:
               summary: 'The instances check is critical for orders on shop'
               description: whizbang check instances --schema orders
@@ -166,9 +166,9 @@ tests:
         values: '0x30'
       - series: 'whizbang_up{database="shop"}'
         values: '1x20 0x10'
-      - series: 'whizbang_check_state{database="shop", service="orders", check="dead-letters"}'
+      - series: 'whizbang_check_state{database="shop", schema="orders", check="dead-letters"}'
         values: '3x30'
-      - series: 'whizbang_check_state{database="shop", service="orders", check="poison"}'
+      - series: 'whizbang_check_state{database="shop", schema="orders", check="poison"}'
         values: '3x30'
     alert_rule_test:
       - eval_time: 30m
@@ -185,7 +185,23 @@ tests:
       - eval_time: 20m
         alertname: WhizbangChecksUnknown
         exp_alerts:
-          - exp_labels: {severity: warning, database: shop, service: orders}
+          - exp_labels: {severity: warning, database: shop, schema: orders}
             exp_annotations:
               summary: 'Checks with an unknown result for orders on shop: 2'
               description: whizbang check --schema orders
+
+  - name: the command names the profile, and another label `service` changes nothing
+    interval: 1m
+    input_series:
+      - series: 'whizbang_stalled_streams{profile="prod", database="shop", schema="orders", service="node-exporter", table="outbox"}'
+        values: '2x30'
+      - series: 'whizbang_check_acknowledged{profile="prod", database="shop", schema="billing", service="node-exporter", check="blocked-streams"}'
+        values: '1x30'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: WhizbangStreamsStuck
+        exp_alerts:
+          - exp_labels: {severity: warning, profile: prod, database: shop, schema: orders, service: node-exporter}
+            exp_annotations:
+              summary: 'Stuck streams in orders on shop: 2'
+              description: whizbang stream blocked --stalled --schema orders --profile prod

@@ -81,11 +81,7 @@ impl MetricsArgs {
 
         let is_up = matches!(status, Ok(ExitStatus::Ok));
         let mut liveness = Exposition::new(FAMILIES);
-        liveness.add_count(
-            "whizbang_up",
-            &[("database", &context.settings.target.database.value)],
-            is_up.into(),
-        );
+        liveness.add_count("whizbang_up", &database_labels(context), is_up.into());
         exposition.append(&liveness);
 
         // On failure, keep the old file. Its age reveals the problem, whereas missing metrics would
@@ -159,13 +155,15 @@ impl MetricsArgs {
             services.push(self.fetch_service_metrics(&mut context.store, vitals).await);
         }
 
-        // Two databases may each have a service of the same name.
-        let mut labels = Vec::from_iter(context.fleet_member().map(|profile| ("profile", profile)));
-        labels.push(("database", &context.settings.target.database.value));
-        let mut exposition = Exposition::new(FAMILIES).with_labels(&labels);
-        let partial_view = context.store.has_partial_view();
+        let mut exposition = Exposition::new(FAMILIES);
         for metrics in &services {
-            metrics.expose(&mut exposition, partial_view);
+            // The label `service` has the same value, but a scraper may replace it with its own.
+            let mut labels = database_labels(context);
+            labels.push(("schema", &metrics.vitals.service));
+
+            let mut of_service = Exposition::new(FAMILIES).with_labels(&labels);
+            metrics.expose(&mut of_service, context.store.has_partial_view());
+            exposition.append(&of_service);
         }
         exposition
             .comments
@@ -249,6 +247,13 @@ impl MetricsArgs {
             total,
         })
     }
+}
+
+/// The labels that tell databases apart, and that let an alert name the profile for its command.
+fn database_labels<'c>(context: &'c Context<'_>) -> Vec<(&'static str, &'c str)> {
+    let profile = context.profile_name().map(|name| ("profile", name));
+    let database = ("database", context.settings.target.database.value.as_str());
+    profile.into_iter().chain([database]).collect()
 }
 
 fn write_exposition(

@@ -18,6 +18,7 @@ impl Metrics {
         wanted
             .entry("service".to_owned())
             .or_insert_with(|| SCHEMA.to_owned());
+        wanted.insert("schema".to_owned(), wanted["service"].clone());
 
         self.0.get(&(name.to_owned(), wanted)).copied()
     }
