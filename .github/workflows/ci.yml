@@ -10,6 +10,10 @@ on:
 
 permissions: {}
 
+env:
+  # Each release of Rust adds lints, and a warning fails the build. Raise this in a commit of its own.
+  RUSTUP_TOOLCHAIN: "1.95.0"
+
 jobs:
   check:
     runs-on: ubuntu-24.04
@@ -21,17 +25,14 @@ jobs:
         with:
           persist-credentials: false
       - name: Install Rust
-        id: rust
-        run: |
-          rustup toolchain install stable --profile minimal --component clippy,rustfmt
-          echo "version=$(rustc --version | cut -d ' ' -f 2)" >>"$GITHUB_OUTPUT"
+        run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - name: Cache the dependencies and their build
         uses: actions/cache@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
         with:
           path: |
             ~/.cargo/registry
             target/debug
-          key: cargo-${{ steps.rust.outputs.version }}-${{ hashFiles('Cargo.lock', 'Cargo.toml') }}
+          key: cargo-${{ env.RUSTUP_TOOLCHAIN }}-${{ hashFiles('Cargo.lock', 'Cargo.toml') }}
       - name: Install PostgreSQL 14, 16 and 18
         run: |
           sudo apt-get update
@@ -57,7 +58,7 @@ jobs:
         with:
           persist-credentials: false
       - name: Install Rust
-        run: rustup toolchain install stable --profile minimal --component clippy
+        run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy
       - name: Run Clippy
         run: cargo clippy --locked -- -D warnings
       - name: Build

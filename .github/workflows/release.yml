@@ -19,6 +19,7 @@ jobs:
   build:
     needs: ci
     strategy:
+      fail-fast: false
       matrix:
         # A program needs the glibc that it was linked against, or a newer one. Building in Ubuntu 22.04 keeps that
         # at 2.35 whatever the runner has. The other builds run without a container.
@@ -26,10 +27,12 @@ jobs:
           - { runner: ubuntu-24.04, container: "ubuntu:22.04" }
           - { runner: ubuntu-24.04-arm, container: "ubuntu:22.04" }
           - { runner: macos-15, container: "" }
-          - { runner: macos-15-intel, container: "" }
-          - { runner: windows-2025, container: "" }
+          - { runner: macos-15-intel, container: "", optional: true }
+          - { runner: windows-2025, container: "", optional: true }
     runs-on: ${{ matrix.runner }}
     container: ${{ matrix.container }}
+    # If an optional platform fails, the release is published without its packages.
+    continue-on-error: ${{ matrix.optional == true }}
     timeout-minutes: 60
     permissions:
       contents: read
@@ -49,8 +52,11 @@ jobs:
           rm rustup-init.sh
           echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
       - name: Install PostgreSQL
-        if: runner.os == 'macOS'
+        if: matrix.runner == 'macos-15'
         run: brew install postgresql@17
+      - name: Skip the demo, because Homebrew has no bottles of PostgreSQL for Intel
+        if: matrix.runner == 'macos-15-intel'
+        run: echo WHIZBANG_CHECK_WITHOUT_DEMO=1 >>"$GITHUB_ENV"
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
