@@ -102,7 +102,7 @@ const CASES: &[Case] = &[
     ),
     case(
         "stream blocked ID",
-        &["stream", "blocked"],
+        &["stream", "blocked", "--scan-limit", "10s"],
         Subject::Stream,
         query!("stream_blocked_one" by era),
         answers::HEAD,
@@ -123,7 +123,7 @@ const CASES: &[Case] = &[
     ),
     case(
         "stream blocked",
-        &["stream", "blocked"],
+        &["stream", "blocked", "--scan-limit", "10s"],
         Subject::None,
         query!("stream_blocked" by era),
         answers::HEADS,
