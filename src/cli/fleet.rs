@@ -46,13 +46,11 @@ pub(super) fn run(
             Err(suggest_for_each_service(&mut fleet, refusal, typed))
         }
         TopLevelCommand::Reconcile(_) => {
-            let refusal = Error::usage(
-                "`reconcile` needs --profile, because even a dry run records findings",
-            )
-            .hint(format!(
-                "{} shows which services have stuck sagas",
-                command!("saga stuck")
-            ));
+            let refusal = Error::usage("`reconcile` works on one service, so it needs --profile")
+                .hint(format!(
+                    "{} shows which services have stuck sagas",
+                    command!("saga stuck")
+                ));
             Err(suggest_for_each_service(&mut fleet, refusal, typed))
         }
         _ if invocation.command.spec().effect.is_change() => {

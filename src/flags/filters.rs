@@ -301,8 +301,8 @@ pub struct DeadLetterFilterArgs {
     pub messages: MessageFilterArgs,
     /// Status: needs-decision, will-be-retried, on-hold, requeued, replaced, given-up or closed
     ///
-    /// Also undecided (the first two), detached, sent-damaged, and the service's own pending,
-    /// recovering, held and recovered.
+    /// Also undecided (the first two and detached), held-by-operator, detached, sent-damaged, and
+    /// the service's own pending, recovering, held and recovered.
     #[arg(
         long = "status",
         value_name = "STATUS",

@@ -1,9 +1,10 @@
 //! The shared repository layer: the only place that knows SQL.
 //!
-//! [`Store`] owns the connection and has two entry points. [`Store::read`] provides a [`ReadTx`],
-//! which the server keeps read-only and which is always rolled back. [`Store::run_operation`]
-//! provides an [`AuditedTx`], the only type that the writing functions accept. Nothing else gives
-//! access to the connection.
+//! [`Store`] owns the connection, and lends it in two ways. [`Store::read`] and its variants
+//! provide a [`ReadTx`], which the server keeps read-only and which is always rolled back.
+//! [`Store::run_operation`], [`Store::start_operation`] and the methods that continue a stored plan
+//! provide an [`AuditedTx`], the only type that the functions that change messages accept.
+//! Bookkeeping such as requests and the state of notifications has its own methods in [`operator`].
 //!
 //! It has three layers, each of which uses only those before it: `postgres` for connections and
 //! transactions, `service` for the service's `wh_*` tables, and `operator` for our own
@@ -78,8 +79,9 @@
 //! `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such
 //! column, the name resolves to the outer null. A table that some schemas lack needs its own query.
 //!
-//! Read an error as `error_start(d.error_text)`, with no parentheses in the argument. This cuts it at the length that signatures and
-//! verdicts are computed from, so that all commands agree on them.
+//! Read an error as `error_start(d.error_text)`, with no parentheses in the argument. This cuts it
+//! at the length that signatures and verdicts are computed from, so that all commands agree on
+//! them.
 //!
 //! Write `COLLATE "default"` after a service's column in `LIKE`, `~` and substring searches, which
 //! refuse a nondeterministic collation. SQL is ASCII outside of comments.
