@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Map, Value};
 use uuid::Uuid;
 
 use super::failure_reason::FailureReason;
@@ -101,6 +101,14 @@ pub struct ScheduleRecord {
     pub scheduled_for_before: Option<Instant>,
     pub at_cap_before: bool,
     pub at_most_once: bool,
+}
+
+/// A step of a runbook that has run.
+#[derive(Serialize)]
+pub struct RunbookStepRecord<'a> {
+    pub exit_code: u8,
+    pub rows: Option<i64>,
+    pub summary: &'a Map<String, Value>,
 }
 
 /// An item whose change was undone.

@@ -132,6 +132,9 @@ fn filter_arguments(min_attempts: Option<i32>, work_rows: bool) -> PgArguments {
         arguments.add(vec![3]).unwrap();
     }
 
+    arguments.add(None::<Vec<String>>).unwrap();
+    arguments.add(None::<Vec<String>>).unwrap();
+    arguments.add(false).unwrap();
     arguments
 }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use crate::domain::audit_record::RunbookStepRecord;
 use crate::domain::runbook::{StepOutput, StepResult};
 use crate::output::format::{Column, ReportKind, ReportShape};
 
@@ -35,16 +36,12 @@ impl StepReport {
 
     /// The result as it is stored in the operation's item.
     pub fn to_audit_json(&self) -> Value {
-        match &self.output {
-            Some(output) => {
-                json!({
-                    "exit_code": output.exit_code,
-                    "rows": output.row_count,
-                    "summary": output.summary,
-                })
-            }
-            None => Value::Null,
-        }
+        let record = self.output.as_ref().map(|output| RunbookStepRecord {
+            exit_code: output.exit_code,
+            rows: output.row_count,
+            summary: &output.summary,
+        });
+        json!(record)
     }
 }
 

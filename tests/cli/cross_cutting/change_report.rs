@@ -334,6 +334,12 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
         .args(["migrate", "grants", "--read-only", "--role", &role])
         .run();
     db.execute(&grants.stdout).await;
+
+    // This makes it an operator with missing grants. A reader's dry run has no trial to refuse.
+    db.execute(&format!(
+        "GRANT INSERT ON whizbang_operator.operations TO {role}"
+    ))
+    .await;
     assert_dry_run_predicts(&mut screens, &verbs, &PERMISSION_DENIED, |words| {
         change_command(&db, words).env("WHIZBANG_DATABASE_URL", &url)
     });
