@@ -123,7 +123,7 @@ const CASES: &[Case] = &[
     ),
     case(
         "stream blocked",
-        &["stream", "blocked", "--scan-limit", "10s"],
+        &["stream", "blocked"],
         Subject::None,
         query!("stream_blocked" by era),
         answers::HEADS,

@@ -15,8 +15,6 @@ use crate::reporting::histogram::{
     self, GroupLimitArgs, GroupListCommand, HistogramBar, HistogramKey, HistogramSubject,
 };
 use crate::session::context::Context;
-use crate::store::ReadTx;
-use crate::store::service::work_rows::overview;
 use crate::store::service::work_rows::poison::{self, FailedRowCount, FailedRowCountBy};
 
 #[derive(Args, Clone, Debug)]
@@ -173,25 +171,20 @@ impl PoisonHistogramArgs {
             && context.console.layout().shows_screen()
             && context.fleet_member().is_none()
         {
-            compare_with_list(context).await?;
+            compare_with_list(context);
         }
         Ok(status)
     }
 }
 
-/// Says why `poison list` and the overview have another number.
-async fn compare_with_list(context: &mut Context<'_>) -> Result<()> {
-    let read = async |tx: &mut ReadTx<'_>| overview::count_by_state(tx, DEFAULT_MAX_ATTEMPTS).await;
-    let services = context.store.read_each(read).await?;
-    let tables = services.iter().flat_map(|counts| counts.values());
-    let count: i64 = tables.map(|table| table.poison).sum();
-
+/// Says why `poison list` and the overview have another number. Stating that number would take a
+/// scan of the whole outbox.
+fn compare_with_list(context: &mut Context<'_>) {
     let list = command!("poison list");
     context.console.note(&format!(
         "These have failed at least once. {list} shows only the messages with \
-         {DEFAULT_MAX_ATTEMPTS} or more attempts ({count})."
+         {DEFAULT_MAX_ATTEMPTS} or more attempts."
     ));
-    Ok(())
 }
 
 fn to_histogram_group(

@@ -55,11 +55,6 @@ fn the_screens_repeat_the_numbers_of_the_overview() {
             "# messages have used up",
         ),
         (
-            "# messages keep failing",
-            "poison histogram",
-            "or more attempts (#)",
-        ),
-        (
             "# compensations failed",
             "saga stuck",
             "# failed compensations",
