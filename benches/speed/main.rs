@@ -8,8 +8,8 @@
 //!
 //! `cargo bench -- message overview` measures only commands whose names contain one of the words.
 //! `bulk` measures a large replay (see [`bulk`]); `export` and `groups` read very many dead letters
-//! (see [`many`]). `quick` measures the reads and the replay with a third of the runs, in about 10
-//! minutes. `large` measures only the reports on ten million rows and `scans` only the commands
+//! (see [`many`]). `quick` measures the reads and the replay with a third of the runs.
+//! `large` measures only the reports on ten million rows and `scans` only the commands
 //! that read every row (see [`large`]). `fleet` measures only ten databases at once, and
 //! `watch` only the triage screen.
 //!

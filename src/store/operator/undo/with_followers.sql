@@ -8,8 +8,12 @@ CROSS JOIN LATERAL (
 JOIN outbox_rows AS own ON own.message_id = i.message_id
 WHERE EXISTS (
     SELECT FROM outbox_rows AS later
-    WHERE later.stream_id = own.stream_id AND later.processed_at IS NULL AND later.created_at > own.created_at
-      AND (SELECT true FROM whizbang_operator.items AS other
-           WHERE other.message_id = later.message_id AND other.operation_id = $1 AND other.result = 'done'
+    WHERE later.stream_id = own.stream_id AND later.created_at > own.created_at
+      -- The index of a stream's waiting rows needs all three conditions.
+      AND later.processed_at IS NULL AND later.published_at IS NULL AND later.coalesce_group IS NULL
+      -- Without OFFSET 0, the planner reads all items of the operation for each row.
+      AND (SELECT true
+           FROM (SELECT o.operation_id, o.result FROM whizbang_operator.items AS o WHERE o.message_id = later.message_id OFFSET 0) AS other
+           WHERE other.operation_id = $1 AND other.result = 'done'
            LIMIT 1) IS NULL
 )
