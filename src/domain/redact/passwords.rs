@@ -52,7 +52,8 @@ fn find_in_urls(text: &str) -> impl Iterator<Item = Range<usize>> {
 fn find_after_keys(text: &str) -> impl Iterator<Item = Range<usize>> {
     text.match_indices(['=', ':'])
         .filter_map(|(index, separator)| {
-            let (before, value) = (&text[..index], &text[index + 1..]);
+            let before = &text[..index];
+            let value = &text[index + 1..];
 
             // As in `wrong password: try again`.
             let is_prose =

@@ -67,7 +67,8 @@ impl ConnectionChoice<'_> {
         let environment = &string.environment;
         match string.database().zip(string.name()) {
             Some((address, name)) => {
-                let (database, location) = (address.name_first(), string.location());
+                let database = address.name_first();
+                let location = string.location();
                 format!("{environment}: {database} ({name} in {location})")
             }
             None => format!("{environment}: {}", string.label()),

@@ -113,9 +113,13 @@ impl<'o> VerdictTally<'o> {
     }
 
     fn identify(&self, failure: &FailureRow) -> ItemRow {
-        let table = WorkTable::from_wh_name(&failure.source_table);
+        let table = if self.options.is_dead_lettered {
+            None
+        } else {
+            WorkTable::from_wh_name(&failure.source_table)
+        };
         ItemRow {
-            table: table.filter(|_| !self.options.is_dead_lettered),
+            table,
             id: failure.id,
         }
     }
