@@ -13,7 +13,14 @@ impl Release {
     pub const SECOND: Self = Self("1f0b279");
     pub const THIRD: Self = Self("c641d06");
     pub const FOURTH: Self = Self("bb15ff6");
-    pub const ALL: [Self; 4] = [Self::FIRST, Self::SECOND, Self::THIRD, Self::FOURTH];
+    pub const FIFTH: Self = Self("0da195f");
+    pub const ALL: [Self; 5] = [
+        Self::FIRST,
+        Self::SECOND,
+        Self::THIRD,
+        Self::FOURTH,
+        Self::FIFTH,
+    ];
 
     pub fn commit(self) -> &'static str {
         self.0

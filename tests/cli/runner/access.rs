@@ -114,6 +114,12 @@ async fn a_requester_and_a_runner_of_bb15ff6_keep_working() {
     assert_requester_and_runner_keep_working(Release::FOURTH).await;
 }
 
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_requester_and_a_runner_of_0da195f_keep_working() {
+    assert_requester_and_runner_keep_working(Release::FIFTH).await;
+}
+
 async fn assert_requester_and_runner_keep_working(release: Release) {
     let db = TestDatabase::new(Era::EPlus).await;
     let released = async |file| {

@@ -165,6 +165,12 @@ async fn an_operator_of_bb15ff6_keeps_working() {
     assert_operator_needs_no_new_grants(Release::FOURTH).await;
 }
 
+#[tokio::test]
+#[ignore = "full suite"]
+async fn an_operator_of_0da195f_keeps_working() {
+    assert_operator_needs_no_new_grants(Release::FIFTH).await;
+}
+
 async fn assert_operator_needs_no_new_grants(release: Release) {
     let db = TestDatabase::new(Era::EPlus).await;
     let role = role_with_release_grants(&db, release, "grants-operator.sql").await;
@@ -196,6 +202,12 @@ async fn a_reader_of_bb15ff6_keeps_working() {
     assert_reader_needs_no_new_grants(Release::FOURTH).await;
 }
 
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_reader_of_0da195f_keeps_working() {
+    assert_reader_needs_no_new_grants(Release::FIFTH).await;
+}
+
 async fn assert_reader_needs_no_new_grants(release: Release) {
     let db = TestDatabase::new(Era::EPlus).await;
     let role = role_with_release_grants(&db, release, "grants-reader.sql").await;
@@ -217,8 +229,14 @@ async fn an_approver_of_c641d06_keeps_working() {
 }
 
 #[tokio::test]
+#[ignore = "full suite"]
 async fn an_approver_of_bb15ff6_keeps_working() {
     assert_approver_keeps_working(Release::FOURTH).await;
+}
+
+#[tokio::test]
+async fn an_approver_of_0da195f_keeps_working() {
+    assert_approver_keeps_working(Release::FIFTH).await;
 }
 
 async fn assert_approver_keeps_working(release: Release) {
@@ -256,7 +274,7 @@ async fn a_reader_of_any_release_gets_the_previews_of_an_operator() {
     db.insert(Row::outbox().failed("timeout")).await;
     let operator = Role::new(&db, "", OPERATOR).await;
 
-    for release in [Release::SECOND, Release::THIRD, Release::FOURTH] {
+    for release in Release::ALL.into_iter().skip(1) {
         let reader = role_with_release_grants(&db, release, "grants-reader.sql").await;
         for change in [&["replay"][..], &["dlq", "hold"], &["park"], &["promote"]] {
             let args = [change, &["--all", "--dry-run"]].concat();

@@ -1,11 +1,13 @@
 //! What the database of each release holds, and what should happen when the current version uses
 //! it.
 
+mod fifth;
 mod first;
 mod fourth;
 mod second;
 mod third;
 
+pub use fifth::FIFTH;
 pub use first::FIRST;
 pub use fourth::FOURTH;
 pub use second::SECOND;
