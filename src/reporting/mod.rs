@@ -9,5 +9,6 @@ pub mod listing;
 pub mod other_ids;
 pub mod partial_reads;
 pub mod payload;
+pub mod service_boundary;
 pub mod verdicts;
 pub mod view_log;

@@ -247,8 +247,12 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
 #[ignore = "full suite"]
 async fn the_search_path_chooses_among_several_services() {
     let db = TestDatabase::new(Era::EPlus).await;
-    db.execute("CREATE SCHEMA billing; CREATE TABLE billing.wh_outbox ()")
-        .await;
+    db.execute(
+        "CREATE SCHEMA billing;
+         CREATE TABLE billing.wh_outbox ();
+         CREATE TABLE billing.wh_service_instances ()",
+    )
+    .await;
 
     let list = |more: &str| {
         Whizbang::without_database()

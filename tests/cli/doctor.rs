@@ -357,8 +357,9 @@ async fn a_read_only_server_is_noted() {
 async fn every_service_of_the_database_is_checked() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(
-        "CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (message_id uuid PRIMARY \
-         KEY)",
+        "CREATE SCHEMA billing_svc;
+         CREATE TABLE billing_svc.wh_outbox (message_id uuid PRIMARY KEY);
+         CREATE TABLE billing_svc.wh_service_instances ()",
     )
     .await;
 

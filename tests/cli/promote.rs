@@ -13,6 +13,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::support::services::add_billing_service;
 use crate::support::worker::Worker;
 
 on_every_era_and_e!(
@@ -541,10 +542,7 @@ async fn without_dead_letters_nothing_is_promoted() {
 #[ignore = "full suite"]
 async fn a_shared_table_still_gives_the_services_own_generation() {
     let db = TestDatabase::new(Era::B).await;
-    db.execute(
-        "CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)",
-    )
-    .await;
+    add_billing_service(&db).await;
 
     let own = text(db.insert(Row::live_instance()).await);
     db.insert(

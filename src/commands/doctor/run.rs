@@ -7,16 +7,17 @@ use serde_json::json;
 
 use super::finding::{DoctorFinding, DoctorStatus, KIND, recover_from_error};
 use super::{locks, screen, server, service};
+use crate::base::sentences::as_clause;
 use crate::base::text::counted;
 use crate::domain::scope::ServiceScope;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::Summary;
+use crate::reporting::service_boundary::BoundaryAdvice;
 use crate::session::context::Context;
-use crate::store::Capabilities;
 use crate::store::operator::migrate;
+use crate::store::operator::service_boundary::{self, AuditLogSharing};
 use crate::store::service::schema::capabilities::migration_hint;
-use crate::store::service::schema::privileges::ENABLE_SERVICE_BOUNDARY;
 
 #[derive(Args, Clone, Debug)]
 pub struct DoctorArgs {}
@@ -38,10 +39,10 @@ impl DoctorArgs {
         let schema_findings = context
             .store
             .read_without_service(async |tx| {
-                Ok(vec![check_operator_schema(
-                    &migrate::fetch_status(tx).await?,
-                    tx.capabilities(),
-                )])
+                let mut findings = vec![check_operator_schema(&migrate::fetch_status(tx).await?)];
+                let sharing = service_boundary::fetch_sharing(tx).await?;
+                findings.extend(sharing.as_ref().map(check_service_boundary));
+                Ok(findings)
             })
             .await;
         findings.extend(recover_from_error("operator-schema", schema_findings)?);
@@ -107,10 +108,7 @@ fn check_services(services: &[String]) -> DoctorFinding {
     }
 }
 
-fn check_operator_schema(
-    status: &migrate::MigrationStatus,
-    capabilities: &Capabilities,
-) -> DoctorFinding {
+fn check_operator_schema(status: &migrate::MigrationStatus) -> DoctorFinding {
     const CHECK: &str = "operator-schema";
 
     if let Err(error) = status.require_known() {
@@ -128,12 +126,6 @@ fn check_operator_schema(
         return DoctorFinding::warning(CHECK, text).with_remedy(migration_hint());
     }
 
-    if capabilities.needs_service_boundary() {
-        let text = "the roles of one service can read the saved rows of the others";
-        let remedy = format!("as the schema's owner, run `{ENABLE_SERVICE_BOUNDARY}`");
-        return DoctorFinding::warning(CHECK, text).with_remedy(remedy);
-    }
-
     let version = status
         .migrations
         .iter()
@@ -144,4 +136,18 @@ fn check_operator_schema(
         CHECK,
         format!("the whizbang_operator schema is at version {version}"),
     )
+}
+
+/// Either choice is legitimate, so this only warns if a backup may be failing.
+fn check_service_boundary(sharing: &AuditLogSharing) -> DoctorFinding {
+    let status = if sharing.has_row_security && !sharing.backup_roles.is_empty() {
+        DoctorStatus::Warning
+    } else {
+        DoctorStatus::Note
+    };
+
+    let advice = BoundaryAdvice::new(sharing);
+    DoctorFinding::new(status, "service-boundary", as_clause(&advice.state))
+        .with_remedies(advice.choices)
+        .with_code([advice.statement.to_owned()])
 }

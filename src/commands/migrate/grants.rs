@@ -5,24 +5,16 @@ use clap::{ArgGroup, Args};
 use crate::base::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
+use crate::reporting::service_boundary::BoundaryAdvice;
 use crate::session::context::Context;
-use crate::store::service::schema::privileges::{
-    self, ENABLE_SERVICE_BOUNDARY, Privilege, RolePurpose, assertion,
-};
+use crate::store::operator::service_boundary;
+use crate::store::service::schema::privileges::{self, Privilege, RolePurpose, assertion};
 
 const DIRECT_ACCESS_WARNING: &str = "-- With these grants, the role can also insert, change and \
                                      delete messages and dead letters with psql. The audit log\n-- \
                                      doesn't record that. To avoid it, use --requester for people \
                                      and --runner for one trusted process \
                                      (docs/reference/access.md).\n";
-
-const SERVICE_BOUNDARY_COMMENT: &str =
-    "-- This database has several services. Keep each one's saved rows from the others.\n";
-
-const SERVICE_BOUNDARY_WARNING: &str = "this script enables row-level security on the audit log, \
-                                        because the database has several services. Afterwards, \
-                                        pg_dump and whizbang 0.3.0 or earlier work only for the \
-                                        log's owner or a role with BYPASSRLS";
 
 const NO_OPERATOR_SCHEMA: &str = "the whizbang_operator schema does not exist yet";
 
@@ -77,19 +69,19 @@ impl MigrateGrantsArgs {
             ));
         }
 
-        let needs_boundary = context
+        let sharing = context
             .store
-            .read_without_service(async |tx| Ok(tx.capabilities().needs_service_boundary()))
+            .read_without_service(service_boundary::fetch_sharing)
             .await?;
-        if needs_boundary {
-            context.console.warn(SERVICE_BOUNDARY_WARNING);
-            let statement = format!("{SERVICE_BOUNDARY_COMMENT}{ENABLE_SERVICE_BOUNDARY};\n");
-            context.console.print_script(&statement)?;
-        }
-
         context
             .console
             .print_script(&self.format_script(&required))?;
+
+        if let Some(advice) = sharing.as_ref().map(BoundaryAdvice::new) {
+            context.console.note(&advice.state);
+            context.console.note(&advice.choices.join(" "));
+            context.console.note(&format!("  {}", advice.statement));
+        }
         Ok(ExitStatus::Ok)
     }
 

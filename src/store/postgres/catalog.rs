@@ -70,7 +70,7 @@ pub enum ServiceBoundary {
     /// Our schema lacks migration 19.
     #[default]
     NotMigrated,
-    /// Row-level security is not enabled, which is enough for a database with one service.
+    /// Row-level security is not enabled.
     Off,
     /// It is enabled, but not for this role.
     Bypassed,
@@ -97,10 +97,5 @@ impl Capabilities {
             }
             _ => false,
         }
-    }
-
-    /// Whether several services share an audit log that could keep them apart, but doesn't yet.
-    pub fn needs_service_boundary(&self) -> bool {
-        self.service_boundary == ServiceBoundary::Off && self.services.len() > 1
     }
 }

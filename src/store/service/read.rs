@@ -171,16 +171,27 @@ fn no_service_error() -> Error {
     ))
 }
 
-/// Chooses the service among the schemas that have wh_outbox, and returns its capabilities. Its
-/// relations include those that era B left in public.
+/// Chooses a service, and returns its capabilities. Its relations include those that era B left in
+/// public.
 fn choose_service(relations: Vec<CatalogRelation>, wanted: WantedService<'_>) -> Capabilities {
-    let services: BTreeSet<&str> = relations
-        .iter()
-        .filter(|relation| relation.relation == "wh_outbox" && !relation.schema.starts_with("pg_"))
-        .map(|relation| relation.schema.as_str())
-        .collect();
+    let schemas_with = |table: &str| -> BTreeSet<&str> {
+        relations
+            .iter()
+            .filter(|relation| relation.relation == table && !relation.schema.starts_with("pg_"))
+            .map(|relation| relation.schema.as_str())
+            .collect()
+    };
+
+    // People keep copies of the outbox in other schemas. Such a schema has no instances, and is
+    // used only if it is named or there is nothing else.
+    let with_outbox = schemas_with("wh_outbox");
+    let mut services = &with_outbox & &schemas_with("wh_service_instances");
+    if services.is_empty() {
+        services.clone_from(&with_outbox);
+    }
+
     let chosen = match wanted.schema {
-        Some(schema) => services.get(schema),
+        Some(schema) => with_outbox.get(schema),
         None if services.len() == 1 => services.first(),
         None => wanted
             .search_path

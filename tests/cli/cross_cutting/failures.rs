@@ -12,6 +12,7 @@ use crate::support::pooler::Pooler;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::support::services::add_billing_service;
 use crate::{on_eras, on_every_era, on_two_eras};
 
 on_every_era!(
@@ -191,10 +192,7 @@ async fn a_database_without_a_service_is_reported() {
 async fn one_of_several_schemas_must_be_named(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
-    db.execute(
-        "CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)",
-    )
-    .await;
+    add_billing_service(&db).await;
 
     let output = Whizbang::new(&db).args(["dlq", "list"]).run();
     add_error(&mut screens, &output, 2);

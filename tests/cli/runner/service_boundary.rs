@@ -1,4 +1,9 @@
-//! The roles of one service can't read the saved rows of another, or approve its plans.
+//! The roles of one service can't approve the plans of another. If a DBA enables row-level
+//! security, they can't read its saved rows either, and some backups fail.
+
+use std::process::Command;
+
+use serde_json::Value;
 
 use super::{Role, Team, query_as_role};
 use crate::saga::repair::{database_with_checkout, sql_compensation_config};
@@ -7,10 +12,16 @@ use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::release::Release;
+use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 
 const HAS_ROW_SECURITY_SQL: &str =
     "SELECT relrowsecurity FROM pg_class WHERE oid = 'whizbang_operator.items'::regclass";
+const APPROVE_SQL: &str = "
+    SELECT whizbang_operator.decide_operation(operation_id, plan_digest, 'approved',
+                                              '{\"reason\": \"r\"}')::text
+    FROM whizbang_operator.operations WHERE settled_at IS NULL";
+const ENABLE_ROW_SECURITY: &str = "ALTER TABLE whizbang_operator.items ENABLE ROW LEVEL SECURITY";
 
 async fn create_role_for(db: &TestDatabase, service: &str, config: &str, kind: &[&str]) -> Role {
     let (name, url) = db.create_role().await;
@@ -38,9 +49,8 @@ fn run(role: &Role, service: &str, line: &str) -> Output {
 async fn another_service_can_neither_read_nor_approve() {
     let db = Team::new().await.db;
     db.insert(DeadLetter::outbox_without_stream()).await;
-    assert!(!db.scalar::<bool>(HAS_ROW_SECURITY_SQL).await);
-
     add_billing_service(&db).await;
+    db.execute(ENABLE_ROW_SECURITY).await;
     let operator = create_role_for(&db, SCHEMA, "", &[]).await;
     let outsider = create_role_for(&db, BILLING, "", &["--approver"]).await;
     let approver = create_role_for(&db, SCHEMA, "", &["--approver"]).await;
@@ -65,17 +75,14 @@ async fn another_service_can_neither_read_nor_approve() {
     run(&outsider, BILLING, &format!("operation show {hold}")).expect_status(9);
     run(&outsider, BILLING, "audit verify").expect_status(0);
     let doctor = run(&operator, SCHEMA, "doctor");
-    assert!(!doctor.stdout.contains("BYPASSRLS"), "{doctor:?}");
+    assert!(!doctor.stdout.contains("limits what"), "{doctor:?}");
 
     run(&operator, SCHEMA, "dlq give-up --all --yes").expect_status(5);
-    let decide_sql = "SELECT whizbang_operator.decide_operation(operation_id, plan_digest,
-                          'approved', '{\"reason\": \"r\"}')::text
-                      FROM whizbang_operator.operations WHERE settled_at IS NULL";
     assert_eq!(
-        query_as_role(&outsider, decide_sql).await,
+        query_as_role(&outsider, APPROVE_SQL).await,
         Err("42501".to_owned())
     );
-    assert!(query_as_role(&approver, decide_sql).await.is_ok());
+    assert!(query_as_role(&approver, APPROVE_SQL).await.is_ok());
 
     let plan = run(&operator, SCHEMA, "operation list -o ids").stdout;
     let apply = format!("operation apply {} --yes", plan.trim());
@@ -88,6 +95,7 @@ async fn another_service_can_neither_read_nor_approve() {
 async fn a_policy_on_any_other_table_is_still_an_error() {
     let (db, id) = database_with_checkout("PAID").await;
     add_billing_service(&db).await;
+    db.execute(ENABLE_ROW_SECURITY).await;
     let config = sql_compensation_config();
     let operator = create_role_for(&db, SCHEMA, &config, &[]).await;
     let compensate = format!("saga compensate {id} --yes");
@@ -112,22 +120,165 @@ async fn a_policy_on_any_other_table_is_still_an_error() {
     run(&operator, SCHEMA, "dlq list").expect_status(9);
 }
 
+/// Creates the kind of role that a managed server's nightly backup uses.
+async fn create_backup_role(db: &TestDatabase) -> Role {
+    let (name, url) = db.create_role().await;
+    db.execute(&format!("GRANT pg_read_all_data TO {name}"))
+        .await;
+    Role { name, url }
+}
+
+fn can_dump(db: &TestDatabase, role: &Role, flags: &[&str]) -> bool {
+    let mut dump = Command::new(db.cluster().psql().with_file_name("pg_dump"));
+    dump.args(flags).args(["--dbname", &role.url]);
+    dump.output().unwrap().status.success()
+}
+
+fn boundary_finding(role: &Role) -> Value {
+    let report = run(role, SCHEMA, "doctor -o json").expect_status(0).json();
+    let mut findings = report["data"].as_array().unwrap().iter();
+    let finding = findings.find(|finding| finding["check"] == "service-boundary");
+    finding.cloned().unwrap_or_default()
+}
+
+/// The statement that a finding ends with.
+fn suggested_statement(finding: &Value) -> &str {
+    let remedies = finding["remedies"].as_array().unwrap();
+    remedies.last().unwrap().as_str().unwrap()
+}
+
 #[tokio::test]
 #[ignore = "full suite"]
-async fn doctor_reports_a_service_that_was_added_without_new_grants() {
+async fn only_a_dba_turns_row_security_on_or_off() {
     let db = TestDatabase::new(Era::C).await;
     let reader = create_role_for(&db, SCHEMA, "", &["--read-only"]).await;
-    add_billing_service(&db).await;
+    let backup = create_backup_role(&db).await;
+    let mut screens = Screens::new();
+    let grants = || {
+        let args = ["--schema", SCHEMA, "migrate", "grants", "--role", "nobody"];
+        Whizbang::new(&db).by_owner().args(args).run()
+    };
+    assert_eq!(boundary_finding(&reader), Value::Null);
+    assert_eq!(grants().stderr, "");
 
-    run(&reader, SCHEMA, "doctor -o json").assert_stdout_contains("ENABLE ROW LEVEL SECURITY");
+    add_billing_service(&db).await;
+    create_role_for(&db, BILLING, "", &[]).await;
+    assert!(can_dump(&db, &backup, &[]));
+    let visible = boundary_finding(&reader);
+    assert_eq!(visible["status"], "note");
+    grants().assert_stderr_contains(suggested_statement(&visible));
+
+    db.execute(suggested_statement(&visible)).await;
+    create_role_for(&db, BILLING, "", &[]).await;
+    assert!(!can_dump(&db, &backup, &[]));
+    assert!(can_dump(&db, &backup, &["--enable-row-security"]));
+    let hidden = boundary_finding(&reader);
+    assert_eq!(hidden["status"], "warning");
+    assert!(hidden["finding"].as_str().unwrap().contains(&backup.name));
+    grants().assert_stderr_contains(suggested_statement(&hidden));
+
+    db.execute(suggested_statement(&hidden)).await;
+    create_role_for(&db, BILLING, "", &[]).await;
+    assert!(can_dump(&db, &backup, &[]));
+
+    // The list of backup roles includes those of other tests, which share the server.
+    for finding in [visible, hidden] {
+        let text = format!("{}\n{:#}", finding["finding"], finding["remedies"]);
+        let roles = regex_lite::Regex::new(r#"such as [^."]*"#).unwrap();
+        screens.add_text("doctor", roles.replace_all(&text, "such as ROLES"));
+    }
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_copy_of_the_outbox_is_not_a_service() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let reader = create_role_for(&db, SCHEMA, "", &["--read-only"]).await;
+    db.execute("CREATE SCHEMA before_fix; CREATE TABLE before_fix.wh_outbox AS TABLE wh_outbox")
+        .await;
+
+    assert_eq!(boundary_finding(&reader), Value::Null);
+    let list = Whizbang::without_database().env("WHIZBANG_DATABASE_URL", &reader.url);
+    list.args(["dlq", "list"]).run().expect_status(0);
+}
+
+/// Adds a second service to the database of a release.
+async fn share_released_database(release: Release) -> TestDatabase {
+    let db = TestDatabase::from_release(release).await;
+    db.execute(
+        "CREATE SCHEMA billing;
+         CREATE TABLE billing.wh_outbox (LIKE orders.wh_outbox);
+         CREATE TABLE billing.wh_service_instances (LIKE orders.wh_service_instances)",
+    )
+    .await;
+    db
+}
+
+fn migrate(db: &TestDatabase, verb: &[&str]) -> Output {
+    let command = Whizbang::new(db).by_owner().env("WHIZBANG_REASON", "r");
+    let command = command.args(["--schema", "orders", "migrate"]).args(verb);
+    command.run().expect_status(0)
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn no_way_of_migrating_breaks_the_backups() {
+    for is_new in [false, true] {
+        for by_script in [false, true] {
+            let db = share_released_database(Release::FOURTH).await;
+            let backup = create_backup_role(&db).await;
+            if is_new {
+                db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
+            }
+
+            if by_script {
+                db.psql(&migrate(&db, &["plan"]).stdout).expect_status(0);
+            } else {
+                migrate(&db, &["run", "--yes"]);
+            }
+
+            let case = format!("new: {is_new}, by script: {by_script}");
+            assert!(can_dump(&db, &backup, &[]), "{case}");
+        }
+    }
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_database_that_has_row_security_keeps_it() {
+    for release in [Release::FOURTH, Release::FIFTH] {
+        let db = share_released_database(release).await;
+        db.execute(ENABLE_ROW_SECURITY).await;
+
+        migrate(&db, &["run", "--yes"]);
+
+        assert!(db.scalar::<bool>(HAS_ROW_SECURITY_SQL).await, "{release:?}");
+    }
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn an_outsider_cannot_approve_without_row_security_either() {
+    let db = Team::new().await.db;
+    db.insert(DeadLetter::outbox_without_stream()).await;
+    add_billing_service(&db).await;
+    let operator = create_role_for(&db, SCHEMA, "", &[]).await;
+    let outsider = create_role_for(&db, BILLING, "", &["--approver"]).await;
+    db.execute("UPDATE whizbang_operator.policy SET over_items = 0 WHERE action = 'give-up'")
+        .await;
+    run(&operator, SCHEMA, "dlq give-up --all --yes").expect_status(5);
+
+    assert!(!db.scalar::<bool>(HAS_ROW_SECURITY_SQL).await);
+    assert_eq!(
+        query_as_role(&outsider, APPROVE_SQL).await,
+        Err("42501".to_owned())
+    );
 }
 
 #[tokio::test]
 #[ignore = "full suite"]
 async fn released_grants_keep_working_after_the_owner_has_migrated() {
-    let db = TestDatabase::from_release(Release::FOURTH).await;
-    db.execute("CREATE SCHEMA billing; CREATE TABLE billing.wh_outbox (LIKE orders.wh_outbox)")
-        .await;
+    let db = share_released_database(Release::FOURTH).await;
     let (name, url) = db.create_role().await;
     db.psql(
         &Release::FOURTH
@@ -145,16 +296,9 @@ async fn released_grants_keep_working_after_the_owner_has_migrated() {
     let refused = run(&operator, "orders", "migrate run --yes").expect_status(9);
     refused.assert_stderr_contains("only the owner");
 
-    let migrate = [
-        "--schema", "orders", "migrate", "run", "--reason", "r", "--yes",
-    ];
-    Whizbang::new(&db)
-        .by_owner()
-        .args(migrate)
-        .run()
-        .expect_status(0);
+    migrate(&db, &["run", "--yes"]);
+    db.execute(ENABLE_ROW_SECURITY).await;
 
-    assert!(db.scalar::<bool>(HAS_ROW_SECURITY_SQL).await);
     assert_eq!(query_as_role(&operator, items_sql).await, items);
     run(&operator, "orders", "audit verify").expect_status(0);
     let check = run(&operator, "orders", "check audit-chain").expect_status(0);

@@ -8,6 +8,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
+use crate::support::services::add_billing_service;
 
 on_two_eras!(quick: the_row_before_can_be_restored_from_the_record);
 on_two_eras!(a_given_up_dead_letter_needs_override_disposition);
@@ -76,10 +77,7 @@ async fn shared_dead_letters_of_several_services_have_no_known_owner() {
     let alone = run(&db, &["hold", &id]).expect_status(0);
     screens.add(&alone);
 
-    db.execute(
-        "CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)",
-    )
-    .await;
+    add_billing_service(&db).await;
     run(&db, &["unhold", &id]).expect_status(2);
     let shared = run(&db, &["give-up", &id, "--schema", "orders_svc"]).expect_status(0);
     screens.add(&shared);

@@ -107,10 +107,6 @@ pub const RUN: &str = "runner";
 /// Without its privileges, the service sends them a little later.
 pub const RING: &str = "ring";
 
-/// The statement with which the owner of our schema keeps services apart. We only print it.
-pub const ENABLE_SERVICE_BOUNDARY: &str =
-    "ALTER TABLE whizbang_operator.items ENABLE ROW LEVEL SECURITY";
-
 /// A job that a database role can be set up for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RolePurpose {
