@@ -16,6 +16,8 @@ use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 /// The number of attempts after which an instance moves a row to the dead letters (facts §3.3).
 const MAX_ATTEMPTS: i32 = 10;
+/// The batch size with which an instance starts (facts §17.2).
+const FIRST_BATCH_SIZE: i32 = 25;
 
 /// Recovers a dead letter as the service does from era E on. The database restores outbox messages
 /// and projection items. For the rest, C# unwraps the message type, and derives the handler and the
@@ -58,7 +60,7 @@ pub struct Worker {
     pub lease: Duration,
     /// The build of the service that is recorded in its dead letters.
     pub generation: String,
-    /// Outbox rows claimed per stream, from era D on. Earlier eras claim every runnable row.
+    /// Outbox rows claimed per stream in eras D and E. The other eras claim every runnable row.
     pub run_length: i32,
     /// The batch size in rows, or in streams for projections.
     pub batch_size: i32,
@@ -79,7 +81,7 @@ impl Worker {
             lease: Duration::from_secs(300),
             generation: generation.to_owned(),
             run_length: 1,
-            batch_size: i32::MAX,
+            batch_size: FIRST_BATCH_SIZE,
         }
     }
 
@@ -95,8 +97,24 @@ impl Worker {
         self.connection
     }
 
-    /// Claims available rows, in the order that the service's function returns them.
+    /// Claims available rows, and returns them in the order in which they run.
     pub async fn claim(&mut self, table: WorkTable) -> Result<Vec<Uuid>> {
+        let claimed = self.call_claim(table).await?;
+        if table != WorkTable::Outbox || self.shape < SchemaShape::EPlus {
+            return Ok(claimed);
+        }
+
+        // This claim returns its rows in no order. The service sorts them when it fetches them.
+        sqlx::query_scalar(
+            "SELECT message_id FROM wh_outbox WHERE message_id = ANY ($1)
+             ORDER BY emission_position, message_id",
+        )
+        .bind(claimed)
+        .fetch_all(&mut self.connection)
+        .await
+    }
+
+    async fn call_claim(&mut self, table: WorkTable) -> Result<Vec<Uuid>> {
         let InstanceRank { rank, live_count } = self.fetch_rank().await?;
         // `WHERE $6 > 0` is always true. It only lets every variant take the same parameters.
         let sql = match table {
@@ -203,13 +221,14 @@ impl Worker {
             WorkTable::Inbox if settles_dead_letters => {
                 "SELECT \"MessageId\", \
                     process_inbox_completions(jsonb_build_array(to_jsonb(held)), now()) FROM (
-                    SELECT message_id AS \"MessageId\" FROM wh_inbox_state
+                    SELECT message_id AS \"MessageId\", 2 AS \"Status\" FROM wh_inbox_state
                      WHERE message_id = ANY ($1) AND instance_id = $2 FOR UPDATE) AS held"
             }
             WorkTable::Perspective if settles_dead_letters => {
                 "SELECT \"EventWorkId\", process_perspective_event_completions(\
                     jsonb_build_array(to_jsonb(held)), now()) FROM (
-                    SELECT event_work_id AS \"EventWorkId\" FROM wh_perspective_events
+                    SELECT event_work_id AS \"EventWorkId\", 2 AS \"StatusFlags\"
+                      FROM wh_perspective_events
                      WHERE event_work_id = ANY ($1) AND instance_id = $2 FOR UPDATE) AS held"
             }
             WorkTable::Outbox => {

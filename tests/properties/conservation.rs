@@ -428,6 +428,7 @@ fn replay_stream(stream: usize) -> Step {
 
 async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
     let mut worker = Worker::start(db).await;
+    worker.batch_size = 2;
     let streams: [Uuid; STREAMS] = std::array::from_fn(|_| Uuid::now_v7());
     let mut model = Model::start(db, &streams).await;
 

@@ -1,11 +1,14 @@
 //! Plausible default rows for each table. A test changes the columns that it cares about with the
 //! methods of [`Row`].
+//!
+//! The default service has no tenants. Work rows are in partition 0, so that the first of several
+//! instances claims them.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::era::Era;
-use super::library::{self, ORIGIN, OWN_ID, envelope_type, metadata, scope};
+use super::library::{self, ORIGIN, OWN_ID, envelope_type, metadata};
 use super::row::{Row, time};
 
 /// The default message type of test rows, as the queues spell it.
@@ -96,7 +99,6 @@ impl Row {
             "envelope_type": envelope_type(MESSAGE_TYPE),
             "event_data": body(),
             "metadata": metadata(),
-            "scope": scope(),
             "stream_id": stream,
             "partition_number": 0,
             "is_event": true,
@@ -116,7 +118,6 @@ impl Row {
             "message_type": MESSAGE_TYPE,
             "event_data": body(),
             "metadata": metadata(),
-            "scope": scope(),
             "stream_id": Uuid::now_v7(),
             "partition_number": 0,
             "is_event": true,
@@ -282,7 +283,7 @@ impl DeadLetter {
             "envelope_type": envelope_type(MESSAGE_TYPE),
             "is_event": true,
             "flags": 0,
-            "scope": scope(),
+            "scope": null,
             "priority": 150,
             "scheduled_for": null,
             "coalesce_group": null,

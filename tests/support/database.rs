@@ -249,13 +249,14 @@ impl TestDatabase {
     }
 
     /// Computes a digest of each wh_* table in any schema, so that a test can assert that nothing
-    /// changed.
+    /// changed. The queue of notifications is left out, because any command may send them.
     pub async fn checksum_wh_tables(&self) -> BTreeMap<String, String> {
         let mut connection = self.take_connection().await;
         let tables: Vec<String> = sqlx::query_scalar(
             r"SELECT format('%I.%I', n.nspname, c.relname)
                 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-               WHERE c.relkind IN ('r', 'p') AND c.relname LIKE 'wh\_%'",
+               WHERE c.relkind IN ('r', 'p') AND c.relname LIKE 'wh\_%'
+                 AND c.relname <> 'wh_doorbell_queue'",
         )
         .fetch_all(&mut connection)
         .await

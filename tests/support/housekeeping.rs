@@ -1,6 +1,7 @@
 //! What the service does to its tables without being asked, and a clock that tests can advance
 //! (facts §16). [`Worker`](super::worker::Worker) has the claims and the recovery scan.
 
+use super::data::GENERATION;
 use super::database::TestDatabase;
 use super::era::Era;
 
@@ -56,7 +57,18 @@ pub async fn deploy(db: &TestDatabase, generation: &str) {
     }
 }
 
-/// Deletes finished rows, and the dead letters that were recovered more than a week ago.
+/// Deletes finished rows, and the dead letters that were recovered more than a week ago. In era E+,
+/// the C# code first dead-letters the inbox rows that have used up their attempts (facts §6.35).
 pub async fn run_maintenance(db: &TestDatabase) {
+    if db.era() == Era::EPlus {
+        db.execute(&format!(
+            "SELECT move_to_dead_letters(gen_random_uuid(), 'wh_inbox', message_id, 5,
+                 format('MaintenanceWorker dead-lettered an inbox row: attempts=%s > max=10',
+                        attempts),
+                 NULL, '{GENERATION}')
+             FROM find_stuck_inbox_rows(10, 500)"
+        ))
+        .await;
+    }
     db.execute("SELECT perform_maintenance()").await;
 }

@@ -1,7 +1,7 @@
 //! The service's inbox chain, which stores received events before they run (facts §4).
 //!
-//! The library calls it from its claim. The test schema's claim doesn't, so the simulated worker
-//! does.
+//! The library calls it from `claim_work`, which the tests don't use, so the simulated worker does.
+//! Era E+ has the function. For the older eras, this module does its work.
 
 use sqlx::PgConnection;
 use uuid::Uuid;
@@ -24,37 +24,81 @@ pub enum ChainOutcome {
 struct UnstoredEvent {
     message_id: Uuid,
     stream_id: Uuid,
-    flags: i32,
     origin: Uuid,
     origin_sequence: i64,
 }
 
-/// Passes the unstored events among `claimed` through the chain, and returns them in that order.
+/// Passes the unstored events that `instance` has claimed through the chain, and returns them in
+/// that order.
 pub async fn run(
     connection: &mut PgConnection,
     era: Era,
+    instance: Uuid,
     claimed: &[Uuid],
 ) -> Vec<(Uuid, ChainOutcome)> {
-    let mut outcomes = Vec::new();
-    let mut blocked_streams = Vec::new();
-    for event in fetch_unstored_events(connection, era).await {
-        if !claimed.contains(&event.message_id) {
-            blocked_streams.push(event.stream_id);
-            continue;
-        }
+    let unstored = fetch_unstored_events(connection, era).await;
+    if era == Era::EPlus {
+        return call_function(connection, instance, claimed, &unstored).await;
+    }
 
-        let outcome = if era >= Era::E && blocked_streams.contains(&event.stream_id) {
+    let mut held = Vec::new();
+    let mut blocked_streams = Vec::new();
+    for event in unstored {
+        if claimed.contains(&event.message_id) {
+            let must_wait = era >= Era::E && blocked_streams.contains(&event.stream_id);
+            held.push((event, must_wait));
+        } else {
+            blocked_streams.push(event.stream_id);
+        }
+    }
+
+    // The sender's sequence orders only the events of one claim.
+    held.sort_by_key(|(event, must_wait)| (*must_wait, event.origin_sequence));
+
+    let mut outcomes = Vec::new();
+    for (event, must_wait) in held {
+        let outcome = if must_wait {
             mark_waiting(connection, &event).await
-        } else if let Some(reason) = fetch_refusal_reason(connection, era, &event).await {
-            refuse(connection, &event, reason).await
         } else {
             store(connection, era, &event).await
         };
-
         outcomes.push((event.message_id, outcome));
     }
-
     outcomes
+}
+
+async fn call_function(
+    connection: &mut PgConnection,
+    instance: Uuid,
+    claimed: &[Uuid],
+    unstored: &[UnstoredEvent],
+) -> Vec<(Uuid, ChainOutcome)> {
+    let chain = "SELECT _emit_event_store_chain_for_inbox($1,
+                     (SELECT max(lease_expiry) FROM wh_inbox_state WHERE instance_id = $1), now())";
+    sqlx::query(chain)
+        .bind(instance)
+        .execute(&mut *connection)
+        .await
+        .unwrap();
+
+    let states: Vec<(Uuid, bool, bool)> = sqlx::query_as(
+        "SELECT s.message_id, e.event_id IS NOT NULL, s.processed_at IS NOT NULL
+         FROM wh_inbox_state AS s LEFT JOIN wh_event_store AS e ON e.event_id = s.message_id
+         WHERE s.message_id = ANY ($1) ORDER BY e.version, s.message_id",
+    )
+    .bind(Vec::from_iter(
+        unstored.iter().map(|event| event.message_id),
+    ))
+    .fetch_all(connection)
+    .await
+    .unwrap();
+
+    let outcome = |(id, is_stored, is_processed)| match (is_stored, is_processed) {
+        (true, _) => Some((id, ChainOutcome::Stored)),
+        (_, true) => Some((id, ChainOutcome::Refused)),
+        _ => claimed.contains(&id).then_some((id, ChainOutcome::Waits)),
+    };
+    states.into_iter().filter_map(outcome).collect()
 }
 
 fn state_table(era: Era) -> &'static str {
@@ -65,16 +109,16 @@ fn state_table(era: Era) -> &'static str {
     }
 }
 
-/// Fetches all unstored events, in the order in which they get their versions.
+/// Fetches all unstored events, in the order in which they block each other.
 async fn fetch_unstored_events(connection: &mut PgConnection, era: Era) -> Vec<UnstoredEvent> {
     let arrival = if era >= Era::E { "i.received_at," } else { "" };
     let sql = format!(
-        "SELECT i.message_id, i.stream_id, i.flags, i.source_service_id AS origin,
+        "SELECT i.message_id, i.stream_id, i.source_service_id AS origin,
            i.source_commit_sequence AS origin_sequence
          FROM wh_inbox AS i JOIN {} AS s USING (message_id)
          WHERE i.is_event AND i.stream_id IS NOT NULL AND s.processed_at IS NULL
            AND NOT EXISTS (SELECT FROM wh_event_store AS e WHERE e.event_id = i.message_id)
-         ORDER BY i.source_commit_sequence, {arrival} i.message_id",
+         ORDER BY {arrival} i.source_commit_sequence, i.message_id",
         state_table(era)
     );
 
@@ -96,57 +140,6 @@ async fn mark_waiting(connection: &mut PgConnection, event: &UnstoredEvent) -> C
         .await
         .unwrap();
     ChainOutcome::Waits
-}
-
-/// Returns the failure reason if the stream refuses the event: 25 if the stream is sealed, and 22
-/// if it would mix ephemeral and permanent events.
-async fn fetch_refusal_reason(
-    connection: &mut PgConnection,
-    era: Era,
-    event: &UnstoredEvent,
-) -> Option<i32> {
-    if era < Era::EPlus {
-        return None;
-    }
-
-    let sql = "SELECT CASE
-                   WHEN EXISTS (SELECT FROM wh_stream_lifecycle WHERE stream_id = $1
-                     AND sealed_at IS NOT NULL) THEN 25
-                   WHEN EXISTS (SELECT FROM wh_event_store WHERE stream_id = $1
-                     AND flags & 8 <> $2 & 8) THEN 22
-               END";
-
-    sqlx::query_scalar(sql)
-        .bind(event.stream_id)
-        .bind(event.flags)
-        .fetch_one(connection)
-        .await
-        .unwrap()
-}
-
-async fn refuse(connection: &mut PgConnection, event: &UnstoredEvent, reason: i32) -> ChainOutcome {
-    let sql = "WITH refused AS (
-                   UPDATE wh_inbox_state
-                     SET processed_at = now(), status = status | 32768, instance_id = NULL,
-                     lease_expiry = NULL
-                   WHERE message_id = $1
-               )
-               INSERT INTO wh_dead_letters (dead_letter_id, source_table, source_id, stream_id,
-                 message_type, envelope,
-                                            metadata, failure_reason, error_text,
-                                              attempts_when_dlq, generation)
-               SELECT gen_random_uuid(), 'wh_inbox', message_id, stream_id, message_type,
-                      jsonb_build_object('event_data', event_data, 'metadata', metadata),
-                      metadata, $2, 'the stream refused the event', 0, 'whizbang/event-store-copy'
-               FROM wh_inbox WHERE message_id = $1";
-
-    sqlx::query(sql)
-        .bind(event.message_id)
-        .bind(reason)
-        .execute(connection)
-        .await
-        .unwrap();
-    ChainOutcome::Refused
 }
 
 async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -> ChainOutcome {

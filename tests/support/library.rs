@@ -34,12 +34,12 @@ pub fn envelope_type(message_type: &str) -> String {
     format!("Whizbang.Core.Observability.MessageEnvelope`1[[{message_type}]], Whizbang.Core")
 }
 
-/// The default scope, which holds the tenant and the user.
+/// The scope of [`Row::with_tenant`], which holds the tenant and the user.
 pub fn scope() -> Value {
     json!({"t": "acme", "u": "u-7001"})
 }
 
-/// The hop that a dispatcher writes.
+/// The hop that a dispatcher writes if there is no tenant or user.
 pub fn hop() -> Value {
     json!({
         "co": CORRELATION_ID,
@@ -47,8 +47,22 @@ pub fn hop() -> Value {
         "si": {"sn": "Shop.Orders", "ii": Uuid::from_u128(0x1d), "hn": "orders-1", "pi": 1},
         "ts": "2026-12-01T12:00:00.0000000+00:00",
         "to": "orders",
-        "sc": {"v": {"Sc": scope()}},
     })
+}
+
+/// Gives the hops in an envelope or in metadata the default [`scope`].
+pub fn add_scope_to_hops(value: &mut Value) {
+    let Value::Object(fields) = value else { return };
+    for (key, field) in fields {
+        match (key.as_str(), field) {
+            ("h" | "Hops", Value::Array(hops)) => {
+                for hop in hops {
+                    hop["sc"] = json!({"v": {"Sc": scope()}});
+                }
+            }
+            (_, field) => add_scope_to_hops(field),
+        }
+    }
 }
 
 /// The envelope of a message that hasn't been published.

@@ -8,6 +8,7 @@ use super::database::TestDatabase;
 use super::era::Era;
 use super::library::{self, ORIGIN, envelope_type};
 use super::row::Row;
+use super::stores;
 
 const EPHEMERAL_FLAG: i32 = 8;
 
@@ -64,6 +65,7 @@ pub struct Message {
     pub number: i32,
     /// Whether the envelope has the sender's commit sequence.
     pub is_sequenced: bool,
+    pub has_tenant: bool,
 }
 
 impl Message {
@@ -75,6 +77,7 @@ impl Message {
             stream,
             number,
             is_sequenced: false,
+            has_tenant: true,
         }
     }
 
@@ -93,7 +96,7 @@ impl Message {
         Identity {
             message_type: self.kind.type_name().to_owned(),
             stream_id: Some(self.stream),
-            tenant: Some("acme".to_owned()),
+            tenant: self.has_tenant.then(|| "acme".to_owned()),
             is_event: self.is_event(),
             flags: if self.kind == MessageKind::EphemeralEvent {
                 EPHEMERAL_FLAG
@@ -122,6 +125,9 @@ impl Message {
         if self.is_sequenced {
             envelope["sseq"] = json!(self.number);
         }
+        if self.has_tenant {
+            library::add_scope_to_hops(&mut envelope);
+        }
         envelope
     }
 
@@ -134,6 +140,11 @@ impl Message {
             ..
         } = self.identity();
 
+        let row = if self.has_tenant {
+            row.with_tenant()
+        } else {
+            row
+        };
         let row = row
             .id(self.id)
             .stream(self.stream)
@@ -147,13 +158,21 @@ impl Message {
         self.apply_to(Row::stored_event(self.stream, self.number))
     }
 
-    /// Inserts the message into the outbox, and also into the event store if it is an event.
+    /// Puts the message into the outbox, and also into the event store if it is an event.
     pub async fn send(&self, db: &TestDatabase) {
+        let row = self.apply_to(Row::outbox()).body(self.envelope()).at("0s");
+
+        if stores::send(&mut db.connect().await, &row.values()).await {
+            let stamp = "UPDATE wh_event_store SET commit_sequence = version";
+            db.execute(&format!("{stamp} WHERE event_id = '{}'", self.id))
+                .await;
+            return;
+        }
+
         if self.is_event() {
             db.insert(self.stored_event()).await;
         }
-        db.insert(self.apply_to(Row::outbox()).body(self.envelope()).at("0s"))
-            .await;
+        db.insert(row).await;
     }
 
     /// Builds the inbox row of the newly received message. An event is not stored until it is

@@ -23,6 +23,7 @@ pub mod row;
 pub mod screens;
 pub mod seeds;
 pub mod services;
+pub mod stores;
 pub mod template;
 pub mod terminal;
 pub mod triage;

@@ -1,4 +1,7 @@
 //! A row builder that works in every era by omitting the columns that the era's table lacks.
+//!
+//! A work row goes through the service's store function if the era has one, and then gets the state
+//! that the test gave it. A row that no service would store is inserted directly.
 
 use chrono::{DateTime, SecondsFormat, Utc};
 use serde_json::{Map, Value, json};
@@ -6,7 +9,8 @@ use sqlx::postgres::PgConnection;
 use uuid::Uuid;
 
 use super::database::SCHEMA;
-use super::library::{OWN_ID, without_version};
+use super::library::{self, OWN_ID, without_version};
+use super::stores;
 
 /// The work row status with the Stored and Failed bits set (facts §2).
 const STORED_AND_FAILED: i32 = 32_769;
@@ -19,6 +23,7 @@ pub struct Row {
     columns: Map<String, Value>,
     /// Columns that the test set by name, which must exist.
     required_columns: Vec<String>,
+    has_tenant: bool,
 }
 
 impl Row {
@@ -34,6 +39,7 @@ impl Row {
             key,
             columns,
             required_columns: Vec::new(),
+            has_tenant: false,
         };
 
         if row.columns.contains_key(key) {
@@ -48,7 +54,8 @@ impl Row {
         self
     }
 
-    /// Sets a column by name. Inserting the row panics if the era lacks that column.
+    /// Sets a column by name, and bypasses the store function. Inserting the row panics if the era
+    /// lacks that column.
     pub fn column(mut self, name: &str, value: impl Into<Value>) -> Self {
         self.required_columns.push(name.to_owned());
         self.set(name, value.into())
@@ -171,6 +178,19 @@ impl Row {
         self.set("scope", scope)
     }
 
+    /// Gives the message the default tenant and user, wherever the service would record them.
+    pub fn with_tenant(mut self) -> Self {
+        self.has_tenant = true;
+        if let Some(saved) = self
+            .columns
+            .get_mut("envelope")
+            .and_then(|e| e.get_mut("scope"))
+        {
+            *saved = library::scope();
+        }
+        self.scope(library::scope())
+    }
+
     pub fn perspective(self, name: &str) -> Self {
         self.set_envelope_field("perspective_name", &json!(name))
             .set("perspective_name", json!(name))
@@ -203,10 +223,21 @@ impl Row {
         self
     }
 
-    /// Inserts the row into the service's tables and returns its key.
-    pub async fn insert(self, connection: &mut PgConnection) -> Uuid {
+    /// The values of the columns, as the service would have them.
+    pub(super) fn values(&self) -> Value {
         let mut values = Value::Object(self.columns.clone());
         fill_in_own_id(&mut values, self.message_id());
+        if self.has_tenant {
+            library::add_scope_to_hops(&mut values);
+        }
+        values
+    }
+
+    /// Puts the row into the service's tables and returns its key.
+    pub async fn insert(self, connection: &mut PgConnection) -> Uuid {
+        let values = self.values();
+        let is_damaged = !self.required_columns.is_empty() || self.tables == ["wh_inbox"];
+        let is_stored = !is_damaged && stores::store_row(connection, self.tables[0], &values).await;
 
         let mut missing_columns = self.required_columns.clone();
         for (position, table) in self.tables.iter().enumerate() {
@@ -214,23 +245,15 @@ impl Row {
                 assert_ne!(position, 0, "this era has no table {table}");
                 continue;
             };
-
             missing_columns.retain(|name| !columns.contains(name));
-            let names: Vec<_> = columns
-                .iter()
-                .filter(|name| self.columns.contains_key(*name))
-                .collect();
-            let list = names
-                .iter()
-                .map(|name| format!("\"{name}\""))
-                .collect::<Vec<_>>()
-                .join(", ");
-            let sql = format!(
-                "INSERT INTO {schema}.{table} ({list}) SELECT {list} \
-                 FROM jsonb_populate_record(NULL::{schema}.{table}, $1)"
-            );
 
-            sqlx::query(sqlx::AssertSqlSafe(sql.as_str()))
+            let table = format!("{schema}.{table}");
+            let sql = if is_stored {
+                self.update_sql(&table, &columns)
+            } else {
+                self.insert_sql(&table, &columns)
+            };
+            sqlx::query(sqlx::AssertSqlSafe(sql))
                 .bind(&values)
                 .execute(&mut *connection)
                 .await
@@ -244,6 +267,43 @@ impl Row {
         );
 
         self.key()
+    }
+
+    fn insert_sql(&self, table: &str, columns: &[String]) -> String {
+        let mut names = self.quote_own(columns.iter());
+        let mut values = names.clone();
+        // The library stores a missing scope as JSON null (facts §17.1).
+        if columns.iter().any(|name| name == "scope") && !self.columns.contains_key("scope") {
+            names.push("scope".to_owned());
+            values.push("'null'".to_owned());
+        }
+
+        format!(
+            "INSERT INTO {table} ({}) SELECT {} FROM jsonb_populate_record(NULL::{table}, $1)",
+            names.join(", "),
+            values.join(", ")
+        )
+    }
+
+    /// Sets the state of a row that the store function has written.
+    fn update_sql(&self, table: &str, columns: &[String]) -> String {
+        let state = columns.iter().filter(|name| !stores::writes(name));
+        let names = self.quote_own(state).join(", ");
+        let key = self.key;
+
+        format!(
+            "UPDATE {table} SET ({names}) = (
+                 SELECT {names} FROM jsonb_populate_record(NULL::{table}, $1))
+             WHERE {key} = ($1 ->> '{key}')::uuid"
+        )
+    }
+
+    /// Quotes those of `columns` that this row has a value for.
+    fn quote_own<'c>(&self, columns: impl Iterator<Item = &'c String>) -> Vec<String> {
+        columns
+            .filter(|name| self.columns.contains_key(*name))
+            .map(|name| format!("\"{name}\""))
+            .collect()
     }
 }
 

@@ -70,7 +70,7 @@ impl Worker {
         .unwrap();
     }
 
-    /// Sends a heartbeat and claims rows, in the order that the claim function returns them.
+    /// Sends a heartbeat and claims rows. Returns them in the order in which they run.
     pub async fn claim(&mut self, table: WorkTable) -> Vec<Uuid> {
         self.set_heartbeat("0s").await;
         self.0.claim(to_crate_table(table)).await.unwrap()
@@ -82,7 +82,8 @@ impl Worker {
     /// event.
     pub async fn claim_received(&mut self, era: Era) -> (Vec<Uuid>, Vec<(Uuid, ChainOutcome)>) {
         let mut claimed = self.claim(WorkTable::Inbox).await;
-        let outcomes = inbox_chain::run(self.connection(), era, &claimed).await;
+        let instance = self.instance();
+        let outcomes = inbox_chain::run(self.connection(), era, instance, &claimed).await;
         claimed.retain(|id| {
             outcomes
                 .iter()

@@ -302,8 +302,9 @@ async fn a_superseded_event_may_return_ahead_of_its_successor(db: TestDatabase) 
 
 async fn set_lifecycle(db: &TestDatabase, stream: Uuid, state: &str, sealed_at: &str) {
     db.execute(&format!(
-        "INSERT INTO wh_stream_lifecycle (stream_id, stream_type, last_version, state, sealed_at)
-         VALUES ('{stream}', 'Order', 0, '{state}', {sealed_at})"
+        "INSERT INTO wh_stream_lifecycle (stream_id, stream_type, last_version, state, sealed_at,
+                                          first_appended_at, last_appended_bucket)
+         VALUES ('{stream}', 'Order', 0, '{state}', {sealed_at}, now(), now())"
     ))
     .await;
 }

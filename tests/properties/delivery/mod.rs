@@ -64,6 +64,8 @@ async fn a_claim_in_the_middle_of_a_change_overtakes_nothing(db: TestDatabase) {
                 table,
                 messages: vec![event; MESSAGES],
                 is_sequenced: true,
+                has_tenant: false,
+                batch_size: 2,
                 steps: vec![promote_head, requeue],
             };
             assert_eq!(run(&db, &scenario, 1).await, 1, "{scenario:?}");

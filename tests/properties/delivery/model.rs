@@ -53,6 +53,7 @@ pub struct Model<'a> {
     table: WorkTable,
     /// `None` while the service is stopped.
     worker: Option<Worker>,
+    batch_size: i32,
     messages: Vec<TrackedMessage>,
     /// The ids of the operations that changed something.
     operation_ids: Vec<String>,
@@ -67,8 +68,8 @@ impl<'a> Model<'a> {
         let table = scenario.table;
         let stream = Uuid::now_v7();
         let mut log = vec![format!(
-            "seed {seed}, {table:?}, sequenced: {}",
-            scenario.is_sequenced
+            "seed {seed}, {table:?}, sequenced: {}, tenant: {}, batches of {}",
+            scenario.is_sequenced, scenario.has_tenant, scenario.batch_size
         )];
 
         let mut messages = Vec::new();
@@ -80,6 +81,7 @@ impl<'a> Model<'a> {
             };
             let message = Message {
                 is_sequenced: scenario.is_sequenced,
+                has_tenant: scenario.has_tenant,
                 ..Message::new(kind, stream, number)
             };
 
@@ -106,11 +108,13 @@ impl<'a> Model<'a> {
             seed_history(db).await;
         }
 
-        let worker = Some(Worker::start(db).await);
+        let batch_size = scenario.batch_size;
+        let worker = Some(start_worker(db, batch_size).await);
         Self {
             db,
             table,
             worker,
+            batch_size,
             messages,
             operation_ids: Vec::new(),
             checked_count: 0,
@@ -501,7 +505,8 @@ impl<'a> Model<'a> {
 
         // From era E on, a scan makes the service forget the messages that it has requeued itself.
         let is_recovering = "SELECT EXISTS (SELECT FROM wh_dead_letters
-                             WHERE recovery_status = 1 AND next_recovery_at <> 'infinity')";
+                             WHERE recovery_status = 1
+                               AND next_recovery_at IS DISTINCT FROM 'infinity')";
         if self.db.scalar(is_recovering).await {
             return;
         }
@@ -536,7 +541,7 @@ impl<'a> Model<'a> {
                     .execute("DELETE FROM wh_active_streams; DELETE FROM wh_service_instances")
                     .await;
             }
-            None => self.worker = Some(Worker::start(self.db).await),
+            None => self.worker = Some(start_worker(self.db, self.batch_size).await),
         }
     }
 
@@ -615,6 +620,12 @@ impl<'a> Model<'a> {
     fn assert_with_log(&self, condition: bool, failure: &str) {
         assert!(condition, "{failure}\n{}", self.log.join("\n"));
     }
+}
+
+async fn start_worker(db: &TestDatabase, batch_size: i32) -> Worker {
+    let mut worker = Worker::start(db).await;
+    worker.batch_size = batch_size;
+    worker
 }
 
 /// Queues a message in `table`. An inbox message with `import` arrives as a dead letter instead.

@@ -19,6 +19,9 @@ pub struct Scenario {
     pub messages: Vec<Arrival>,
     /// Whether received messages have their origin's commit sequence.
     pub is_sequenced: bool,
+    pub has_tenant: bool,
+    /// How many rows the worker claims at a time.
+    pub batch_size: i32,
     pub steps: Vec<Step>,
 }
 
@@ -106,14 +109,19 @@ pub fn scenario() -> impl Strategy<Value = Scenario> {
         prop::collection::vec(step(), STEPS),
     );
 
-    (table, messages, any::<bool>(), steps).prop_map(
-        |(table, messages, is_sequenced, (failures, steps))| Scenario {
+    let service = (any::<bool>(), any::<bool>(), select(vec![1, 2, 25]));
+
+    (table, messages, service, steps).prop_map(|(table, messages, service, (failures, steps))| {
+        let (is_sequenced, has_tenant, batch_size) = service;
+        Scenario {
             table,
             messages,
             is_sequenced,
+            has_tenant,
+            batch_size,
             steps: [failures, steps].concat(),
-        },
-    )
+        }
+    })
 }
 
 fn arrival() -> impl Strategy<Value = Arrival> {

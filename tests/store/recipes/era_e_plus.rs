@@ -6,6 +6,8 @@ use uuid::Uuid;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::housekeeping;
+use crate::support::library::ORIGIN;
 use crate::support::row::{Row, time};
 use crate::support::worker::Worker;
 
@@ -69,11 +71,11 @@ impl Scene {
             "IsEvent": true,
         });
         let message = format!("jsonb_build_array('{event}'::jsonb || '{fields}')");
-        let sql = format!(
-            "SELECT message_id FROM store_{queue}_messages({message}, NULL, NULL, now(), 10000)"
-        );
+        let store = format!("SELECT store_{queue}_messages({message}, NULL, NULL, now(), 10000)");
+        self.db.execute(&store).await;
 
-        self.db.scalar(&sql).await
+        let id = fields.get("MessageId").unwrap_or(&event["MessageId"]);
+        serde_json::from_value(id.clone()).unwrap()
     }
 
     async fn store_item(&self, perspective: &str, event: Uuid) {
@@ -228,26 +230,20 @@ async fn completion_clears_the_marks_and_any_insert_sets_them() {
 /// Recipe 36.
 #[tokio::test]
 async fn discarding_clears_the_marks_but_giving_up_does_not() {
-    let (scene, _, letter) = abandon().await;
-    for function in [
-        "mark_dead_letter_holding",
-        "mark_dead_letter_permanently_failed",
+    for (function, progress_once_discarded) in [
+        ("mark_dead_letter_holding", resumable_progress()),
+        // Discarding ignores a dead letter that was given up.
+        ("mark_dead_letter_permanently_failed", abandoned_progress()),
     ] {
-        scene
-            .db
-            .execute(&format!("SELECT {function}('{letter}')"))
-            .await;
+        let (scene, _, letter) = abandon().await;
+        let mark = format!("SELECT {function}('{letter}')");
+        scene.db.execute(&mark).await;
         assert_eq!(scene.fetch_progress().await, abandoned_progress());
+
+        let discard = format!("SELECT mark_dead_letter_discarded('{letter}', 'obsolete')");
+        scene.db.execute(&discard).await;
+        assert_eq!(scene.fetch_progress().await, progress_once_discarded);
     }
-
-    scene
-        .db
-        .execute(&format!(
-            "SELECT mark_dead_letter_discarded('{letter}', 'obsolete')"
-        ))
-        .await;
-
-    assert_eq!(scene.fetch_progress().await, resumable_progress());
 }
 
 /// Recipes 38 and 39.
@@ -396,23 +392,33 @@ async fn a_superseded_event_is_settled_unless_it_is_recovered() {
     let mut scene = Scene::new().await;
     let keyed = |sequence: i32| {
         let metadata = json!({"sk": "k", "sg": "g"});
-        json!({"Flags": 128, "Metadata": metadata, "SourceCommitSequence": sequence})
+        json!({
+            "Flags": 128,
+            "Metadata": metadata,
+            "SourceServiceId": ORIGIN,
+            "SourceCommitSequence": sequence,
+        })
     };
     scene.store("outbox", keyed(5)).await;
 
     let keys = "SELECT supersede_key, supersede_group FROM wh_event_store";
     assert_eq!(scene.fetch_rows(keys).await, json!([["k", "g"]]));
 
-    scene
-        .db
-        .execute("UPDATE wh_event_store SET origin_commit_sequence = 5")
-        .await;
+    let stamp = format!(
+        "UPDATE wh_event_store SET origin_service_id = '{ORIGIN}', origin_commit_sequence = 5"
+    );
+    scene.db.execute(&stamp).await;
 
     let older = scene.store("inbox", keyed(2)).await;
     assert_eq!(
         scene.inbox_state(older).await,
         json!([5, true, "repair satisfied"])
     );
+
+    let mut foreign = keyed(2);
+    foreign["SourceServiceId"] = json!(Uuid::now_v7());
+    let foreign = scene.store("inbox", foreign).await;
+    assert_eq!(scene.inbox_state(foreign).await, json!([1, false, null]));
 
     let newer = scene.store("inbox", keyed(6)).await;
     assert_eq!(scene.inbox_state(newer).await, json!([1, false, null]));
@@ -498,9 +504,8 @@ async fn recovery_accepts_messages_that_can_never_run() {
     scene.db.execute("DELETE FROM wh_event_body").await;
 
     let item = scene.insert_item("P", ephemeral).await;
-    let v4 = scene
-        .add(Row::outbox().id(scene.db.scalar("SELECT gen_random_uuid()").await))
-        .await;
+    let v4 = Row::outbox().id(scene.db.scalar("SELECT gen_random_uuid()").await);
+    let v4 = scene.db.insert(v4).await;
 
     for (table, id) in [(WorkTable::Perspective, item), (WorkTable::Outbox, v4)] {
         let letter = scene.dead_letter(table, id).await;
@@ -519,7 +524,7 @@ async fn maintenance_dead_letters_exhausted_inbox_rows_and_recovery_unparks_them
     let stuck = "SELECT message_id FROM find_stuck_inbox_rows(10, 500)";
     assert_eq!(scene.fetch_rows(stuck).await, json!([[exhausted]]));
 
-    scene.db.execute("SELECT perform_maintenance()").await;
+    housekeeping::run_maintenance(&scene.db).await;
     assert_eq!(
         scene.fetch_dead_letters(exhausted).await,
         json!([[5, 0, 0]])

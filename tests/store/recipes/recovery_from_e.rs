@@ -4,10 +4,11 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::Scene;
-use crate::on_era_e;
 use crate::support::data::{DeadLetter, GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::{on_era_e, on_eras};
 
 on_era_e!(
     quick:
@@ -17,11 +18,11 @@ on_era_e!(
     a_newer_dead_letter_reopens_the_recovered_one,
     the_service_brings_an_inbox_message_back,
     a_dead_letter_holds_what_the_message_was,
-    an_old_dead_letter_is_rebuilt_from_its_envelope,
     an_item_comes_back_and_rewinds_its_projection,
     an_item_that_cannot_run_is_held,
     a_message_that_the_event_store_lacks_is_appended,
 );
+on_eras!([EPlus] quick: an_old_dead_letter_takes_its_scope_from_its_event);
 
 /// Recovers an outbox dead letter, so that its message is requeued. Returns the scene and the dead
 /// letter.
@@ -174,39 +175,31 @@ async fn a_dead_letter_holds_what_the_message_was(db: TestDatabase) {
     assert_eq!(envelope(moved).await, envelope(made).await);
 }
 
-async fn an_old_dead_letter_is_rebuilt_from_its_envelope(db: TestDatabase) {
+async fn an_old_dead_letter_takes_its_scope_from_its_event(db: TestDatabase) {
     let scene = Scene::new(db).await;
-    let scoped = |tenant: &str, kind: i32| json!({"ty": kind, "sc": {"v": {"Sc": {"t": tenant}}}});
-    let hops = json!([
-        scoped("early", 0),
-        scoped("acme", 0),
-        {},
-        scoped("cause", 1)
-    ]);
-    let body = json!({"p": {}, "h": hops, "pri": 60});
-    let letter = WorkTable::Outbox
-        .dead_letter()
-        .message_type("Shop.Placed, Shop")
-        .body(body.clone());
-    let letter = letter.source(Uuid::from_u128(7)).stream(scene.stream);
-    scene
-        .db
-        .insert(Row::stored_event(scene.stream, 1).id(Uuid::from_u128(7)))
-        .await;
+    let event = Row::stored_event(scene.stream, 1).scope(json!({"t": "stored"}));
+    let event = scene.db.insert(event).await;
 
-    let letter = scene.db.insert(letter).await;
-    assert_eq!(scene.recover(letter).await, Ok(true));
+    for (message, scope) in [
+        (event, json!({"t": "stored"})),
+        (Uuid::now_v7(), json!(null)),
+    ] {
+        let letter = DeadLetter::outbox().message_type("Shop.Placed, Shop");
+        let letter = letter.with_tenant().source(message).stream(scene.stream);
+        let letter = scene.db.insert(letter).await;
+        assert_eq!(scene.recover(letter).await, Ok(true));
 
-    let row = scene.fetch_only_row(WorkTable::Outbox).await;
-    assert_eq!(
-        row["envelope_type"],
-        "Whizbang.Core.Observability.MessageEnvelope`1[[Shop.Placed, Shop]], Whizbang.Core"
-    );
-    assert_eq!(row["scope"], json!({"t": "acme"}));
-    assert_eq!(row["event_data"], body);
-    assert_eq!(row["is_event"], true);
-    assert_eq!(row["priority"], 60);
-    assert_eq!(row["status"], 1);
+        let row = scene.fetch_only_row(WorkTable::Outbox).await;
+        assert_eq!(
+            row["envelope_type"],
+            "Whizbang.Core.Observability.MessageEnvelope`1[[Shop.Placed, Shop]], Whizbang.Core"
+        );
+        assert_eq!(row["scope"], scope);
+        assert_eq!(row["is_event"], message == event);
+        assert_eq!(row["priority"], 250);
+        assert_eq!(row["status"], 1);
+        scene.db.execute("DELETE FROM wh_outbox").await;
+    }
 }
 
 async fn an_item_comes_back_and_rewinds_its_projection(db: TestDatabase) {
@@ -244,15 +237,20 @@ async fn an_item_comes_back_and_rewinds_its_projection(db: TestDatabase) {
 async fn an_item_that_cannot_run_is_held(db: TestDatabase) {
     let scene = Scene::new(db).await;
     let event = scene.db.insert(Row::stored_event(scene.stream, 1)).await;
-    let letter = || WorkTable::Perspective.dead_letter();
-    for letter in [letter(), letter().stream(Uuid::nil()).event(event)] {
-        let letter = scene.db.insert(letter).await;
-        assert_eq!(scene.recover(letter).await, Ok(false));
-        assert_eq!(scene.fetch_status_and_disposition(letter).await, (2, 0));
-    }
+    let eventless = scene.db.insert(DeadLetter::perspective()).await;
+    assert_eq!(scene.recover(eventless).await, Ok(false));
+    assert_eq!(scene.fetch_status_and_disposition(eventless).await, (2, 0));
 
     let notes = "SELECT count(operator_notes) FROM wh_dead_letters";
-    assert_eq!(scene.db.scalar::<i64>(notes).await, 2);
+    assert_eq!(scene.db.scalar::<i64>(notes).await, 1);
+
+    let streamless = DeadLetter::perspective().stream(Uuid::nil()).event(event);
+    let result = scene.recover(scene.db.insert(streamless).await).await;
+    if scene.era() == Era::EPlus {
+        assert_eq!(result, Err("23502".to_owned()));
+    } else {
+        assert_eq!(result, Ok(false));
+    }
 }
 
 async fn a_message_that_the_event_store_lacks_is_appended(db: TestDatabase) {

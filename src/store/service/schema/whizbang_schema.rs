@@ -21,13 +21,15 @@ pub enum SchemaShape {
     Complete,
     /// December 2026, with functions that write and lock what the library's do.
     Corrected,
+    /// December 2026, with stores, claims and maintenance that follow the library's own.
+    Revised,
 }
 
 impl SchemaShape {
     /// The version that is installed in an empty database.
-    pub const NEWEST: Self = Self::Corrected;
+    pub const NEWEST: Self = Self::Revised;
 
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 8] = [
         Self::First,
         Self::C,
         Self::D,
@@ -35,6 +37,7 @@ impl SchemaShape {
         Self::EPlus,
         Self::Complete,
         Self::Corrected,
+        Self::Revised,
     ];
 
     /// The marker that this shape's last files write to wh_schema_versions.
@@ -47,6 +50,7 @@ impl SchemaShape {
             Self::EPlus => "stand-alone-e-plus",
             Self::Complete => "stand-alone-e-plus-2",
             Self::Corrected => "stand-alone-e-plus-3",
+            Self::Revised => "stand-alone-e-plus-4",
         }
     }
 
@@ -64,6 +68,7 @@ impl SchemaShape {
             Self::EPlus => "early December 2026",
             Self::Complete => "mid-December 2026",
             Self::Corrected => "December 2026",
+            Self::Revised => "late December 2026",
         }
     }
 }
@@ -120,6 +125,11 @@ const FILES: &[SchemaFile] = files! {
         "35_maintenance_of_exhausted_rows",
         "36_remaining_catalog";
     Corrected: "37_corrections";
+    Revised: "38_stores",
+        "39_claims",
+        "40_inbox_chain",
+        "41_completions_and_recovery",
+        "42_maintenance";
 };
 
 /// Returns the name and SQL of each file up to `shape`, in the order in which they are run.
