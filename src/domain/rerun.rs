@@ -62,6 +62,11 @@ pub struct RerunEvidence {
     /// The provider and key of the message's body, if the message has only a claim on it
     /// (facts §15.4). Empty if the claim names neither.
     pub offloaded_to: Option<String>,
+    /// The consumer could not keep the body of a broker's message, and stored a description of the
+    /// failure instead.
+    pub is_body_unavailable: bool,
+    /// The event is ephemeral and its stream has permanent ones, or the reverse (facts §17.1).
+    pub would_mix_stream: bool,
     /// The message was dead-lettered to wait for its stream to be restored from the archive.
     pub awaits_restore: bool,
     /// The reason of the message's dead letter, if it has one.
@@ -115,7 +120,9 @@ pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection>
         None
     } else {
         offloaded_body_objection(evidence)
+            .or_else(|| unavailable_body_objection(evidence))
             .or_else(|| closed_stream_objection(evidence))
+            .or_else(|| mixed_stream_objection(evidence))
             .or_else(|| removed_event_objection(evidence))
             .or_else(|| missing_body_objection(evidence))
     };
@@ -268,6 +275,21 @@ fn offloaded_body_objection(evidence: &RerunEvidence) -> Option<Objection> {
          through the broker."
     );
     Some(Objection::new(ObjectionCode::BodyOffloaded, message))
+}
+
+fn unavailable_body_objection(evidence: &RerunEvidence) -> Option<Objection> {
+    let message = "Its body was not saved, so there is nothing to run. Resend it from its source.";
+    evidence
+        .is_body_unavailable
+        .then(|| Objection::new(ObjectionCode::BodyMissing, message))
+}
+
+fn mixed_stream_objection(evidence: &RerunEvidence) -> Option<Objection> {
+    let message = "Its stream would refuse it, because a stream can't have both ephemeral and \
+                   permanent events. Resend it on another stream, or give it up.";
+    evidence
+        .would_mix_stream
+        .then(|| Objection::new(ObjectionCode::StreamMixed, message))
 }
 
 fn missing_body_objection(evidence: &RerunEvidence) -> Option<Objection> {

@@ -1,5 +1,7 @@
 //! A work row without its body, in one form for all tables and eras (facts §1.1 to §1.4).
 
+use std::time::Duration;
+
 use uuid::Uuid;
 
 use super::backoff::{RetryCounter, tries_left};
@@ -7,6 +9,12 @@ use super::failure_reason::FailureReason;
 use super::status::MessageStatus;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
+
+/// Received events and projection items with at least this priority are idle work, which the
+/// service postpones on purpose (facts §17.2).
+pub const MIN_IDLE_PRIORITY: i32 = 400;
+/// How long the service postpones idle work at most.
+pub const MAX_IDLE_WAIT: Duration = Duration::from_secs(4 * 3600);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkRow {

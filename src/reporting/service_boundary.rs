@@ -1,4 +1,4 @@
-//! Explains the price of keeping services apart in the audit log, and of not doing so.
+//! Explains the trade-off of row-level security on the audit log.
 
 use crate::base::sentences::list_in_prose;
 use crate::store::operator::service_boundary::{
@@ -34,7 +34,7 @@ impl BoundaryAdvice {
                         "Row-level security prevents that, but makes pg_dump fail for \
                          {affected_roles}."
                     ),
-                    "To accept that, run this as the log's owner:".to_owned(),
+                    "To turn it on anyway, run this as the log's owner:".to_owned(),
                 ],
                 statement: ENABLE_ROW_SECURITY,
             };

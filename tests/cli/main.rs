@@ -18,6 +18,7 @@ mod harness;
 mod help;
 mod invariant;
 mod library_rows;
+mod library_rules;
 mod message;
 mod metrics;
 mod migrate;

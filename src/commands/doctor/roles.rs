@@ -10,7 +10,7 @@ use crate::base::text::counted;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::schema::privileges::holders::{
-    self, AbilityHolder, PrivilegeBasis, RoleAbility,
+    self, AbilityHolder, EventStoreUpdater, PrivilegeBasis, RoleAbility,
 };
 
 /// How many names a finding on the default screen lists.
@@ -29,6 +29,9 @@ pub(super) async fn check(tx: &mut ReadTx<'_>, service: &str) -> Result<Vec<Doct
         .map(|ability| list_finding(&holders, ability)),
     );
     findings.extend(writing_requesters_finding(&holders));
+
+    let updaters = holders::list_event_store_updaters(tx, service).await?;
+    findings.extend(event_store_finding(&updaters));
     Ok(findings)
 }
 
@@ -108,5 +111,29 @@ fn writing_requesters_finding(holders: &[AbilityHolder]) -> Option<DoctorFinding
     Some(
         DoctorFinding::note("writing-requesters", text)
             .with_remedy("use `--wide` to see all roles that can write"),
+    )
+}
+
+/// Reports the operators that can update stored events.
+fn event_store_finding(updaters: &[EventStoreUpdater]) -> Option<DoctorFinding> {
+    if updaters.is_empty() {
+        return None;
+    }
+
+    let roles = Vec::from_iter(updaters.iter().map(|updater| updater.role.as_str()));
+    let text = format!(
+        "{} can update stored events, which whizbang never needs",
+        list_in_prose(&roles)
+    );
+    Some(
+        DoctorFinding::warning("event-store-privileges", text)
+            .with_remedy(
+                "unless the service itself connects as such a role, run this as the tables' owner:",
+            )
+            .with_code(
+                updaters
+                    .iter()
+                    .map(|updater| format!("{};", updater.revoke_statement)),
+            ),
     )
 }

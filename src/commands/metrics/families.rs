@@ -48,7 +48,7 @@ pub(super) static FAMILIES: &[MetricFamily] = &[
     ),
     MetricFamily::gauge(
         "whizbang_oldest_waiting_row_age_seconds",
-        "Age of the oldest claimable row, based on row state alone; 0 if there is none.",
+        "Age of the oldest claimable row, apart from idle work that is not late; 0 if there is none.",
     ),
     MetricFamily::gauge(
         "whizbang_blocked_streams",

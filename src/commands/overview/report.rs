@@ -177,8 +177,11 @@ const WORK_TABLE_COLUMNS: &[Field<OverviewTableRow>] = &[
     Column::new("oldest", "when the oldest unprocessed row was stored")
         .low_priority()
         .with_cell(|row| row.counts.and_then(|counts| counts.oldest).into()),
-    Column::new("oldest_waiting", "when the oldest waiting row was stored")
-        .with_cell(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
+    Column::new(
+        "oldest_waiting",
+        "when the oldest waiting row was stored, apart from idle work that is not late yet",
+    )
+    .with_cell(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
 ];
 
 const DEAD_LETTER_COLUMNS: &[Field<StatusCount>] = &[

@@ -119,7 +119,7 @@ fn problem_entry(problem: &AttentionItem<'_>) -> Entry {
 
 /// Returns the message that starves the inbox, but only if the `oldest` check reports a long wait.
 pub(super) fn starving_row(service: &ServiceVitals) -> Option<Uuid> {
-    let starving_row = *service.circumstances.as_ref()?.starving_rows.first()?;
+    let starving_row = service.circumstances.as_ref()?.starving_row()?;
     attention::list_items(&service.check_results)
         .iter()
         .any(|problem| problem.result.name == "oldest")

@@ -186,8 +186,11 @@ const TABLE_COLUMNS: &[Field<WorkTableSample>] = &[
     )
     .align_right()
     .with_cell(|row| row.counts.map(|counts| counts.poison).into()),
-    Column::new("oldest_waiting", "when the oldest waiting row was stored")
-        .with_cell(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
+    Column::new(
+        "oldest_waiting",
+        "when the oldest waiting row was stored, apart from idle work that is not late yet",
+    )
+    .with_cell(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
     Column::new(
         "stored",
         "rows inserted since the previous sample, from the server's statistics; null if unknown",

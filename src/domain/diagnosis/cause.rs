@@ -7,7 +7,7 @@ use uuid::Uuid;
 use super::circumstances::{EventState, PartitionOwner, RowFacts, ServiceCircumstances};
 use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::WorkRow;
+use crate::domain::work_row::{MAX_IDLE_WAIT, WorkRow};
 
 /// How long a row may wait for a claim, or for its event's stamp, before that needs an explanation.
 const USUAL_WAIT: Duration = Duration::from_secs(60);
@@ -46,6 +46,11 @@ pub enum WaitCause {
     AwaitsStreamHead,
     /// The row waits to be grouped with others, which is normal.
     Coalescing { group: String },
+    /// The service postpones the row because of its low priority, which is normal.
+    IdleWork {
+        /// The time from which the service no longer postpones it.
+        until: Instant,
+    },
     /// No claim can take or finish the row. This is permanent, unless the reason is a locked or
     /// rewinding cursor.
     Obstructed(ClaimObstacle),
@@ -156,6 +161,7 @@ impl WaitCause {
             Self::AwaitsStreamHead => "awaits-stream-head",
             Self::InstanceStopped { .. } => "instance-stopped",
             Self::Coalescing { .. } => "coalescing",
+            Self::IdleWork { .. } => "idle-work",
             Self::Obstructed(ClaimObstacle::NoStream) => "never-no-stream",
             Self::Obstructed(ClaimObstacle::StateMissing) => "never-state-missing",
             Self::Obstructed(ClaimObstacle::NoPartition) => "never-no-partition",
@@ -213,7 +219,10 @@ impl WaitCause {
     pub fn needs_attention(&self) -> bool {
         !matches!(
             self,
-            Self::NotBlocked | Self::LiveLease { .. } | Self::Coalescing { .. }
+            Self::NotBlocked
+                | Self::LiveLease { .. }
+                | Self::Coalescing { .. }
+                | Self::IdleWork { .. }
         )
     }
 
@@ -231,7 +240,7 @@ impl WaitCause {
             | Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => Some(*expires),
             Self::Obstructed(ClaimObstacle::CursorLocked { until }) => Some(*until),
             Self::InstanceStopped { freed_by, .. } => Some(*freed_by),
-            Self::AwaitsSequence { until } => Some(*until),
+            Self::AwaitsSequence { until } | Self::IdleWork { until } => Some(*until),
             _ => None,
         }
     }
@@ -274,9 +283,24 @@ pub fn diagnose_row(facts: &RowFacts, circumstances: &ServiceCircumstances) -> W
         return WaitCause::Obstructed(obstacle);
     }
 
-    match diagnose_lease(row, circumstances) {
+    let cause = match diagnose_lease(row, circumstances) {
         Some(lease) if !is_only_a_symptom(&lease, facts, circumstances) => lease,
         _ => diagnose_unclaimed(facts, circumstances),
+    };
+    if facts.is_idle_work && is_explained_by_idle_priority(&cause, row.table) {
+        return WaitCause::IdleWork {
+            until: row.created_at.saturating_add(MAX_IDLE_WAIT),
+        };
+    }
+    cause
+}
+
+/// Whether idle work looks like this in a healthy service. Its projection items are leased, but
+/// not handed to a worker (facts §17.2).
+fn is_explained_by_idle_priority(cause: &WaitCause, table: WorkTable) -> bool {
+    match cause {
+        WaitCause::DeadLease(DeadLease::InstanceAlive { .. }) => table == WorkTable::Perspective,
+        cause => cause.is_claimable(),
     }
 }
 
@@ -409,9 +433,10 @@ fn diagnose_unclaimed(facts: &RowFacts, circumstances: &ServiceCircumstances) ->
     }
 
     let claimers = circumstances.claimers(facts);
+    let stream_owner = circumstances.effective_owner(facts);
     let owner = match facts.partition {
         Some(partition) => partition.instance_id,
-        None => facts.owner.map(|owner| owner.instance_id),
+        None => stream_owner.map(|owner| owner.instance_id),
     };
     if let Some(instance_id) = owner
         && claimers.is_empty()
@@ -431,7 +456,7 @@ fn diagnose_unclaimed(facts: &RowFacts, circumstances: &ServiceCircumstances) ->
         return WaitCause::Unclaimed(diagnose_partition(partition, claimers, circumstances));
     }
 
-    match facts.owner {
+    match stream_owner {
         Some(owner) if claimers == [owner.instance_id] => {
             WaitCause::Unclaimed(UnclaimedReason::Owned {
                 instance_id: owner.instance_id,

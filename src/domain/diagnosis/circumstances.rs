@@ -32,8 +32,8 @@ pub struct ServiceCircumstances {
     /// Live instances that hold an unexpired stream lease. Only fetched for a split inbox, where
     /// they affect rows without a stream.
     pub stream_holders: BTreeSet<Uuid>,
-    /// The earliest few interactive inbox rows without a stream. No instance claims them, and while
-    /// one waits no ordinary row is claimed either (facts §4).
+    /// The earliest few interactive inbox rows without a stream that are due. No instance claims
+    /// them, and they can keep ordinary rows from being claimed too (facts §17.2).
     pub starving_rows: Vec<Uuid>,
     /// Outbox messages whose events have no commit sequence yet. Their followers wait too
     /// (facts §4).
@@ -48,6 +48,9 @@ pub struct ServiceCircumstances {
     pub grouped_rows_block: bool,
     /// Whether the inbox is split, which changes its ownership test (facts §4).
     pub has_split_inbox: bool,
+    /// Whether a stream's owner counts only while it is live, and in the outbox and the inbox only
+    /// while it has the stream's lease (facts §17.2).
+    pub ignores_lapsed_owners: bool,
     /// Whether projection items have a partition at all (facts §1.4).
     pub has_projection_partitions: bool,
     pub promotion: PromotionSupport,
@@ -190,6 +193,8 @@ pub struct RowFacts {
     pub is_in_several_tables: bool,
     /// When a projection item was leased. The other tables do not record this.
     pub claimed_at: Option<Instant>,
+    /// Whether the service may still postpone the row on purpose, because of its low priority.
+    pub is_idle_work: bool,
     pub owner: Option<StreamOwner>,
     /// The owner in the partition map, if there is one. It overrides all other ownership.
     pub partition: Option<PartitionOwner>,
@@ -292,7 +297,7 @@ impl ServiceCircumstances {
 
         let ranked = self.ranked_claimers();
         let claimer_count = i32::try_from(ranked.len()).unwrap_or(i32::MAX).max(1);
-        let owner = facts.owner.map(|owner| owner.instance_id);
+        let owner = self.effective_owner(facts).map(|owner| owner.instance_id);
 
         let mut claimers = Vec::new();
         for (rank, instance) in ranked.into_iter().enumerate() {
@@ -311,6 +316,20 @@ impl ServiceCircumstances {
             }
         }
         claimers
+    }
+
+    /// The stream's recorded owner, unless the claims ignore it.
+    pub(super) fn effective_owner(&self, facts: &RowFacts) -> Option<StreamOwner> {
+        let owner = facts.owner?;
+        let has_lease = facts.row.table == WorkTable::Perspective
+            || owner.lease_expiry.is_some_and(|expiry| expiry > self.now());
+        let has_lapsed = !(self.is_live(owner.instance_id) && has_lease);
+
+        if has_lapsed && self.ignores_lapsed_owners {
+            None
+        } else {
+            Some(owner)
+        }
     }
 
     /// The number of instances that may claim work.
@@ -352,7 +371,7 @@ impl ServiceCircumstances {
 
     /// Whether another instance's stream ownership keeps `instance` from claiming the row.
     fn is_excluded_by_owner(&self, facts: &RowFacts, instance: Uuid) -> bool {
-        let Some(owner) = facts.owner else {
+        let Some(owner) = self.effective_owner(facts) else {
             // The ownership test uses NOT IN, which for a NULL stream is true only if the list is
             // empty (facts §4, era D).
             return self.has_split_inbox

@@ -63,6 +63,10 @@ pub(super) fn explain_cause(
                 .to_owned(),
         ],
         WaitCause::Coalescing { group } => explain_coalescing(facts, group, circumstances),
+        WaitCause::IdleWork { until } => vec![
+            "it has idle priority, so the service may postpone it on purpose".to_owned(),
+            format!("it counts as late {}", until.relative_to(now)),
+        ],
         WaitCause::Obstructed(obstacle) => explain_obstacle(facts, obstacle, circumstances),
         WaitCause::FinishedButScheduled(_) => vec![
             "a projection item that is scheduled for later blocks the items behind it, even if it \

@@ -47,6 +47,7 @@ fn label_cause(cause: &WaitCause) -> &'static str {
         WaitCause::AwaitsSequence { .. } => "no commit sequence yet",
         WaitCause::AwaitsStreamHead => "behind an earlier event",
         WaitCause::Coalescing { .. } => "waiting to be grouped",
+        WaitCause::IdleWork { .. } => "idle work",
         WaitCause::Obstructed(obstacle) => label_obstacle(obstacle),
         WaitCause::FinishedButScheduled(_) => "done, but still queued",
         WaitCause::NotBlocked => "ready to run",

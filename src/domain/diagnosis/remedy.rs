@@ -236,6 +236,7 @@ impl RemedyInputs<'_> {
             | WaitCause::AwaitsSequence { .. }
             | WaitCause::AwaitsStreamHead
             | WaitCause::Coalescing { .. }
+            | WaitCause::IdleWork { .. }
             | WaitCause::Unclaimed(
                 UnclaimedReason::Owned { is_live: false, .. }
                 | UnclaimedReason::AllIdle
@@ -383,6 +384,9 @@ impl RemedyInputs<'_> {
             }
             WaitCause::Coalescing { .. } => {
                 "the service groups it with other messages and sends them".to_owned()
+            }
+            WaitCause::IdleWork { until } => {
+                format!("the service stops postponing it {}", until.relative_to(now))
             }
             WaitCause::InstanceStopped { freed_by, .. } => {
                 return Some(format!(

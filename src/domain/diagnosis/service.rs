@@ -74,6 +74,7 @@ impl ServiceCircumstances {
             cause,
             WaitCause::AwaitsSequence { .. }
                 | WaitCause::Coalescing { .. }
+                | WaitCause::IdleWork { .. }
                 | WaitCause::Unclaimed(
                     UnclaimedReason::AllIdle
                         | UnclaimedReason::OwnerIdle { .. }
@@ -91,9 +92,16 @@ impl ServiceCircumstances {
         Some(sentences.join(" "))
     }
 
+    /// The message that keeps the rest of the inbox from being claimed, if there is one.
+    pub fn starving_row(&self) -> Option<Uuid> {
+        // Without a partition map, an instance ignores such a row while another holds a stream.
+        let is_ignored = self.partitions.is_empty() && self.stream_holders.len() > 1;
+        self.starving_rows.first().copied().filter(|_| !is_ignored)
+    }
+
     /// Reports a message that keeps the inbox from being claimed.
     pub fn starved_inbox_note(&self, service: Option<&str>) -> Option<String> {
-        let starving_row = self.starving_rows.first()?;
+        let starving_row = self.starving_row()?;
         Some(format!(
             "the inbox is stuck: message {starving_row} can't be claimed because it has \
              interactive priority but no stream. It blocks all ordinary messages. Run {} to \

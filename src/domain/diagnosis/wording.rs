@@ -213,6 +213,7 @@ fn describe_state(
         WaitCause::Coalescing { .. } => {
             "is waiting for the service to group it with other messages".to_owned()
         }
+        WaitCause::IdleWork { .. } => "is idle work, which the service postpones".to_owned(),
         WaitCause::Obstructed(obstacle) => describe_obstacle(obstacle, now),
         WaitCause::FinishedButScheduled(at) if *at == Instant::Infinity => {
             "is finished but still queued, with scheduled_for set to infinity".to_owned()

@@ -183,6 +183,8 @@ pub enum ObjectionCode {
     StillNeeded,
     #[strum(message = "Their streams are archived.")]
     StreamArchived,
+    #[strum(message = "Their streams can't have both ephemeral and permanent events.")]
+    StreamMixed,
     #[strum(message = "Their streams were purged.")]
     StreamPurged,
     #[strum(message = "Their streams are sealed, and accept no more events.")]

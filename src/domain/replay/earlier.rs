@@ -132,6 +132,11 @@ impl DeadLetterQueues {
             .is_some_and(|&(queue, _)| self.queues[queue].len() > 1)
     }
 
+    /// The dead letter's place among those of its queue, if it has one.
+    pub fn rank(&self, dead_letter_id: Uuid) -> Option<usize> {
+        self.locations.get(&dead_letter_id).map(|&(_, index)| index)
+    }
+
     /// Objects if the message would overtake an earlier one.
     ///
     /// The objection no longer applies if the change also requeues the nearest earlier message,

@@ -2,6 +2,7 @@
 //! what is lost, and the objections. [`crate::store::service::dead_letters::replay_facts`] supplies
 //! the facts.
 
+pub mod arrival;
 pub mod choice;
 pub mod earlier;
 pub mod facts;

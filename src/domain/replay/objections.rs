@@ -4,7 +4,7 @@ use uuid::Uuid;
 
 use super::choice::{DeadLetterCandidate, is_unrecovered};
 use super::facts::{DeadLetterBody, ReplayFacts};
-use super::order::LaterEvents;
+use super::order::LaterMessages;
 use super::ownership::DeadLetterOwner;
 use super::placement::{StreamPlacement, TailReason};
 use super::restore::{ColumnRestoration, EVENT_FLAGS};
@@ -480,9 +480,15 @@ fn lost_column_objection(column: &str) -> Objection {
     Objection::unless("--allow-lossy", code, message)
 }
 
-/// Objects if the message can only go behind later messages that are still waiting.
-pub fn overtaken_objection(placement: StreamPlacement) -> Option<Objection> {
-    if !matches!(placement, StreamPlacement::Tail(_, TailReason::NoGap)) {
+/// Objects if the message can only go behind later messages that are still waiting. `--at-tail`
+/// doesn't imply consent for a received event, whose place in the event store is final.
+pub fn overtaken_objection(placement: StreamPlacement, later: &LaterMessages) -> Option<Objection> {
+    let is_overtaken = match placement {
+        StreamPlacement::Tail(_, TailReason::NoGap | TailReason::TooOld) => later.is_any_waiting(),
+        StreamPlacement::Tail(_, TailReason::Requested) => later.is_event_waiting(),
+        _ => false,
+    };
+    if !is_overtaken {
         return None;
     }
 
@@ -496,20 +502,11 @@ pub fn overtaken_objection(placement: StreamPlacement) -> Option<Objection> {
     )
 }
 
-/// Objects if a received event would be stored after later ones that wait in the inbox.
-///
-/// It gets a new arrival time, so only the sender's commit sequence can put it first. That doesn't
-/// help if the service requeues it, because the others will have run by its next scan.
-pub fn inbox_overtaken_objection(later: LaterEvents, handed_over: bool) -> Option<Objection> {
-    let is_overtaken = later.is_waiting_unsequenced || (later.is_waiting && handed_over);
-    if !is_overtaken {
-        return None;
-    }
-
+/// The objection to a received event that only the service can requeue, while later ones wait in
+/// the inbox. Those will have run by its next scan.
+pub fn late_handover_objection() -> Objection {
     let message =
         "newer events of its stream are waiting in the inbox, and it would be stored after them";
-    Some(
-        Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
-            .with_plural("They would run after newer messages that are waiting."),
-    )
+    Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
+        .with_plural("They would run after newer messages that are waiting.")
 }

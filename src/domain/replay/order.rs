@@ -1,6 +1,7 @@
 //! Determines whether later messages of the stream ran while a message was dead-lettered. The
 //! answer is only yes or no if the evidence proves it.
 
+use super::arrival::ArrivalGap;
 use crate::domain::tables::WorkTable;
 
 /// Whether later messages of the stream have run.
@@ -49,17 +50,27 @@ pub struct LaterMessages {
     pub events: Option<LaterEvents>,
 }
 
+impl LaterMessages {
+    /// Whether a later message waits in the same work table.
+    pub fn is_any_waiting(&self) -> bool {
+        self.has_waiting_row || self.is_event_waiting()
+    }
+
+    /// Whether this is a received event that is not stored yet, and a later one waits in the inbox.
+    pub fn is_event_waiting(&self) -> bool {
+        let gap = self.events.and_then(|events| events.gap);
+        gap.is_some_and(ArrivalGap::has_followers)
+    }
+}
+
 /// The events that follow a received event which has yet to be stored, and so has no version in its
 /// stream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LaterEvents {
     /// A later event is in the event store.
     pub is_stored: bool,
-    /// A later event waits in the inbox.
-    pub is_waiting: bool,
-    /// A later event that waits would be stored first, because no commit sequence shows that it is
-    /// later.
-    pub is_waiting_unsequenced: bool,
+    /// The event's place among those that wait in the inbox. `None` if that is unknown.
+    pub gap: Option<ArrivalGap>,
     /// An earlier event was requeued, and its new arrival time is later than this one's original
     /// time.
     pub follows_requeued: bool,
@@ -101,6 +112,10 @@ fn assess_inbox(later: &LaterMessages) -> (LaterRan, &'static str) {
             LaterRan::Yes,
             "a newer event of the stream is in the event store, and this one would be stored after \
              it",
+        ),
+        Some(events) if events.gap.is_none() => (
+            LaterRan::Unknown,
+            "its place among the events that wait in its stream is unknown",
         ),
         Some(_) => (
             LaterRan::No,
@@ -223,9 +238,9 @@ mod tests {
     }
 
     #[test]
-    fn the_event_store_decides_for_a_received_event_that_is_not_stored() {
+    fn a_received_event_needs_a_place_ahead_of_the_stored_events() {
         let inbox = |events| ran_with(WorkTable::Inbox, |later| later.events = Some(events));
-        assert_eq!(inbox(LaterEvents::default()), LaterRan::No);
+        assert_eq!(inbox(LaterEvents::default()), LaterRan::Unknown);
 
         let stored = LaterEvents {
             is_stored: true,

@@ -71,6 +71,8 @@ pub enum TailReason {
     NoOrder,
     /// The neighbours leave no microsecond between them.
     NoGap,
+    /// Maintenance would soon delete an inbox row that is older than its followers.
+    TooOld,
 }
 
 /// Where a replayed row goes in its stream, with the `created_at` that puts it there.
@@ -116,6 +118,10 @@ impl StreamPlacement {
             }
             Self::Tail(_, TailReason::NoGap) => {
                 "at the end of its stream, because there is no gap between its neighbours"
+            }
+            Self::Tail(_, TailReason::TooOld) => {
+                "at the end of its stream, because an earlier arrival time would expose it to \
+                 deletion"
             }
         }
     }

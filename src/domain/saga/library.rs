@@ -14,8 +14,13 @@ use crate::base::instant::Instant;
 pub const ABANDONED: &str = "Abandoned";
 /// The state of a saga whose compensation was signalled. It can never commit.
 pub const ROLLED_BACK: &str = "RolledBack";
-/// The states in which the library has ended a saga, but its document doesn't say how.
-const INCONCLUSIVE_STATES: [&str; 2] = ["CompletionDispatched", "OutcomeSignalled"];
+/// The states in which the library has ended a saga, or probably has, but its document doesn't say
+/// how.
+const INCONCLUSIVE_STATES: [&str; 3] = [
+    "CompletionDispatched",
+    "OutcomeSignalled",
+    "ProbablyComplete",
+];
 /// The end of the type name of a watchdog's messages. library/sagas.sql and blocked_outbox.sql
 /// repeat it.
 pub const TICK_TYPE_SUFFIX: &str = "SagaCompletionWatchdogTickEvent";

@@ -1,4 +1,5 @@
-//! Checks the number of rows that are waiting to be claimed, retrying or scheduled.
+//! Checks the number of rows that are waiting to be claimed, retrying or scheduled. Idle work
+//! counts only once it is late.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
@@ -18,21 +19,25 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let states = cache.states(tx).await?;
     let count =
         |state: WorkState| -> i64 { states.values().map(|counts| counts.count_in(state)).sum() };
-    let waiting = count(WorkState::Waiting);
+    let idle: i64 = states.values().map(|counts| counts.idle).sum();
+    let waiting = count(WorkState::Waiting) - idle;
     let retrying = count(WorkState::Retrying);
     let scheduled = count(WorkState::Scheduled);
 
-    let backlog = states.values().map(WorkCounts::backlog).sum();
+    let backlog = states.values().map(WorkCounts::backlog).sum::<i64>() - idle;
     let advice = counted(
         backlog,
         "message is in the backlog",
         "messages are in the backlog",
     );
-    let message = if waiting == backlog {
+    let mut message = if waiting == backlog {
         advice.clone()
     } else {
         format!("{advice} ({waiting} waiting, {retrying} retrying, {scheduled} scheduled)")
     };
+    if idle > 0 {
+        message.push_str(&format!(", not counting {idle} with idle priority"));
+    }
     Ok(
         CheckReading::new([MeasuredValue::from_count(backlog)], message, "overview")
             .with_advice(advice, Some("watch")),

@@ -24,9 +24,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         .iter()
         .filter_map(|(table, counts)| Some((counts.oldest_waiting?, *table)));
     let Some((waiting_since, table)) = waiting.clone().min() else {
+        let message = if states.values().any(|counts| counts.idle > 0) {
+            "only idle work is waiting, which the service postpones on purpose"
+        } else {
+            "no rows are waiting"
+        };
         return Ok(CheckReading::new(
             [MeasuredValue::Known(0.0)],
-            "no rows are waiting".to_owned(),
+            message.to_owned(),
             COMMAND,
         ));
     };

@@ -1,5 +1,6 @@
 //! `migrate`: our own schema, the stand-alone schema, and privileges.
 
+mod event_store;
 pub mod grants;
 mod set_up;
 mod stand_alone;
@@ -9,7 +10,6 @@ use std::process::{Command, Stdio};
 
 use uuid::Uuid;
 
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -18,19 +18,27 @@ use crate::support::pooler::Pooler;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_every_era};
 
 on_every_era!(run_keeps_its_bookkeeping_away_from_the_service);
+on_eras!([C]
+    commands_that_print_sql_take_no_format,
+    an_older_schema_is_upgraded_with_its_records,
+    a_run_whose_commit_is_lost_asks_the_server_for_the_outcome,
+    grants_quote_what_they_name,
+);
+on_eras!([C] quick:
+    psql_can_run_the_plan_and_nothing_is_left_to_do,
+    a_newer_or_edited_migration_stops_everything,
+);
 
 fn migration_count() -> u64 {
     let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/migrations/operator");
     std::fs::read_dir(dir).unwrap().count() as u64
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn commands_that_print_sql_take_no_format() {
+async fn commands_that_print_sql_take_no_format(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     for command in [&["plan"][..], &["grants", "--role", "oncall"]] {
         for format in ["json", "ndjson", "csv", "ids"] {
             let args: Vec<&str> = command.iter().copied().chain(["-o", format]).collect();
@@ -203,10 +211,8 @@ async fn run_is_a_change_and_takes_a_reason_and_approval() {
     );
 }
 
-#[tokio::test]
-async fn psql_can_run_the_plan_and_nothing_is_left_to_do() {
+async fn psql_can_run_the_plan_and_nothing_is_left_to_do(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
 
     let plan = migrate(&db, &["plan"]).expect_status(0);
@@ -261,10 +267,7 @@ async fn downgrade_to_first_migration(db: &TestDatabase) {
     .await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_older_schema_is_upgraded_with_its_records() {
-    let db = TestDatabase::new(Era::C).await;
+async fn an_older_schema_is_upgraded_with_its_records(db: TestDatabase) {
     downgrade_to_first_migration(&db).await;
     let id = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
@@ -318,10 +321,8 @@ async fn an_older_schema_is_upgraded_with_its_records() {
     read(&["audit", "verify"]).expect_status(1);
 }
 
-#[tokio::test]
-async fn a_newer_or_edited_migration_stops_everything() {
+async fn a_newer_or_edited_migration_stops_everything(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     db.execute("UPDATE whizbang_operator._sqlx_migrations SET checksum = '\\x00'")
         .await;
     screens.add(&run(&db, &[]).expect_status(7));
@@ -395,10 +396,7 @@ async fn a_dry_run_suggests_yes_only_if_the_real_run_would_change_something() {
     assert!(!stderr.contains("--yes"), "{stderr}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let proxy = Proxy::for_url(&db.tcp_url());
     proxy.drop_next_commit_response();
@@ -431,10 +429,7 @@ async fn run_without_the_privilege_names_the_plan() {
     output.assert_stderr_contains("whizbang migrate plan");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn grants_quote_what_they_name() {
-    let db = TestDatabase::new(Era::C).await;
+async fn grants_quote_what_they_name(db: TestDatabase) {
     let output = migrate(&db, &["grants", "--role", "on\"call; --"]).expect_status(0);
     output.assert_stdout_contains("TO \"on\"\"call; --\";");
 

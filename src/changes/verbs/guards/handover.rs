@@ -435,7 +435,7 @@ fn describe_consequences(
         }
         PolicyStep::Recover { policy, .. } => {
             // The risk comes first, because a summary shows only a few warnings.
-            warnings.push(describe_recovery_risk(rules, letter));
+            warnings.push(describe_recovery_risk(rules, resolved));
             match policy.end_state {
                 RecoveryEndState::Held => {
                     "The service will requeue them, and holds those whose last attempt fails."
@@ -465,8 +465,13 @@ fn describe_consequences(
 
 /// Describes the data that the service's recovery loses (facts §3.1, §3.6), and suggests a replay
 /// if that avoids the loss.
-fn describe_recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> Warning {
+fn describe_recovery_risk(rules: RecoveryRules, resolved: &ResolvedLetter) -> Warning {
+    let letter = &resolved.letter;
     let risk = match SourceTable::from_wh_name(&letter.source_table) {
+        Some(_) if rules.follows_message && resolved.has_scope_only_in_hops => {
+            "sends a command from before its upgrade without its tenant, user and priority, and \
+             loses its position in the stream"
+        }
         Some(SourceTable::Broker) if rules.follows_message => {
             "loses a message's position in its stream, and hides it from projections if it was \
              imported without a session"

@@ -4,6 +4,7 @@ mod edit;
 mod live_streams;
 mod options;
 mod order;
+mod placer;
 mod plan;
 mod prediction;
 mod sagas;

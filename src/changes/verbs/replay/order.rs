@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::replay::arrival::ReceivedEvent;
 use crate::domain::replay::choice::replay_table;
 use crate::domain::replay::earlier::{DeadLetterQueues, RequeueBatch, StreamDeadLetter};
 use crate::domain::replay::facts::{ReplayDetails, TypicalColumns};
@@ -19,6 +19,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::store::ReadTx;
+use crate::store::service::dead_letters::replay_order::UnstoredLetter;
 use crate::store::service::dead_letters::replay_owners::{self, ReplayCandidates};
 use crate::store::service::dead_letters::{replay_facts, replay_order};
 
@@ -74,8 +75,8 @@ impl StreamOrder {
                 .and_then(|columns| columns.is_event);
         }
 
-        let arrivals = unstored_inbox_events(&stream_letters, details);
-        let later_events = replay_order::fetch_later_events(tx, arrivals).await?;
+        let unstored = unstored_inbox_events(&stream_letters, details);
+        let later_events = replay_order::fetch_later_events(tx, &unstored).await?;
 
         let mut later = BTreeMap::new();
         let mut later_ran_by_id = BTreeMap::new();
@@ -167,11 +168,12 @@ impl StreamOrder {
 
     /// Whether the order of a dead letter's stream depends on when its message is requeued.
     pub(super) fn is_contested(&self, dead_letter_id: Uuid) -> bool {
-        self.queues.has_neighbours(dead_letter_id)
-            || self
-                .later(dead_letter_id)
-                .events
-                .is_some_and(|later| later.is_waiting)
+        self.queues.has_neighbours(dead_letter_id) || self.later(dead_letter_id).is_event_waiting()
+    }
+
+    /// The dead letter's place among those of its queue, if it has one.
+    pub(super) fn rank(&self, dead_letter_id: Uuid) -> Option<usize> {
+        self.queues.rank(dead_letter_id)
     }
 }
 
@@ -189,20 +191,28 @@ fn select_dead_letters(
         .collect()
 }
 
-/// The requested dead letters of received events that the event store doesn't have, each with the
-/// time at which it first arrived, if that is known.
+/// The requested dead letters of received events that the event store doesn't have.
 fn unstored_inbox_events(
     stream_letters: &[StreamDeadLetter],
     details: &BTreeMap<Uuid, ReplayDetails>,
-) -> Vec<(Uuid, Option<Instant>)> {
+) -> Vec<UnstoredLetter> {
     stream_letters
         .iter()
         .filter(|letter| letter.is_event == Some(true) && !letter.was_stored)
         .filter(|letter| letter.queue.table == WorkTable::Inbox)
         .filter_map(|letter| {
             let before = details.get(&letter.dead_letter_id)?.before_image;
-            let arrived_at = before.and_then(|before| before.created_at);
-            Some((letter.dead_letter_id, arrived_at))
+            Some(UnstoredLetter {
+                dead_letter_id: letter.dead_letter_id,
+                stream_id: letter.queue.stream_id,
+                event: ReceivedEvent {
+                    message_id: letter.message_id,
+                    first_arrival: before
+                        .filter(|before| !before.was_requeued)
+                        .and_then(|before| before.created_at),
+                    origin: letter.origin.clone(),
+                },
+            })
         })
         .collect()
 }

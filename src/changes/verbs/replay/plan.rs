@@ -2,14 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::options::ReplayOptions;
 use super::order::StreamOrder;
+use super::placer::Placer;
 use super::unknown_ids::UnknownIds;
-use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::changes::verbs::dead_letters;
@@ -22,14 +23,12 @@ use crate::domain::objection::ObjectionCode;
 use crate::domain::recovery_policy::policy_for;
 use crate::domain::replay::choice::{DeadLetterChoice, choose, is_unrecovered, replay_table};
 use crate::domain::replay::earlier::{RequeueBatch, RequeueTime};
-use crate::domain::replay::facts::{BeforeImage, ReplayDetails, ReplayFacts};
+use crate::domain::replay::facts::{ReplayDetails, ReplayFacts};
 use crate::domain::replay::objections::{
-    ReplayRules, inbox_overtaken_objection, objections, overtaken_objection,
+    ReplayRules, late_handover_objection, objections, overtaken_objection,
 };
 use crate::domain::replay::order::LaterRan;
-use crate::domain::replay::placement::{
-    StreamPlacement, UnplacedMessage, WaitingNeighbours, place_messages,
-};
+use crate::domain::replay::placement::WaitingNeighbours;
 use crate::domain::replay::restore::{ColumnRestoration, plan_restoration};
 use crate::domain::replay::warnings::warnings;
 use crate::domain::saga::closed::MessageSagas;
@@ -145,7 +144,7 @@ pub async fn plan(
 
     let mut planned = planner.plan_items(choices, &candidates.unreadable, &unknown)?;
     planner.object_to_overtaking(&mut planned);
-    planner.place_outbox_rows(&mut planned);
+    planner.placer().place(&mut planned);
     for item in &mut planned {
         planner.finish_item(item);
     }
@@ -210,9 +209,7 @@ struct ReplayPlanner<'a> {
     options: &'a ReplayOptions,
     rules: ReplayRules,
     capabilities: Capabilities,
-    now: Instant,
-    /// An inbox row that was received after this time keeps its `received_at`.
-    keeps_time_after: Instant,
+    inbox_retention: Duration,
     details: BTreeMap<Uuid, ReplayDetails>,
     /// Why the details of a dead letter could not be read, by its id.
     unreadable_details: BTreeMap<Uuid, String>,
@@ -241,7 +238,7 @@ impl<'a> ReplayPlanner<'a> {
         let identical_failures =
             replay_facts::count_identical_failures(tx, candidates, ids).await?;
         let evidence = rerun::fetch_for_dead_letters(tx, ids.to_vec()).await?;
-        let retention = service_settings::fetch_inbox_retention(tx).await?;
+        let inbox_retention = service_settings::fetch_inbox_retention(tx).await?;
         let sagas = super::sagas::find_by_dead_letter(tx, sagas, letters.iter().copied()).await?;
 
         let follows_message = tx.capabilities().recovery_rules().follows_message;
@@ -265,8 +262,7 @@ impl<'a> ReplayPlanner<'a> {
                 skip_held: options.skip_held,
             },
             capabilities: tx.capabilities().clone(),
-            now: tx.now(),
-            keeps_time_after: tx.now().saturating_sub(retention / 2),
+            inbox_retention,
             details,
             unreadable_details,
             order,
@@ -275,6 +271,10 @@ impl<'a> ReplayPlanner<'a> {
             evidence,
             sagas,
         })
+    }
+
+    fn placer(&self) -> Placer<'_> {
+        Placer::new(self.options, &self.order, self.rules, self.inbox_retention)
     }
 
     /// Finds the messages that failed too often only because the service retried them while a
@@ -380,7 +380,7 @@ impl<'a> ReplayPlanner<'a> {
                 .order
                 .later_ran(id)
                 .unwrap_or_else(|| (LaterRan::Unknown, "its table is unknown".to_owned())),
-            placement: StreamPlacement::Alone(self.time_without_neighbours(table, &details)),
+            placement: self.placer().place_alone(table, &details),
             position: None,
             same_error_incarnations: self
                 .identical_failures
@@ -414,8 +414,7 @@ impl<'a> ReplayPlanner<'a> {
                 message: facts,
                 restoration,
                 neighbours: self.order.neighbours(id),
-                has_followers: later.has_waiting_row
-                    || later.events.is_some_and(|events| events.is_waiting),
+                has_followers: later.is_any_waiting(),
             }),
         })
     }
@@ -456,80 +455,17 @@ impl<'a> ReplayPlanner<'a> {
         }
     }
 
-    /// Chooses the time of a row without neighbours.
-    ///
-    /// An inbox row keeps its original time only if that is too recent for maintenance to delete it
-    /// soon (facts §6.11).
-    fn time_without_neighbours(
-        &self,
-        table: Option<WorkTable>,
-        details: &ReplayDetails,
-    ) -> Instant {
-        let original = details.before_image.and_then(|before| before.created_at);
-        match table {
-            // The service's function always uses the current time.
-            Some(WorkTable::Inbox) if self.rules.follows_message => self.now,
-            Some(WorkTable::Inbox) => original
-                .filter(|&original| original > self.keeps_time_after)
-                .unwrap_or(self.now)
-                .min(self.now),
-            _ => original.unwrap_or(self.now).min(self.now),
-        }
-    }
-
-    /// Places the accepted outbox rows of each stream in id order.
-    fn place_outbox_rows(&self, planned: &mut [PlannedItem<ReplayItem>]) {
-        let overrides = self.options.overrides.override_flags();
-        let mut streams: BTreeMap<Uuid, Vec<(Uuid, usize)>> = BTreeMap::new();
-        for (index, item) in planned.iter().enumerate() {
-            let may_be_replayed = item.objections.iter().all(|objection| {
-                objection.can_be_confirmed()
-                    || objection.lapses_with.is_some()
-                    || objection.flag.is_some_and(|flag| overrides.contains(&flag))
-            });
-            if may_be_replayed
-                && let Some(ReplayItem { message: facts, .. }) = &item.facts
-                && facts.table == Some(WorkTable::Outbox)
-                && let Some(stream) = facts.stream_id
-            {
-                let message_id = facts.choice.chosen.letter.source_id;
-                streams.entry(stream).or_default().push((message_id, index));
-            }
-        }
-
-        for mut members in streams.into_values() {
-            members.sort_unstable();
-            let indexes: Vec<usize> = members.into_iter().map(|(_, index)| index).collect();
-            let unplaced: Vec<UnplacedMessage> = indexes
-                .iter()
-                .filter_map(|&index| planned[index].facts.as_ref())
-                .map(|item| self.to_unplaced(item))
-                .collect();
-            let places = place_messages(&unplaced, self.now, self.options.at_tail);
-
-            for (index, (place, position)) in indexes.into_iter().zip(places) {
-                if let Some(item) = &mut planned[index].facts {
-                    item.message.placement = place;
-                    item.message.position = position;
-                }
-            }
-        }
-    }
-
     /// Adds the objections, the warnings and the effect, which depend on where an item is placed.
     fn finish_item(&self, item: &mut PlannedItem<ReplayItem>) {
         let Some(replay) = &item.facts else { return };
         let facts = &replay.message;
 
         let later = self.order.later(facts.choice.chosen.letter.dead_letter_id);
-        if later.has_waiting_row {
-            item.objections.extend(overtaken_objection(facts.placement));
-        }
-        if let Some(events) = later.events {
-            item.objections.extend(inbox_overtaken_objection(
-                events,
-                facts.is_delegated_to_service,
-            ));
+        if later.is_event_waiting() && facts.is_delegated_to_service {
+            item.objections.push(late_handover_objection());
+        } else {
+            item.objections
+                .extend(overtaken_objection(facts.placement, &later));
         }
 
         let can_be_overridden = item
@@ -554,33 +490,6 @@ impl<'a> ReplayPlanner<'a> {
 
         item.effect = replay.describe_effect();
     }
-
-    fn to_unplaced(&self, item: &ReplayItem) -> UnplacedMessage {
-        let letter = &item.message.choice.chosen.letter;
-        let details = &item.message.details;
-
-        let former = details.before_image.and_then(BeforeImage::former_place);
-        // The service's recovery appends a row to its stream, which is not where its event belongs.
-        let may_be_misplaced = details.event.is_some()
-            && details
-                .before_image
-                .is_some_and(|before| before.was_requeued);
-        let saved = if may_be_misplaced { None } else { former };
-        let id_time = crate::base::ids::uuid_v7_millis(letter.source_id)
-            .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
-
-        UnplacedMessage {
-            message_id: letter.source_id,
-            former_place: saved,
-            // Without a before-image, guess the time from the event or the id. The neighbours limit
-            // the guess.
-            first_stored_at: former
-                .map(|former| former.at)
-                .or(details.event.map(|event| event.created_at))
-                .or(id_time),
-            neighbours: item.neighbours,
-        }
-    }
 }
 
 impl ReplayItem {
@@ -595,6 +504,12 @@ impl ReplayItem {
                 )
             }
             Some(WorkTable::Outbox) => "It returns to the outbox without a stream.".to_owned(),
+            Some(WorkTable::Inbox) if self.has_followers => {
+                format!(
+                    "It returns to the inbox, {}.",
+                    facts.placement.description()
+                )
+            }
             Some(WorkTable::Inbox) => "It returns to the inbox.".to_owned(),
             Some(WorkTable::Perspective) => {
                 "It returns to its projection, at its event's position.".to_owned()

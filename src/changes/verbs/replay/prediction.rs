@@ -39,6 +39,8 @@ pub struct ReplayOutlook {
     pub is_back_in_queue: bool,
     /// Whether the message was requeued before, and has left its queue without failing.
     pub has_probably_run: bool,
+    /// Whether a retry by the service would fail for the same reason that a replay is refused.
+    pub is_futile: bool,
     /// Whether a replay would only ask the service for a recovery that is already due.
     pub is_redundant: bool,
 }
@@ -74,6 +76,8 @@ impl ReplayOutlook {
             is_back_in_queue: item.has_objection(ObjectionCode::AlreadyBack),
             has_probably_run: item.has_objection(ObjectionCode::RanSince)
                 || item.has_objection(ObjectionCode::AlreadyHandled),
+            is_futile: item.has_objection(ObjectionCode::BodyMissing)
+                || item.has_objection(ObjectionCode::StreamMixed),
             is_redundant: is_handover && is_due,
         }
     }

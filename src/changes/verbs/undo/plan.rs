@@ -213,8 +213,13 @@ fn plan_restored_row(
     if settings.method == UndoMethod::ReinsertRow {
         // Renew the time of an old row, as a replay does, or the service would delete it at once
         // (facts §6.11).
-        if facts.table == WorkTable::Inbox && row.created_at < now.saturating_sub(retention / 2) {
+        row.is_unstored &= tx.capabilities().has_inbox_chain();
+        if facts.table == WorkTable::Inbox
+            && row.created_at < now.saturating_sub(retention / 2)
+            && !retention::must_keep_place(&row, now, retention, now)
+        {
             row.created_at = now;
+            item.warnings.extend(retention::lost_place_warning(&row));
         }
         facts.placed_at = Some(row.created_at);
     }

@@ -128,6 +128,17 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
 
 fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
     let letter = details.letter();
+    let replay = details.replay.as_ref();
+    if let DeadLetterState::WillBeRetried(_) = details.state
+        && let Some(futile) = replay.filter(|replay| replay.is_futile && !replay.has_probably_run)
+        && !details.is_back_in_queue()
+    {
+        return format!(
+            "The service's retries can't succeed. {}",
+            futile.explanation
+        );
+    }
+
     match details.state {
         _ if letter.is_detached => {
             "The service has requeued its message, but won't close this dead letter. Give it up, \
@@ -142,10 +153,7 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
             format!("It needs a decision. {}", explain_decision(details, layout))
         }
         DeadLetterState::WillBeRetried(_)
-            if details
-                .replay
-                .as_ref()
-                .is_some_and(|replay| replay.has_probably_run) =>
+            if replay.is_some_and(|replay| replay.has_probably_run) =>
         {
             "It has probably run, but the service will retry it. Give it up to prevent that."
                 .to_owned()

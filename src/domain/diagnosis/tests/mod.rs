@@ -87,6 +87,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
             is_unstored: false,
         },
         claimed_at: None,
+        is_idle_work: false,
         owner: None,
         partition: None,
         stamp_deadline: None,

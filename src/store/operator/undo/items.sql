@@ -26,7 +26,8 @@ SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, 
        (i.before ->> 'processed_at')::timestamptz AS processed_at,
        (i.before ->> 'partition_number')::int AS partition_number, i.before ->> 'coalesce_group' AS coalesce_group,
        CASE WHEN i.before ->> 'metadata' ILIKE '%scheduleid%' THEN i.before -> 'metadata' END AS schedule,
-       NOT i.before ? 'attempts' AS state_missing
+       NOT i.before ? 'attempts' AS state_missing,
+       i.before @> '{"is_event": true, "chain_emitted_at": null, "processed_at": null}' IS TRUE AND i.stream_id IS NOT NULL AS is_unstored
 FROM whizbang_operator.items AS i
 WHERE i.operation_id = $1 AND i.result = 'done'
   AND ($3 AND i.message_id = ANY ($2) OR NOT $3 AND i.dead_letter_id = ANY ($2))

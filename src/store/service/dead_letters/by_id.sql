@@ -10,7 +10,11 @@ SELECT CASE WHEN $2 THEN d.source_id ELSE d.dead_letter_id END AS named,
        is_detached(d) AS is_detached, successor_of(d) AS replaced_by, d.error_fingerprint::text,
        CASE WHEN concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'
                THEN jsonb_build_array(d.metadata, d.envelope -> 'metadata') END AS schedule,
-       coalesce(d.envelope ->> 'scheduled_for' = 'infinity', false) AS parked
+       coalesce(d.envelope ->> 'scheduled_for' = 'infinity', false) AS parked,
+       -- The service's recovery takes a scope only from the dead letter's own key or from a stored event (facts §17.3).
+       CASE WHEN d.source_table = 'wh_outbox' AND NOT d.envelope ?| '{is_event,scope}'
+           THEN dead_letter_scope(d) IS NOT NULL AND (SELECT true FROM event_rows AS e WHERE e.event_id = d.source_id) IS NULL
+       END IS TRUE AS scope_only_in_hops
 FROM dead_letters_as_sent AS d
 WHERE CASE WHEN $2 THEN d.source_id = ANY ($1) AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')
            ELSE d.dead_letter_id = ANY ($1) END

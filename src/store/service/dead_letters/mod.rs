@@ -132,6 +132,9 @@ pub struct ResolvedLetter {
     /// Whether the message was parked when it was dead-lettered. The service's recovery preserves
     /// that (facts §3.1).
     pub was_parked: bool,
+    /// Whether this is an outbox command from before October 2026 that has a tenant or user. The
+    /// service's recovery doesn't find them.
+    pub has_scope_only_in_hops: bool,
 }
 
 impl AsRef<ResolvedLetter> for ResolvedLetter {
@@ -368,6 +371,7 @@ impl FromRow<'_, PgRow> for ResolvedLetter {
             letter: DeadLetter::from_row(row)?,
             at_most_once,
             was_parked: row.try_get("parked")?,
+            has_scope_only_in_hops: row.try_get("scope_only_in_hops")?,
         })
     }
 }

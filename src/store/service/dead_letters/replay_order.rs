@@ -10,6 +10,7 @@ use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
+use crate::domain::replay::arrival::{ArrivalGap, ReceivedEvent, WaitingEvent};
 use crate::domain::replay::choice::replay_table;
 use crate::domain::replay::earlier::{DeadLetterLane, StreamDeadLetter};
 use crate::domain::replay::order::LaterEvents;
@@ -22,7 +23,11 @@ queries! {
     FOLLOWERS = [include_str!("replay_order/followers.sql")];
     OPEN_LETTERS = [include_str!("replay_order/open_letters.sql")], needs: ["wh_dead_letters"];
     LATER_EVENTS = [include_str!("replay_order/later_events.sql")], needs: ["wh_dead_letters"];
+    WAITING_EVENTS = [include_str!("replay_order/waiting_events.sql")], needs: ["wh_inbox_state", "wh_dead_letters"];
 }
+
+/// How many of a stream's waiting events are searched for the place of a message.
+const MAX_WAITING_EVENTS: usize = 10_000;
 
 #[derive(FromRow)]
 struct StreamLetterRow {
@@ -121,38 +126,104 @@ pub async fn fetch_stream_letters(
 struct LaterEventsRow {
     dead_letter_id: Uuid,
     is_stored: bool,
-    waits: bool,
-    waits_unsequenced: bool,
     follows_requeued: bool,
 }
 
-/// Finds the events that follow received events which are not stored yet. `letters` pairs each dead
-/// letter id with the time at which its message was received, if that is known.
+/// The dead letter of a received event that is not stored yet.
+pub struct UnstoredLetter {
+    pub dead_letter_id: Uuid,
+    pub stream_id: Uuid,
+    pub event: ReceivedEvent,
+}
+
+/// Finds the events that follow those of the dead letters.
 pub async fn fetch_later_events(
     tx: &mut ReadTx<'_>,
-    letters: Vec<(Uuid, Option<Instant>)>,
+    letters: &[UnstoredLetter],
 ) -> Result<BTreeMap<Uuid, LaterEvents>> {
     if letters.is_empty() {
         return Ok(BTreeMap::new());
     }
 
-    let (ids, received_at): (Vec<Uuid>, Vec<Option<Instant>>) = letters.into_iter().unzip();
+    let ids = Vec::from_iter(letters.iter().map(|letter| letter.dead_letter_id));
+    let received_at = Vec::from_iter(letters.iter().map(|letter| letter.event.first_arrival));
     let query = statement(LATER_EVENTS).bind(ids).bind(received_at);
     let rows: Vec<LaterEventsRow> = tx
         .fetch_all("look for later events in the streams", query)
         .await?;
+    let gaps = find_arrival_gaps(tx, letters).await?;
 
     let mut by_dead_letter = BTreeMap::new();
     for row in rows {
         let later = LaterEvents {
             is_stored: row.is_stored,
-            is_waiting: row.waits,
-            is_waiting_unsequenced: row.waits_unsequenced,
+            gap: gaps.get(&row.dead_letter_id).copied(),
             follows_requeued: row.follows_requeued,
         };
         by_dead_letter.insert(row.dead_letter_id, later);
     }
     Ok(by_dead_letter)
+}
+
+#[derive(FromRow)]
+struct WaitingEventRow {
+    stream_id: Uuid,
+    message_id: Uuid,
+    received_at: Instant,
+    was_requeued: bool,
+    origin: Option<String>,
+    origin_sequence: Option<i64>,
+}
+
+/// Finds the place of each dead letter among the waiting events, unless it is unknown.
+async fn find_arrival_gaps(
+    tx: &mut ReadTx<'_>,
+    letters: &[UnstoredLetter],
+) -> Result<BTreeMap<Uuid, ArrivalGap>> {
+    let by_stream = fetch_waiting_events(tx, letters).await?;
+
+    let find_gap = |letter: &UnstoredLetter| {
+        let waiting = by_stream
+            .get(&letter.stream_id)
+            .map_or(&[][..], Vec::as_slice);
+        let gap = ArrivalGap::find(&letter.event, waiting)?;
+        let is_known = gap.has_followers() || waiting.len() < MAX_WAITING_EVENTS;
+        is_known.then_some((letter.dead_letter_id, gap))
+    };
+    Ok(letters.iter().filter_map(find_gap).collect())
+}
+
+/// Reads the events that wait to be stored, by stream. Older services keep no order among them.
+async fn fetch_waiting_events(
+    tx: &mut ReadTx<'_>,
+    letters: &[UnstoredLetter],
+) -> Result<BTreeMap<Uuid, Vec<WaitingEvent>>> {
+    let mut by_stream: BTreeMap<Uuid, Vec<WaitingEvent>> = BTreeMap::new();
+    if !tx.capabilities().has_inbox_chain() {
+        return Ok(by_stream);
+    }
+
+    let streams = BTreeSet::from_iter(letters.iter().map(|letter| letter.stream_id));
+    let query = statement(WAITING_EVENTS)
+        .bind(Vec::from_iter(streams))
+        .bind(MAX_WAITING_EVENTS as i64);
+    let rows: Vec<WaitingEventRow> = tx.fetch_all("read the waiting events", query).await?;
+
+    for row in rows {
+        let event = ReceivedEvent {
+            message_id: row.message_id,
+            first_arrival: (!row.was_requeued).then_some(row.received_at),
+            origin: row.origin.zip(row.origin_sequence),
+        };
+        by_stream
+            .entry(row.stream_id)
+            .or_default()
+            .push(WaitingEvent {
+                event,
+                received_at: row.received_at,
+            });
+    }
+    Ok(by_stream)
 }
 
 /// The outbox rows that wait behind a message.

@@ -13,10 +13,10 @@ queries! {
     // $1 message
     WORK_BODIES = ["
         SELECT w.message_id AS id, w.event_data::text AS body, w.metadata::text AS metadata,
-               w.scope::text AS scope
+               nullif(w.scope, 'null')::text AS scope
         FROM outbox_rows AS w WHERE w.message_id = $1
         UNION ALL
-        SELECT w.message_id, w.event_data::text, w.metadata::text, w.scope::text
+        SELECT w.message_id, w.event_data::text, w.metadata::text, nullif(w.scope, 'null')::text
         FROM inbox_rows AS w WHERE w.message_id = $1"],
         needs: ["wh_outbox.event_data", "wh_inbox.event_data"];
 
@@ -24,7 +24,7 @@ queries! {
     // $1 event
     EVENT_BODY = ["
         SELECT e.event_id AS id, e.event_data::text AS body, e.metadata::text AS metadata,
-               e.scope::text AS scope
+               nullif(e.scope, 'null')::text AS scope
         FROM events AS e
         WHERE e.event_id = $1"];
 }

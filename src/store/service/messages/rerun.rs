@@ -102,6 +102,9 @@ pub async fn fetch_purge_times(
 }
 
 pub const PURGE_MARKERS: &str = "wh_stream_purge_markers";
+/// The pairs of ephemeral and permanent types that may share a stream. If there are any, only the
+/// service can tell whether a stream accepts an event.
+const MIXING_ALLOWANCES: &str = "wh_mixed_stream_allowances";
 
 async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<EvidenceById> {
     // The statement reads these tables through shapes, which are empty without a grant. `can_check`
@@ -118,13 +121,16 @@ async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<Evidence
 
     let knows_archive =
         tx.can_check("wh_stream_lifecycle") && tx.can_check("wh_archive_restore_requests");
+    let knows_allowances =
+        !tx.capabilities().has_table(MIXING_ALLOWANCES) || tx.can_check(MIXING_ALLOWANCES);
+    let refuses_mixing = tx.capabilities().recovery_rules().follows_message && knows_allowances;
     let rows: Vec<RerunEvidenceRow> = tx
         .fetch_all("check whether the messages may run again", query)
         .await?;
 
     Ok(rows
         .into_iter()
-        .map(|row| (row.id, row.into_evidence(knows_archive)))
+        .map(|row| (row.id, row.into_evidence(knows_archive, refuses_mixing)))
         .collect())
 }
 
@@ -147,12 +153,14 @@ struct RerunEvidenceRow {
     restore_error: Option<String>,
     completed: Option<bool>,
     offloaded_to: Option<String>,
+    body_unavailable: bool,
+    differs_in_kind: bool,
     successor: Option<Uuid>,
     successor_waits: Option<bool>,
 }
 
 impl RerunEvidenceRow {
-    fn into_evidence(self, knows_archive: bool) -> RerunEvidence {
+    fn into_evidence(self, knows_archive: bool, refuses_mixing: bool) -> RerunEvidence {
         let restore = match self.restore_state.as_deref() {
             Some("Pending" | "Restoring") => Some(StreamRestore::Running),
             Some("Failed") => Some(StreamRestore::Failed {
@@ -186,6 +194,8 @@ impl RerunEvidenceRow {
                 }),
             is_body_missing: self.body_gone,
             offloaded_to: self.offloaded_to,
+            is_body_unavailable: self.body_unavailable,
+            would_mix_stream: refuses_mixing && self.differs_in_kind,
             failure_reason: self.failure_reason.map(FailureReason::from_i32),
             awaits_restore: self.failure_reason == Some(FailureReason::AWAITING_RESTORE.as_i32()),
         }

@@ -118,6 +118,12 @@ impl Capabilities {
             && self.has_column("wh_inbox_state", "chain_emitted_at")
     }
 
+    /// Whether the claims ignore a stream's owner that isn't live (facts §17.2). That change left
+    /// no trace in the catalog, so we check for the function that the previous migration added.
+    pub fn ignores_lapsed_owners(&self) -> bool {
+        self.has_function("wh_instance_is_live")
+    }
+
     /// Whether an index covers all waiting outbox rows of a stream. The probe lists this index
     /// among the tables.
     pub fn has_outbox_stream_index(&self) -> bool {

@@ -7,6 +7,7 @@
 //! Text is compared in the default collation, because patterns fail in a nondeterministic one.
 
 use crate::domain::error_text::MAX_CHARS_READ;
+use crate::domain::work_row::{MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 
 /// Returns the function that expands the macro `name`, or `None` if there is no such macro.
 fn find_macro(name: &str) -> Option<fn(&str) -> String> {
@@ -23,6 +24,8 @@ fn find_macro(name: &str) -> Option<fn(&str) -> String> {
         "sent_type_of" => sent_type_of,
         "dead_letter_scope" => dead_letter_scope,
         "payload_of" => payload_of,
+        "is_same_json" => is_same_json,
+        "is_idle_work" => is_idle_work,
         "is_scheduled_ahead" => is_scheduled_ahead,
         "could_be_claimed" => could_be_claimed,
         "successor_of" => successor_of,
@@ -114,7 +117,7 @@ fn short_generic_type(name: &str) -> String {
 
 /// `type_is_like(name, patterns)` tells whether a LIKE pattern matches any form of a type's name.
 fn type_is_like(arguments: &str) -> String {
-    let (name, patterns) = arguments.split_once(", ").unwrap_or((arguments, "NULL"));
+    let (name, patterns) = arguments.split_once(',').unwrap_or((arguments, ""));
     let stored = collated(name);
     let without_assembly = format!("split_part({stored}, ',', 1)");
 
@@ -198,6 +201,24 @@ fn dead_letter_scope(letter: &str) -> String {
 /// Like [`envelope::payload`](crate::domain::envelope::payload), but null without an envelope.
 fn payload_of(body: &str) -> String {
     format!("coalesce({body} -> 'p', {body} -> 'Payload')")
+}
+
+/// `is_same_json(a, b)` compares two JSON values, and treats SQL NULL as JSON null. The library
+/// stores JSON null where it has no value, and other writers store SQL NULL (facts §17.1).
+fn is_same_json(arguments: &str) -> String {
+    let (left, right) = arguments.split_once(',').unwrap_or((arguments, ""));
+    format!("(coalesce({left}, 'null') = coalesce({right}, 'null'))")
+}
+
+/// `is_idle_work(priority, stored_at)` tells whether the service may still postpone a received
+/// event or a projection item on purpose (facts §17.2).
+fn is_idle_work(arguments: &str) -> String {
+    let (priority, stored_at) = arguments.split_once(',').unwrap_or((arguments, ""));
+    format!(
+        "(({priority} >= {MIN_IDLE_PRIORITY} \
+         AND {stored_at} > now() - interval '{} seconds') IS TRUE)",
+        MAX_IDLE_WAIT.as_secs()
+    )
 }
 
 /// Whether a work row stays scheduled for longer than a change's transaction usually lasts.

@@ -126,11 +126,16 @@ const NO_OPERATIONS: &str = "
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
 /// its table, and the columns that statements read.
-const OPTIONAL_SHAPES: [(&str, &str, &str); 8] = [
+const OPTIONAL_SHAPES: [(&str, &str, &str); 9] = [
     (
         "emission_claims",
         "wh_unique_emission_claims",
         "NULL::text AS claim_key",
+    ),
+    (
+        "mixed_stream_allowances",
+        "wh_mixed_stream_allowances",
+        "NULL::text AS ephemeral_type",
     ),
     (
         "perspective_registry",
@@ -176,7 +181,11 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
             ("coalesce_group", "NULL::text"),
             ("emission_position", "NULL::bigint"),
         ],
-        "wh_inbox" => vec![("state_missing", "false"), ("flags", "NULL::int")],
+        "wh_inbox" => vec![
+            ("state_missing", "false"),
+            ("flags", "NULL::int"),
+            ("priority", "NULL::int"),
+        ],
         "wh_perspective_events" => {
             // The count that decides dead-lettering (facts §1.4).
             let tries = if schema.has_column(table, "failures") {
@@ -187,6 +196,7 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
             vec![
                 ("failures", "NULL::int"),
                 ("partition_number", "NULL::int"),
+                ("priority", "NULL::int"),
                 ("tries", tries),
             ]
         }

@@ -477,7 +477,10 @@ impl TableSearch<'_> {
                 .bind(self.filter.stalled_only)
                 .bind(self.circumstances.instances_needing_no_operator())
                 .bind(self.filter.include_working)
-                .bind(self.circumstances.has_live_instance())
+                .bind(
+                    self.circumstances.has_live_instance()
+                        && !self.circumstances.ignores_lapsed_owners,
+                )
                 .bind(self.circumstances.has_projection_partitions),
         }
     }

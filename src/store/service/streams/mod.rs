@@ -52,14 +52,14 @@ queries! {
         WHERE EXISTS (SELECT FROM wh_active_streams AS a
                       WHERE a.assigned_instance_id = i.instance_id AND a.lease_expiry > now())"];
 
-    // Finds the earliest few waiting inbox rows with interactive priority and no stream. No
-    // instance claims them, and while one exists no non-interactive row is claimed either
-    // (facts §4). Rows being processed are excluded.
+    // Finds the earliest few due inbox rows with interactive priority and no stream. No instance
+    // claims them, and they crowd out the rows that aren't interactive (facts §17.2).
     STARVING_INBOX = ["
         SELECT s.message_id AS id
         FROM inbox_states AS s
         WHERE s.stream_id IS NULL AND s.priority <= 99 AND s.processed_at IS NULL
           AND (s.instance_id IS NULL OR s.lease_expiry < now())
+          AND (s.scheduled_for IS NULL OR s.scheduled_for <= now())
         ORDER BY s.received_at, s.message_id
         LIMIT 3"],
         needs: ["wh_inbox_state"];
@@ -344,6 +344,7 @@ fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Service
         is_audit_log_hidden: tx.capabilities().is_audit_log_hidden(),
         grouped_rows_block: tx.capabilities().grouped_rows_block(),
         has_split_inbox: tx.capabilities().has_split_inbox(),
+        ignores_lapsed_owners: tx.capabilities().ignores_lapsed_owners(),
         promotion: if tx.capabilities().has_dead_letters() {
             PromotionSupport::default()
         } else {

@@ -21,27 +21,33 @@ pub struct OldestWaiting {
     pub message_id: Uuid,
 }
 
-/// Finds the oldest waiting message in these tables, or in all of them if `tables` is empty.
+/// Finds the oldest waiting message in these tables, or in all of them if `tables` is empty. Idle
+/// work that is not late yet is chosen only if nothing else waits.
 pub async fn find_oldest(
     tx: &mut ReadTx<'_>,
     tables: &[WorkTable],
 ) -> Result<Option<OldestWaiting>> {
-    let mut oldest_by_table: Vec<OldestWaiting> = Vec::new();
-    for table in WorkTable::ALL {
-        if !tables.is_empty() && !tables.contains(&table) {
-            continue;
+    for include_idle in [false, true] {
+        let mut oldest_by_table: Vec<OldestWaiting> = Vec::new();
+        for table in WorkTable::ALL {
+            if !tables.is_empty() && !tables.contains(&table) {
+                continue;
+            }
+
+            let query = match table {
+                WorkTable::Outbox => statement(OLDEST_OUTBOX),
+                WorkTable::Inbox => statement(OLDEST_INBOX).bind(include_idle),
+                WorkTable::Perspective => statement(OLDEST_PERSPECTIVE).bind(include_idle),
+            };
+            let rows: Vec<OldestWaiting> = tx
+                .fetch_all("find the oldest waiting message", query)
+                .await?;
+            oldest_by_table.extend(rows);
         }
 
-        let sql = match table {
-            WorkTable::Outbox => OLDEST_OUTBOX,
-            WorkTable::Inbox => OLDEST_INBOX,
-            WorkTable::Perspective => OLDEST_PERSPECTIVE,
-        };
-        let rows: Vec<OldestWaiting> = tx
-            .fetch_all("find the oldest waiting message", statement(sql))
-            .await?;
-        oldest_by_table.extend(rows);
+        if let Some(oldest) = oldest_by_table.into_iter().min() {
+            return Ok(Some(oldest));
+        }
     }
-
-    Ok(oldest_by_table.into_iter().min())
+    Ok(None)
 }

@@ -164,6 +164,7 @@ impl FromRow<'_, PgRow> for RowFacts {
             row: work,
             is_in_several_tables: false,
             claimed_at: row.try_get("claimed_at")?,
+            is_idle_work: row.try_get("is_idle")?,
             owner,
             partition: None,
             stamp_deadline: None,

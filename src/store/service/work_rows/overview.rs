@@ -13,6 +13,7 @@ use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::fragments::{
     UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE,
 };
+use crate::store::service::health::instances;
 use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
@@ -43,7 +44,11 @@ pub struct WorkCounts {
     /// grouping is overdue.
     pub hidden: i64,
     pub oldest: Option<Instant>,
+    /// The oldest waiting row that is not [`idle`](Self::idle).
     pub oldest_waiting: Option<Instant>,
+    /// Waiting rows that a running service postpones on purpose.
+    pub idle: i64,
+    oldest_idle: Option<Instant>,
 }
 
 impl WorkCounts {
@@ -57,6 +62,13 @@ impl WorkCounts {
         .into_iter()
         .map(|state| self.count_in(state))
         .sum()
+    }
+
+    /// Counts idle work as late, like any other waiting row.
+    fn stop_excusing_idle_work(&mut self) {
+        let oldest = [self.oldest_waiting, self.oldest_idle.take()];
+        self.oldest_waiting = oldest.into_iter().flatten().min();
+        self.idle = 0;
     }
 
     pub fn count_in(&self, state: WorkState) -> i64 {
@@ -94,6 +106,13 @@ pub async fn count_by_state(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<Wo
     let mut states = WorkCountsByTable::new();
     for (table, rows) in WorkTable::ALL.into_iter().zip(&results) {
         states.insert(table, read(ERROR_CONTEXT, rows)?.pop().unwrap_or_default());
+    }
+
+    let has_idle_work = states.values().any(|counts| counts.idle > 0);
+    if has_idle_work && instances::fetch_live_ids(tx).await?.is_empty() {
+        for counts in states.values_mut() {
+            counts.stop_excusing_idle_work();
+        }
     }
     Ok(states)
 }

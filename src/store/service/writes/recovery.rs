@@ -48,7 +48,8 @@ queries! {
         FROM unnest($1::uuid[]) AS item (id)"],
         needs: ["function wh_recover_dead_letter"];
 
-    KEEP_OUT_OF_SCAN = [include_str!("recovery/keep_out_of_scan.sql")], needs: ["wh_dead_letters"];
+    KEEP_OUT_OF_SCAN = [include_str!("recovery/keep_out_of_scan.sql")],
+        needs: ["wh_dead_letters", "wh_dlq_probe_campaigns"];
     POSITION_TAKEN = [include_str!("recovery/position_taken.sql")],
         needs: [
             "wh_outbox.recovered_from_dead_letter_id", "wh_outbox.emission_position",
@@ -118,8 +119,10 @@ pub async fn recover(
         complete_envelopes(tx, replays).await?;
     }
     call_recovery(tx, table, replays, partition_count).await?;
-    if table == WorkTable::Outbox {
-        set_positions(tx, replays).await?;
+    match table {
+        WorkTable::Outbox => set_positions(tx, replays).await?,
+        WorkTable::Inbox => set_arrival_times(tx, replays).await?,
+        WorkTable::Perspective => {}
     }
 
     let keep_out = statement(KEEP_OUT_OF_SCAN).bind(dead_letter_ids(replays));
@@ -264,6 +267,30 @@ async fn set_positions(tx: &mut AuditedTx<'_>, replays: &[MessageToRequeue]) -> 
     rows::update_from_values(values)
         .update(tx, "set the message order", "wh_outbox", &columns)
         .await?;
+    Ok(())
+}
+
+/// Dates recovered inbox rows back to their planned places in their streams.
+async fn set_arrival_times(tx: &mut AuditedTx<'_>, replays: &[MessageToRequeue]) -> Result<()> {
+    let now = tx.now();
+    let values: Vec<_> = replays
+        .iter()
+        .filter(|replay| replay.placed_at != now)
+        .map(|replay| {
+            let columns = json!({"received_at": to_image_value(replay.placed_at)});
+            (replay.message_id, columns)
+        })
+        .collect();
+    if values.is_empty() {
+        return Ok(());
+    }
+
+    // No trigger keeps the two copies of the time in step.
+    for table in ["wh_inbox", "wh_inbox_state"] {
+        rows::update_from_values(values.iter().cloned())
+            .update(tx, "set the message order", table, &["received_at"])
+            .await?;
+    }
     Ok(())
 }
 

@@ -1,9 +1,7 @@
--- For received messages that are not in the event store, finds out whether later events of their streams are stored or
--- waiting. The service gives events their versions by the origin's commit sequence, and between origins by arrival
--- (facts §4). Where the arrival is no longer known, UUIDv7 ids stand in for it.
+-- For received messages that are not in the event store, finds out whether later events of their streams are stored.
+-- An event is later by the sequence of the same origin, or else by its UUIDv7.
 -- $1 dead letters  $2 when each was received, if known
-SELECT d.dead_letter_id, stored.any IS NOT NULL AS is_stored, coalesce(waiting.any, false) AS waits,
-       coalesce(waiting.unsequenced, false) AS waits_unsequenced, requeued.any IS NOT NULL AS follows_requeued
+SELECT d.dead_letter_id, stored.any IS NOT NULL AS is_stored, requeued.any IS NOT NULL AS follows_requeued
 FROM unnest($1::uuid[], $2::timestamptz[]) AS asked (dead_letter_id, received_at)
 CROSS JOIN LATERAL (
     SELECT d.dead_letter_id, d.source_id, d.sent_stream_id, lower(d.envelope #>> '{event_data,sid}') AS origin,
@@ -24,31 +22,12 @@ LEFT JOIN LATERAL (
     )
     LIMIT 1
 ) AS stored ON true
-CROSS JOIN LATERAL (
-    SELECT count(*) > 0 AS any, bool_or(row.is_later_by_origin IS NULL) AS unsequenced
-    FROM (
-        SELECT s.message_id, s.received_at, (
-            SELECT nullif(substring(w.event_data ->> 'sseq' FROM '^\d{1,18}$')::bigint, 0) > d.sequence
-            FROM inbox_rows AS w
-            WHERE w.message_id = s.message_id AND lower(w.event_data ->> 'sid') = d.origin
-        ) AS is_later_by_origin
-        FROM inbox_states AS s
-        WHERE s.stream_id = d.sent_stream_id AND s.processed_at IS NULL AND s.is_unstored AND s.message_id <> d.source_id
-        ORDER BY s.received_at DESC
-        LIMIT 100
-    ) AS row
-    WHERE coalesce(
-        row.is_later_by_origin,
-        (row.received_at, row.message_id) > (asked.received_at, d.source_id),
-        d.has_ordered_id AND substr(row.message_id::text, 15, 1) = '7' AND row.message_id > d.source_id
-    )
-) AS waiting
 LEFT JOIN LATERAL (
     -- An earlier event has arrived anew since this one first arrived.
     SELECT true AS any
     FROM inbox_states AS s
     WHERE s.stream_id = d.sent_stream_id AND s.processed_at IS NULL AND s.is_unstored AND s.received_at > asked.received_at
-      AND d.sequence IS NULL AND d.has_ordered_id AND substr(s.message_id::text, 15, 1) = '7' AND s.message_id < d.source_id
+      AND d.has_ordered_id AND substr(s.message_id::text, 15, 1) = '7' AND s.message_id < d.source_id
       AND (
           SELECT true FROM wh_dead_letters AS earlier
           WHERE earlier.source_table IN ('wh_inbox', 'broker') AND earlier.source_id = s.message_id

@@ -37,13 +37,26 @@ SELECT
     CASE WHEN kind.is_received AND (is_claim_type(m.message_type) OR m.envelope #> '{event_data,p}' ?& '{Claim,OriginalTypeName}') THEN
         concat_ws(', ', m.envelope #>> '{event_data,p,Claim,ProviderName}', m.envelope #>> '{event_data,p,Claim,StorageKey}')
     END AS offloaded_to,
+    coalesce(m.source_table = 'broker' AND m.envelope #> '{event_data,BodyUnavailable}' = 'true', false) AS body_unavailable,
+    -- A stream has the kind of its newest event that isn't compacted (facts §17.1). An inbox dead letter doesn't keep its
+    -- flags, so only its reason tells that it is of the other kind.
+    coalesce(CASE WHEN known.is_event AND NOT kind.is_item AND NOT EXISTS (SELECT FROM mixed_stream_allowances AS a) THEN (
+        SELECT CASE
+            WHEN NOT kind.is_received AND known.flags IS NOT NULL THEN known.flags & 16 = 0 AND known.flags & 8 <> newest.flags & 8
+            ELSE m.failure_reason = 22 AND event.event_id IS NULL
+        END
+        FROM event_rows AS newest
+        WHERE newest.stream_id = m.stream_id AND newest.flags & 16 = 0
+        ORDER BY newest.version DESC
+        LIMIT 1
+    ) END, false) AS differs_in_kind,
     successor.event_id AS successor, successor.waits AS successor_waits
 FROM message AS m
 CROSS JOIN LATERAL (
     SELECT m.source_table = 'wh_perspective_events' AS is_item, m.source_table IN ('wh_inbox', 'broker') AS is_received
 ) AS kind
 LEFT JOIN LATERAL (
-    SELECT e.event_id, e.version, e.supersede_key, e.supersede_group
+    SELECT e.event_id, e.version, e.flags, e.supersede_key, e.supersede_group
     FROM event_rows AS e
     WHERE e.event_id = CASE
         WHEN NOT kind.is_item THEN m.source_id
@@ -53,7 +66,8 @@ LEFT JOIN LATERAL (
 ) AS event ON true
 CROSS JOIN LATERAL (
     SELECT event.event_id IS NOT NULL OR coalesce(m.failure_reason IN (22, 25, 26, 27) OR m.envelope -> 'is_event' = 'true', false) AS is_event,
-           coalesce(event.supersede_key, m.metadata ->> 'sk', m.envelope #>> '{metadata,sk}') AS key
+           coalesce(event.supersede_key, m.metadata ->> 'sk', m.envelope #>> '{metadata,sk}') AS key,
+           coalesce(substring(m.envelope ->> 'flags' FROM '^\d{1,9}$')::int, event.flags) AS flags
     OFFSET 0
 ) AS known
 LEFT JOIN LATERAL (

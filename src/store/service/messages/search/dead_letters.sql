@@ -9,7 +9,7 @@ WITH place AS NOT MATERIALIZED (
                 THEN d.metadata || (d.envelope -> 'metadata')
                 ELSE coalesce(nullif(d.envelope -> 'metadata', 'null'), d.metadata)
            END AS metadata,
-           coalesce(d.envelope -> 'scope', e.scope) AS scope
+           coalesce(nullif(d.envelope -> 'scope', 'null'), e.scope) AS scope
     FROM dead_letters_as_sent AS d
     LEFT JOIN events AS e
         ON d.source_table = 'wh_perspective_events'

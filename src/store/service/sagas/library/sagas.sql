@@ -23,16 +23,24 @@
 ), hook AS MATERIALIZED (
     SELECT h.id, min(h.name) AS name FROM failed_hook AS h WHERE h.id IN (SELECT open.id FROM open) GROUP BY 1
 )
-SELECT s.id AS saga_id, s.state, s.created_at AS started_at, greatest(s.updated_at, p.updated_at) AS updated_at,
+SELECT s.id AS saga_id, CASE WHEN ended.is_probable THEN 'ProbablyComplete' ELSE s.state END AS state,
+       s.created_at AS started_at, greatest(s.updated_at, p.updated_at) AS updated_at,
        tick.stream_id IS NOT NULL AS watched, tick.due_at AS tick_due_at, tick.armed_at AS tick_armed_at,
        CASE WHEN s.state = 'Abandoned' THEN s.has_abandonment_claim END AS has_abandonment_claim,
        CASE WHEN s.state = 'Abandoned' THEN s.status IN ('6', 'abandoned') END AS needs_reset,
        hook.name AS failed_hook, s.data ->> 'TotalItems' AS total_items,
-       coalesce(p.done::text, s.data ->> 'CompletedItems') AS done_items,
-       coalesce(p.failed::text, s.data ->> 'FailedItems') AS failed_items,
-       p.skipped AS skipped_items, p.running AS running_items
+       items.done AS done_items, items.failed AS failed_items, p.skipped AS skipped_items, p.running AS running_items
 FROM saga AS s
 LEFT JOIN progress AS p ON p.saga_id = s.id::text
+CROSS JOIN LATERAL (
+    SELECT coalesce(p.done::text, s.data ->> 'CompletedItems') AS done, coalesce(p.failed::text, s.data ->> 'FailedItems') AS failed
+) AS items
+CROSS JOIN LATERAL (
+    -- Only a claim may have said that the saga ended, and the service deletes some of those after a day (facts §1.15).
+    SELECT s.state = 'Running' AND greatest(s.updated_at, p.updated_at) < now() - interval '1 day'
+           AND substring(items.done FROM '^\d{1,9}$')::int + substring(items.failed FROM '^\d{1,9}$')::int
+               >= substring(s.data ->> 'TotalItems' FROM '^[1-9]\d{0,8}$')::int AS is_probable
+) AS ended
 LEFT JOIN tick ON tick.stream_id = s.id
 LEFT JOIN hook ON hook.id = s.id
 WHERE s.name = 'saga name'

@@ -11,6 +11,7 @@ const SOURCES: &str = include_str!("holders/sources.sql");
 queries! {
     LOGIN_ROLES = [SOURCES, include_str!("holders/login_roles.sql")];
     OWN_WRITES = [SOURCES, include_str!("holders/own_writes.sql")];
+    EVENT_STORE_UPDATERS = [include_str!("holders/event_store_updaters.sql")];
 }
 
 /// Something that a DBA wants to allow only to certain roles.
@@ -69,4 +70,21 @@ pub async fn list_holders(tx: &mut ReadTx<'_>, service: &str) -> Result<Vec<Abil
 pub async fn list_own_write_access(tx: &mut ReadTx<'_>) -> Result<Vec<WriteAccess>> {
     let access = statement(OWN_WRITES).bind(tx.capabilities().service.clone());
     tx.fetch_all("read the write privileges", access).await
+}
+
+/// A role for whizbang's changes that can also update stored events, which no change needs.
+#[derive(Clone, Debug, FromRow)]
+pub struct EventStoreUpdater {
+    pub role: String,
+    pub revoke_statement: String,
+}
+
+/// Lists the [`EventStoreUpdater`]s by name. This needs no privileges.
+pub async fn list_event_store_updaters(
+    tx: &mut ReadTx<'_>,
+    service: &str,
+) -> Result<Vec<EventStoreUpdater>> {
+    let updaters = statement(EVENT_STORE_UPDATERS).bind(service.to_owned());
+    tx.fetch_all("look for grants on the event store", updaters)
+        .await
 }

@@ -43,13 +43,25 @@ WITH RECURSIVE need AS (
     JOIN pg_rewrite AS w ON w.ev_class = r.oid
     JOIN pg_depend AS p ON p.classid = 'pg_rewrite'::regclass AND p.objid = w.oid AND p.refclassid = 'pg_proc'::regclass
     JOIN routine AS f ON f.oid = p.refobjid
+), firing AS MATERIALIZED (
+    -- Writing to a table calls its triggers. These bits of tgtype stand for INSERT, DELETE and UPDATE.
+    SELECT DISTINCT f.oid AS caller, t.tgfoid AS called
+    FROM pg_trigger AS t
+    JOIN relation AS r ON r.oid = t.tgrelid AND NOT r.ours
+    JOIN (VALUES (4, 'insert\s+into'), (8, 'delete\s+from'), (16, 'update')) AS event (bit, verb) ON t.tgtype & event.bit <> 0
+    JOIN routine AS f ON strpos(f.source, r.name) > 0
+    WHERE NOT t.tgisinternal AND f.source ~* (event.verb || '\s+(only\s+)?("?\w+"?\.)?"?' || r.name || '\M')
 ), reached AS (
     SELECT oid FROM root
     UNION
-    SELECT f.oid
+    SELECT next.oid
     FROM reached
     JOIN routine AS c ON c.oid = reached.oid
-    JOIN routine AS f ON strpos(c.source, f.name) > 0 AND c.source ~ ('\m' || f.name || '"?\s*\(')
+    CROSS JOIN LATERAL (
+        SELECT f.oid FROM routine AS f WHERE strpos(c.source, f.name) > 0 AND c.source ~ ('\m' || f.name || '"?\s*\(')
+        UNION ALL
+        SELECT firing.called FROM firing WHERE firing.caller = c.oid
+    ) AS next
 ), reached_routine AS MATERIALIZED (
     -- Otherwise the planner would search the source of every function before it joins.
     SELECT f.oid, f.source FROM reached JOIN routine AS f USING (oid)
@@ -57,6 +69,8 @@ WITH RECURSIVE need AS (
     SELECT c.oid AS caller, f.oid AS called
     FROM reached_routine AS c
     JOIN routine AS f ON strpos(c.source, f.name) > 0 AND c.source ~ ('\m' || f.name || '"?\s*\(')
+    UNION ALL
+    SELECT caller, called FROM firing
 ), used AS (
     SELECT verb, oid FROM root
     UNION
@@ -67,7 +81,8 @@ WITH RECURSIVE need AS (
     JOIN relation AS r ON NOT r.ours AND strpos(f.source, r.name) > 0
     JOIN (VALUES
         ('INSERT', 'insert\s+into\s+', ''),
-        ('UPDATE', 'insert\s+into\s+', '[^\x3b]*\mdo\s+update\M'),
+        -- One statement may have several inserts, and DO UPDATE belongs to the last one before it.
+        ('UPDATE', 'insert\s+into\s+', '((?!insert\s+into)[^\x3b])*\mdo\s+update\M'),
         ('UPDATE', 'update\s+', ''),
         ('DELETE', 'delete\s+from\s+', ''),
         -- Locking requires UPDATE. \x3b is the semicolon that ends a statement.
@@ -75,6 +90,8 @@ WITH RECURSIVE need AS (
         ('USAGE', '''', '')
     ) AS way (privilege, before, after) ON r.is_sequence = (way.privilege = 'USAGE')
     WHERE f.source ~* (way.before || '(only\s+)?("?\w+"?\.)?"?' || r.name || '\M' || way.after)
+      -- The patterns can mistake a read for a lock. No change of ours ever alters a stored event.
+      AND NOT (r.name IN ('wh_event_store', 'wh_event_body') AND way.privilege IN ('UPDATE', 'DELETE'))
 ), touched AS (
     SELECT need.verb, r.oid, r.schema, r.name, r.is_sequence, need.privilege
     FROM need JOIN relation AS r ON need.kind = 'table' AND r.name = need.name

@@ -7,7 +7,8 @@
 -- $1 limit  $2 after: since  $3 after: table  $4 after: stream  $5 after: perspective  $6 after: message
 -- $7 inclusive  $8 streams  $9 also what only a join finds: events, cursors and owners
 -- $10 only stalled lanes  $11 instances that are alive, or stopped and awaiting cleanup by the service
--- $12 include the items they are processing  $13 any instance is alive  $14 the schema has partitions for projections
+-- $12 include the items they are processing  $13 a stopped owner keeps a live instance from its streams
+-- $14 the schema has partitions for projections
 WITH item AS NOT MATERIALIZED (
     SELECT row.*, row.open AND row.placeless AND NOT EXISTS (
                SELECT FROM wh_active_streams AS a

@@ -23,7 +23,7 @@ CROSS JOIN LATERAL (
         w.status, w.attempts, w.failures, error_start(w.error) AS error, w.failure_reason,
         w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, w.partition_number,
         NULL::text AS coalesce_group, NULL::jsonb AS schedule,
-        false AS state_missing, false AS is_unstored, w.claimed_at
+        false AS state_missing, false AS is_unstored, w.claimed_at, is_idle_work(w.priority, w.created_at) AS is_idle
     FROM perspective_rows AS w
     WHERE w.event_work_id = ANY ($1)
 ) AS row

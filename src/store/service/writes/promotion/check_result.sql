@@ -6,8 +6,8 @@ FROM (
         WHEN w.left_behind IS NOT NULL THEN 'the message is still in its table'
         WHEN d.stream_id IS DISTINCT FROM (d.before ->> 'stream_id')::uuid THEN 'stream_id'
         WHEN d.before ->> 'event_id' IS DISTINCT FROM d.envelope ->> 'event_id' THEN 'event_id'
-        WHEN d.before -> 'event_data' IS DISTINCT FROM d.envelope -> 'event_data' THEN 'event_data'
-        WHEN d.before -> 'metadata' IS DISTINCT FROM d.envelope -> 'metadata' THEN 'metadata'
+        WHEN NOT is_same_json(d.before -> 'event_data', d.envelope -> 'event_data') THEN 'event_data'
+        WHEN NOT is_same_json(d.before -> 'metadata', d.envelope -> 'metadata') THEN 'metadata'
         WHEN d.before ->> 'message_type' <> d.message_type THEN 'message_type'
         WHEN d.before ->> 'destination' IS DISTINCT FROM d.destination THEN 'destination'
         WHEN $3 AND (

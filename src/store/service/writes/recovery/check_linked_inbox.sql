@@ -6,7 +6,7 @@ FROM (
         WHEN d.recovery_status <> 1 OR d.recovered_at IS NOT NULL THEN 'the dead letter is not linked to its message'
         WHEN w.handler_name IS DISTINCT FROM r.known ->> 'handler_name' THEN 'handler_name'
         WHEN w.is_event <> (r.known ->> 'is_event')::boolean THEN 'is_event'
-        WHEN w.scope IS DISTINCT FROM nullif(r.known -> 'scope', 'null') THEN 'scope'
+        WHEN NOT is_same_json(w.scope, r.known -> 'scope') THEN 'scope'
         WHEN w.flags <> (r.known ->> 'flags')::int THEN 'flags'
     END AS wrong
     FROM replayed AS r

@@ -4,12 +4,13 @@
 SELECT found.id, found.wrong
 FROM (
     SELECT d.dead_letter_id AS id, CASE
+        WHEN w.message_id IS NULL AND is_replaced(d) THEN 'the service dead-lettered its message again'
         WHEN w.message_id IS NULL THEN 'its message is not in the outbox'
         WHEN w.stream_id IS DISTINCT FROM nullif(d.stream_id, '00000000-0000-0000-0000-000000000000') THEN 'stream_id'
         WHEN w.message_type <> d.message_type THEN 'message_type'
         WHEN w.destination IS DISTINCT FROM d.destination THEN 'destination'
         WHEN w.event_data <> d.envelope -> 'event_data' THEN 'event_data'
-        WHEN w.metadata <> d.envelope -> 'metadata' THEN 'metadata'
+        WHEN w.metadata <> nullif(d.envelope -> 'metadata', 'null') THEN 'metadata'
         WHEN w.instance_id IS NOT NULL OR w.processed_at IS NOT NULL THEN 'somebody works on it'
         WHEN w.scheduled_for > now() THEN 'scheduled_for'
         WHEN w.attempts <> 0 THEN 'attempts'

@@ -1,0 +1,155 @@
+//! Chooses where in its stream each replayed message goes.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use uuid::Uuid;
+
+use super::options::ReplayOptions;
+use super::order::StreamOrder;
+use super::plan::ReplayItem;
+use crate::base::ids::uuid_v7_millis;
+use crate::base::instant::Instant;
+use crate::domain::change::PlannedItem;
+use crate::domain::replay::arrival::{ArrivalLimits, place_arrivals};
+use crate::domain::replay::facts::{BeforeImage, ReplayDetails};
+use crate::domain::replay::objections::ReplayRules;
+use crate::domain::replay::placement::{
+    StreamPlacement, TailReason, UnplacedMessage, place_messages,
+};
+use crate::domain::tables::WorkTable;
+
+pub(super) struct Placer<'a> {
+    options: &'a ReplayOptions,
+    order: &'a StreamOrder,
+    rules: ReplayRules,
+    limits: ArrivalLimits,
+}
+
+impl<'a> Placer<'a> {
+    pub fn new(
+        options: &'a ReplayOptions,
+        order: &'a StreamOrder,
+        rules: ReplayRules,
+        inbox_retention: Duration,
+    ) -> Self {
+        // A requeued inbox row keeps at least half of its retention (facts §6.11).
+        let limits = ArrivalLimits {
+            now: rules.now,
+            too_old_at: rules.now.saturating_sub(inbox_retention / 2),
+        };
+        Self {
+            options,
+            order,
+            rules,
+            limits,
+        }
+    }
+
+    /// Places a row as if it had no neighbours.
+    pub fn place_alone(
+        &self,
+        table: Option<WorkTable>,
+        details: &ReplayDetails,
+    ) -> StreamPlacement {
+        let ArrivalLimits { now, too_old_at } = self.limits;
+        let original = details.before_image.and_then(|before| before.created_at);
+        let kept = match table {
+            // The service's function uses the current time.
+            Some(WorkTable::Inbox) if self.rules.follows_message => None,
+            Some(WorkTable::Inbox) => original.filter(|&original| original > too_old_at),
+            _ => original,
+        };
+
+        StreamPlacement::Alone(kept.unwrap_or(now).min(now))
+    }
+
+    /// Places the items that may be replayed among the waiting rows of their streams.
+    pub fn place(&self, planned: &mut [PlannedItem<ReplayItem>]) {
+        let overrides = self.options.overrides.override_flags();
+        let mut lanes: BTreeMap<(WorkTable, Uuid), Vec<&mut ReplayItem>> = BTreeMap::new();
+        for item in planned {
+            let may_be_replayed = item.objections.iter().all(|objection| {
+                objection.can_be_confirmed()
+                    || objection.lapses_with.is_some()
+                    || objection.flag.is_some_and(|flag| overrides.contains(&flag))
+            });
+            if may_be_replayed
+                && let Some(replay) = &mut item.facts
+                && let Some(lane) = replay.message.table.zip(replay.message.stream_id)
+            {
+                lanes.entry(lane).or_default().push(replay);
+            }
+        }
+
+        for ((table, _), items) in lanes {
+            match table {
+                WorkTable::Outbox => self.place_outbox_rows(items),
+                WorkTable::Inbox if self.rules.follows_message => self.place_received_events(items),
+                // Older inboxes keep no order, and a projection item's place is that of its event.
+                WorkTable::Inbox | WorkTable::Perspective => {}
+            }
+        }
+    }
+
+    fn place_outbox_rows(&self, mut items: Vec<&mut ReplayItem>) {
+        items.sort_by_key(|item| item.message.choice.chosen.letter.source_id);
+        let unplaced = Vec::from_iter(items.iter().map(|item| to_unplaced(item)));
+        let places = place_messages(&unplaced, self.limits.now, self.options.at_tail);
+
+        for (item, (placement, position)) in items.into_iter().zip(places) {
+            item.message.placement = placement;
+            item.message.position = position;
+        }
+    }
+
+    /// Places the events that have yet to be stored. Other inbox rows have no order.
+    fn place_received_events(&self, mut items: Vec<&mut ReplayItem>) {
+        let id = |item: &ReplayItem| item.message.choice.chosen.letter.dead_letter_id;
+        items.retain(|item| !item.message.is_delegated_to_service);
+        items.sort_by_key(|item| self.order.rank(id(item)));
+
+        let (events, gaps): (Vec<_>, Vec<_>) = items
+            .into_iter()
+            .filter_map(|item| {
+                let gap = self.order.later(id(item)).events?.gap?;
+                Some((item, gap))
+            })
+            .unzip();
+
+        for (item, placement) in events.into_iter().zip(place_arrivals(&gaps, self.limits)) {
+            item.message.placement = if self.options.at_tail && item.has_followers {
+                StreamPlacement::Tail(self.limits.now, TailReason::Requested)
+            } else {
+                placement
+            };
+        }
+    }
+}
+
+fn to_unplaced(item: &ReplayItem) -> UnplacedMessage {
+    let letter = &item.message.choice.chosen.letter;
+    let details = &item.message.details;
+
+    let former = details.before_image.and_then(BeforeImage::former_place);
+    // The service's recovery appends a row to its stream, which is not where its event belongs.
+    let may_be_misplaced = details.event.is_some()
+        && details
+            .before_image
+            .is_some_and(|before| before.was_requeued);
+    let saved = if may_be_misplaced { None } else { former };
+    let id_time = uuid_v7_millis(letter.source_id)
+        .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
+
+    UnplacedMessage {
+        message_id: letter.source_id,
+        former_place: saved,
+        // Without a before-image, guess the time from the event or the id. The neighbours limit the
+        // guess.
+        first_stored_at: former
+            .map(|former| former.at)
+            .or(details.event.map(|event| event.created_at))
+            .or(id_time),
+        neighbours: item.neighbours,
+    }
+}

@@ -1,0 +1,151 @@
+//! A received event that isn't stored yet keeps its place in the stream, or the change says that it
+//! loses it.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::{change, refusal};
+use crate::on_era_e;
+use crate::support::database::TestDatabase;
+use crate::support::housekeeping::run_maintenance;
+use crate::support::message::{BrokerImport, Message};
+use crate::support::row::Row;
+use crate::support::worker::Worker;
+
+on_era_e!(quick: a_replayed_event_is_stored_before_those_that_wait);
+on_era_e!(
+    imported_events_go_between_those_that_wait,
+    a_replay_never_gives_an_event_the_age_at_which_it_is_deleted,
+    an_old_event_keeps_its_place_when_it_is_unparked,
+    an_old_event_keeps_its_place_when_its_promotion_is_undone,
+    an_event_goes_behind_an_earlier_one_that_was_replayed_first,
+);
+
+fn sequenced_events() -> [Message; 6] {
+    Message::events().map(|event| Message {
+        is_sequenced: true,
+        has_tenant: false,
+        ..event
+    })
+}
+
+/// Puts an event into the inbox. The first of a stream is `minutes` old, and each other is a minute
+/// newer than the one before.
+async fn receive(db: &TestDatabase, event: &Message, minutes: i32) {
+    let age = format!("-{}m", minutes + 1 - event.number);
+    db.insert(event.inbox_row().at(&age)).await;
+}
+
+/// Lets a worker claim small batches, and returns the events' numbers in the order of their
+/// versions.
+async fn run_service(db: &TestDatabase) -> Vec<i64> {
+    let mut worker = Worker::start(db).await;
+    worker.batch_size = 2;
+    while !worker.claim_received(db.era()).await.0.is_empty() {}
+
+    db.scalar(
+        "SELECT array_agg(origin_commit_sequence ORDER BY version) FROM wh_event_store
+         WHERE origin_commit_sequence IS NOT NULL",
+    )
+    .await
+}
+
+async fn a_replayed_event_is_stored_before_those_that_wait(db: TestDatabase) {
+    let events = sequenced_events();
+    for event in &events {
+        receive(&db, event, 10).await;
+    }
+    let first = events[0].id;
+    change(&db, &format!("promote {first} --generation g1")).expect_status(0);
+
+    let at_tail = format!("replay {first} --at-tail");
+    assert_eq!(refusal(&db, &at_tail), "out-of-order");
+    let replay = change(&db, &format!("replay {first}")).expect_status(0);
+
+    assert_eq!(replay.json()["data"][0]["after"]["placed"], "between");
+    change(&db, "undo").expect_status(0);
+    change(&db, &format!("replay {first}")).expect_status(0);
+    assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
+}
+
+async fn imported_events_go_between_those_that_wait(db: TestDatabase) {
+    let import = BrokerImport {
+        has_session: true,
+        ..BrokerImport::default()
+    };
+    for event in sequenced_events() {
+        if (2..=4).contains(&event.number) {
+            event.import(&db, import).await;
+        } else {
+            receive(&db, &event, 10).await;
+        }
+    }
+
+    db.insert(Row::live_instance()).await;
+    change(&db, "replay --all --chunk 1").expect_status(0);
+    db.execute("DELETE FROM wh_service_instances").await;
+
+    assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
+}
+
+async fn a_replay_never_gives_an_event_the_age_at_which_it_is_deleted(db: TestDatabase) {
+    let [first, second, ..] = sequenced_events();
+    for event in [&first, &second] {
+        receive(&db, event, 8 * 24 * 60).await;
+    }
+    change(&db, &format!("promote {} --generation g1", first.id)).expect_status(0);
+
+    assert_eq!(
+        refusal(&db, &format!("replay {}", first.id)),
+        "out-of-order"
+    );
+    change(&db, &format!("replay {} --allow-out-of-order", first.id)).expect_status(0);
+
+    run_maintenance(&db).await;
+    assert_eq!(run_service(&db).await, [1]);
+}
+
+async fn an_old_event_keeps_its_place_when_it_is_unparked(db: TestDatabase) {
+    let events = sequenced_events();
+    for event in &events {
+        receive(&db, event, 4 * 24 * 60).await;
+    }
+    let first = events[0].id;
+    let park = format!(
+        "UPDATE wh_inbox_state SET scheduled_for = 'infinity' WHERE message_id = '{first}'"
+    );
+    db.execute(&park).await;
+
+    let unpark = change(&db, &format!("unpark {first}")).expect_status(0);
+
+    assert_eq!(unpark.json()["data"][0]["warnings"], json!([]));
+    assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
+}
+
+async fn an_old_event_keeps_its_place_when_its_promotion_is_undone(db: TestDatabase) {
+    let events = sequenced_events();
+    for event in &events {
+        receive(&db, event, 4 * 24 * 60).await;
+    }
+    change(&db, &format!("promote {} --generation g1", events[0].id)).expect_status(0);
+
+    change(&db, "undo").expect_status(0);
+
+    assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
+}
+
+async fn an_event_goes_behind_an_earlier_one_that_was_replayed_first(db: TestDatabase) {
+    let [first, second] = Message::events();
+    for event in [&first, &second] {
+        receive(&db, event, 10).await;
+    }
+    let promote = format!("promote {} {} --generation g1", first.id, second.id);
+    change(&db, &promote).expect_status(0);
+
+    for event in [&first, &second] {
+        change(&db, &format!("replay {}", event.id)).expect_status(0);
+    }
+
+    let queue = "SELECT array_agg(message_id ORDER BY received_at, message_id) FROM wh_inbox_state";
+    assert_eq!(db.scalar::<Vec<Uuid>>(queue).await, [first.id, second.id]);
+}
