@@ -8,10 +8,12 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::{on_every_era, on_two_eras};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_every_era!(verdicts_are_the_same_in_lists_changes_and_explanations);
 on_two_eras!(errors_that_repeat_are_found_by_type);
+on_eras!([C] rare_matches_are_found_in_few_queries);
+on_eras!([C] quick: invalid_rules_stop_only_commands_that_need_a_verdict);
 
 const CONFIG: &str = r#"
 [[classify]]
@@ -198,10 +200,7 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn rare_matches_are_found_in_few_queries() {
-    let db = TestDatabase::new(Era::C).await;
+async fn rare_matches_are_found_in_few_queries(db: TestDatabase) {
     let rare = db
         .insert(
             Row::outbox()
@@ -244,9 +243,7 @@ async fn rare_matches_are_found_in_few_queries() {
     }
 }
 
-#[tokio::test]
-async fn invalid_rules_stop_only_commands_that_need_a_verdict() {
-    let db = TestDatabase::new(Era::C).await;
+async fn invalid_rules_stop_only_commands_that_need_a_verdict(db: TestDatabase) {
     let broken = |args: &[&str]| {
         let whizbang = Whizbang::new(&db)
             .config("[[classify]]\nname = \"x\"\n")

@@ -2,16 +2,16 @@
 
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
-use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(quick: database_values_are_offered_with_descriptions);
+on_eras!([C] completion_is_silent_when_the_database_does_not_answer);
 
 /// Requests completions as the fish script does, with the cursor at the end of the line.
 fn complete(program: Whizbang, line: &str) -> Output {
@@ -132,10 +132,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn completion_is_silent_when_the_database_does_not_answer() {
-    let db = TestDatabase::new(Era::C).await;
+async fn completion_is_silent_when_the_database_does_not_answer(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let stalled = Proxy::new(&db);
     stalled.freeze();

@@ -1,10 +1,12 @@
 //! `config show` and `config check`: what the settings are, without a database.
 
+use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+
+on_eras!([C] a_typo_in_the_file_stops_only_commands_that_need_it);
 
 const CONFIG: &str = r#"
 [profile.live]
@@ -163,11 +165,8 @@ fn check_of_valid_settings_names_the_database() {
     screens.add(&output);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_typo_in_the_file_stops_only_commands_that_need_it() {
+async fn a_typo_in_the_file_stops_only_commands_that_need_it(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let id = db.insert(Row::outbox()).await.to_string();
     let typo = "[redact]\nkeys = [\"iban\"]\n[profile.live]\nurl = \"postgresql://db.example/x\"\n\
                 shema = \"x\"\n";

@@ -10,7 +10,7 @@ use crate::support::era::Era;
 use crate::support::pooler::Pooler;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_every_era!(quick: a_healthy_service_has_no_problem);
 on_every_era!(missing_indexes_come_with_a_statement_that_works);
@@ -20,6 +20,13 @@ on_two_eras!(
     a_service_without_a_live_instance_gets_a_warning,
     a_missing_privilege_stops_no_other_check,
 );
+on_eras!([A] changes_that_the_schema_does_not_support_are_not_listed_as_allowed);
+on_eras!([C]
+    dead_letters_in_public_and_in_the_service_are_counted,
+    a_read_only_server_is_noted,
+    every_service_of_the_database_is_checked,
+);
+on_eras!([D] inbox_rows_without_a_state_row_are_a_problem);
 
 fn run_doctor(db: &TestDatabase, url: &str) -> Output {
     Whizbang::new(db)
@@ -244,11 +251,8 @@ async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn dead_letters_in_public_and_in_the_service_are_counted() {
+async fn dead_letters_in_public_and_in_the_service_are_counted(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     db.execute(&format!(
         "CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)"
     ))
@@ -271,11 +275,8 @@ async fn dead_letters_in_public_and_in_the_service_are_counted() {
     assert_eq!(found["status"], "warning");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn inbox_rows_without_a_state_row_are_a_problem() {
+async fn inbox_rows_without_a_state_row_are_a_problem(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::D).await;
     db.insert(Row::inbox()).await;
     assert_eq!(status(&fetch_findings(&db, &db.url()), "inbox-state"), "ok");
 
@@ -340,10 +341,7 @@ async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
     assert_eq!(status(&fetch_findings(&db, &plain), "tls"), "warning");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_read_only_server_is_noted() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_read_only_server_is_noted(db: TestDatabase) {
     db.execute(&format!(
         "ALTER DATABASE {} SET default_transaction_read_only = on",
         db.name()
@@ -352,10 +350,7 @@ async fn a_read_only_server_is_noted() {
     assert_eq!(status(&fetch_findings(&db, &db.url()), "access"), "note");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn every_service_of_the_database_is_checked() {
-    let db = TestDatabase::new(Era::C).await;
+async fn every_service_of_the_database_is_checked(db: TestDatabase) {
     db.execute(
         "CREATE SCHEMA billing_svc;
          CREATE TABLE billing_svc.wh_outbox (message_id uuid PRIMARY KEY);
@@ -417,11 +412,8 @@ async fn the_screen_begins_with_the_problems_and_their_remedies() {
     screens.add_part(&output, "first finding", paragraphs[1]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn changes_that_the_schema_does_not_support_are_not_listed_as_allowed() {
+async fn changes_that_the_schema_does_not_support_are_not_listed_as_allowed(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::A).await;
 
     snapshot_finding(&mut screens, &db, "privileges");
 }

@@ -3,13 +3,13 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(quick: the_first_command_frees_an_order_that_is_stuck);
 on_two_eras!(
@@ -17,6 +17,13 @@ on_two_eras!(
     every_kind_of_id_is_found,
     the_suggested_command_is_accepted,
     a_dead_letter_is_found_by_its_tenant,
+);
+on_eras!([D]
+    a_text_is_found_behind_many_rows_that_lack_it,
+    a_search_that_may_finish_finds_text_anywhere_in_a_large_table,
+    payloads_are_searched_before_the_hops_use_up_the_time,
+    a_batch_with_very_many_near_matches_is_searched_in_parts,
+    many_older_matches_in_payloads_do_not_hide_a_newer_one_in_the_hops,
 );
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
@@ -266,7 +273,7 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
             .await
             .to_string(),
     );
-    db.insert(DeadLetter::outbox()).await;
+    db.insert(DeadLetter::outbox().with_tenant()).await;
     letters.sort();
 
     for condition in ["scope.t=zeta", "scope.tenantId=zeta", "t=zeta"] {
@@ -288,10 +295,7 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
     assert_eq!(list.stdout.matches("zeta").count(), 3, "{}", list.stdout);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_text_is_found_behind_many_rows_that_lack_it() {
-    let db = TestDatabase::new(Era::D).await;
+async fn a_text_is_found_behind_many_rows_that_lack_it(db: TestDatabase) {
     let oldest = db
         .insert(
             Row::outbox()
@@ -438,10 +442,7 @@ async fn insert_newer_rows(db: &TestDatabase, count: u32) {
     .await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_search_that_may_finish_finds_text_anywhere_in_a_large_table() {
-    let db = TestDatabase::new(Era::D).await;
+async fn a_search_that_may_finish_finds_text_anywhere_in_a_large_table(db: TestDatabase) {
     insert_newer_rows(&db, 3000).await;
     db.execute(
         r#"INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)
@@ -460,11 +461,8 @@ async fn a_search_that_may_finish_finds_text_anywhere_in_a_large_table() {
     assert_eq!(counts.sum::<u64>(), 4, "{rows:?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn payloads_are_searched_before_the_hops_use_up_the_time() {
+async fn payloads_are_searched_before_the_hops_use_up_the_time(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::D).await;
     insert_newer_rows(&db, 3000).await;
     let oldest = Row::outbox().id(Uuid::from_u128(1));
     let oldest = db.insert(oldest.body(order_body("SO-77"))).await;
@@ -482,10 +480,7 @@ async fn payloads_are_searched_before_the_hops_use_up_the_time() {
     screens.add(&run(&db, &["find", "SO-78"]).expect_status(0));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_batch_with_very_many_near_matches_is_searched_in_parts() {
-    let db = TestDatabase::new(Era::D).await;
+async fn a_batch_with_very_many_near_matches_is_searched_in_parts(db: TestDatabase) {
     let oldest = Row::outbox().id(Uuid::from_u128(1));
     let oldest = db.insert(oldest.body(order_body("needle"))).await;
 
@@ -498,10 +493,7 @@ async fn a_batch_with_very_many_near_matches_is_searched_in_parts() {
     assert_eq!(rows[0]["ids"], json!([oldest]));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn many_older_matches_in_payloads_do_not_hide_a_newer_one_in_the_hops() {
-    let db = TestDatabase::new(Era::D).await;
+async fn many_older_matches_in_payloads_do_not_hide_a_newer_one_in_the_hops(db: TestDatabase) {
     insert_newer_rows(&db, 3000).await;
     db.execute(
         r#"INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)

@@ -6,7 +6,6 @@ use uuid::Uuid;
 use crate::cross_cutting::work_rows::{
     first_item, item_codes, long_lived_instance, run_change, text,
 };
-use crate::on_every_era_and_e;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
@@ -15,6 +14,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 use crate::support::worker::Worker;
+use crate::{on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(
     quick:
@@ -38,6 +38,10 @@ on_every_era_and_e!(
     the_reason_is_that_of_the_row_unless_it_is_at_the_cap,
     without_a_generation_one_must_be_given,
 );
+on_eras!([A] without_dead_letters_nothing_is_promoted);
+on_eras!([B] a_shared_table_still_gives_the_services_own_generation);
+on_eras!([C] a_report_says_when_it_leaves_messages_of_the_operation_out);
+on_eras!([D] an_inbox_row_without_state_row_is_refused_by_name);
 
 const ERROR: &str = "System.TimeoutException: no answer\n   at Shop.Orders.Publisher.Send()";
 
@@ -507,10 +511,7 @@ async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_inbox_row_without_state_row_is_refused_by_name() {
-    let db = TestDatabase::new(Era::D).await;
+async fn an_inbox_row_without_state_row_is_refused_by_name(db: TestDatabase) {
     seed_generation(&db).await;
     let id = db.insert(Row::inbox().without_state()).await;
     let before = db.checksum_wh_tables().await;
@@ -527,10 +528,7 @@ async fn an_inbox_row_without_state_row_is_refused_by_name() {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn without_dead_letters_nothing_is_promoted() {
-    let db = TestDatabase::new(Era::A).await;
+async fn without_dead_letters_nothing_is_promoted(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
 
     let output = run_change(&db, 7, &["promote", &text(id)]);
@@ -538,10 +536,7 @@ async fn without_dead_letters_nothing_is_promoted() {
     output.assert_stderr_contains("wh_dead_letters");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_shared_table_still_gives_the_services_own_generation() {
-    let db = TestDatabase::new(Era::B).await;
+async fn a_shared_table_still_gives_the_services_own_generation(db: TestDatabase) {
     add_billing_service(&db).await;
 
     let own = text(db.insert(Row::live_instance()).await);
@@ -656,13 +651,10 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_report_says_when_it_leaves_messages_of_the_operation_out() {
+async fn a_report_says_when_it_leaves_messages_of_the_operation_out(db: TestDatabase) {
     const PROMOTE: &str = "promote --report --generation g --reason test --yes";
 
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     for count in [50, 51] {
         let mut promote = PROMOTE.to_owned();
         for _ in 0..count {

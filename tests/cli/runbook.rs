@@ -19,6 +19,18 @@ on_two_eras!(
     a_failed_step_ends_the_runbook_with_its_exit_code,
 );
 on_eras!([C, EPlus] the_example_replays_transient_failures_and_pages_once_for_the_rest);
+on_eras!([C]
+    a_read_only_runbook_needs_no_operator_schema,
+    a_runbook_runs_once_at_a_time,
+    a_step_that_times_out_ends_the_runbook,
+    killing_a_runbook_ends_its_step,
+    a_runbook_that_is_stopped_stops_its_step_and_records_the_result,
+    a_step_suggests_commands_for_the_database_of_its_runbook,
+    a_change_is_measured_by_its_messages,
+    no_password_appears_in_step_arguments,
+    an_invalid_runbook_runs_nothing,
+);
+on_eras!([D] a_dry_run_changes_nothing_however_a_step_is_written);
 
 const HOLD: &str = r#"
 reason = "quiet hours"
@@ -151,10 +163,7 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     screens.add(&refused);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_dry_run_changes_nothing_however_a_step_is_written() {
-    let db = TestDatabase::new(Era::D).await;
+async fn a_dry_run_changes_nothing_however_a_step_is_written(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox().reason(8)).await;
     let before = db.checksum_wh_tables().await;
     let runbooks = [
@@ -342,10 +351,7 @@ fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
     screens.add(&run(steps).expect_status(78));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_read_only_runbook_needs_no_operator_schema() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_read_only_runbook_needs_no_operator_schema(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let runbook = Runbook::new("[[step]]\nname = \"a\"\nrun = [\"overview\"]\n");
     runbook.run(&db, &[]).expect_status(0);
@@ -354,11 +360,8 @@ async fn a_read_only_runbook_needs_no_operator_schema() {
     changing.assert_stderr_contains("migrate run");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_runbook_runs_once_at_a_time() {
+async fn a_runbook_runs_once_at_a_time(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
 
     // The lock is keyed by the runbook's name. Here another session holds it.
     let slow = Runbook::new(
@@ -386,10 +389,7 @@ async fn a_runbook_runs_once_at_a_time() {
     first.wait().expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_step_that_times_out_ends_the_runbook() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_step_that_times_out_ends_the_runbook(db: TestDatabase) {
     let runbook = Runbook::new(
         "[[step]]\nname = \"slow\"\nrun = [\"dlq\", \"list\", \"--lock-timeout\", \"30s\"]\n\
          timeout = \"300ms\"\n\
@@ -437,10 +437,7 @@ async fn start_blocked(db: &TestDatabase, runbook: &Runbook) -> (Running, sqlx::
     (running, blocker)
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn killing_a_runbook_ends_its_step() {
-    let db = TestDatabase::new(Era::C).await;
+async fn killing_a_runbook_ends_its_step(db: TestDatabase) {
     let (running, _blocker) = start_blocked(&db, &Runbook::new(HOLD)).await;
     running.signal(nix::sys::signal::Signal::SIGKILL);
     running.wait();
@@ -455,10 +452,7 @@ async fn killing_a_runbook_ends_its_step() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_runbook_that_is_stopped_stops_its_step_and_records_the_result() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_runbook_that_is_stopped_stops_its_step_and_records_the_result(db: TestDatabase) {
     let runbook = Runbook::new(HOLD);
     let (running, mut blocker) = start_blocked(&db, &runbook).await;
     running.signal(nix::sys::signal::Signal::SIGTERM);
@@ -559,10 +553,7 @@ async fn a_runbook_that_is_stopped_waits_for_a_refund() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_step_suggests_commands_for_the_database_of_its_runbook() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_step_suggests_commands_for_the_database_of_its_runbook(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let runbook = Runbook::new(&format!(
         "reason = \"quiet hours\"\n[[step]]\nname = \"hold\"\nrun = [\"dlq\", \"hold\", \"{id}\"]\n\
@@ -576,10 +567,7 @@ async fn a_step_suggests_commands_for_the_database_of_its_runbook() {
     assert!(undo.unwrap().contains("--schema orders_svc"), "{output:#?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_change_is_measured_by_its_messages() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_change_is_measured_by_its_messages(db: TestDatabase) {
     insert_dead_letters(&db).await;
 
     let runbook = Runbook::new(HOLD);
@@ -589,10 +577,7 @@ async fn a_change_is_measured_by_its_messages() {
     assert!(hold.unwrap().contains("3 matched"), "{output:#?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn no_password_appears_in_step_arguments() {
-    let db = TestDatabase::new(Era::C).await;
+async fn no_password_appears_in_step_arguments(db: TestDatabase) {
     let runbook =
         Runbook::new("[[step]]\nname = \"who\"\nrun = [\"config\", \"show\", \"--origin\"]\n");
     let file = runbook.folder.path().join("nightly.toml");
@@ -610,11 +595,8 @@ async fn no_password_appears_in_step_arguments() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_invalid_runbook_runs_nothing() {
+async fn an_invalid_runbook_runs_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     insert_dead_letters(&db).await;
 
     let runbook = Runbook::new(&format!(

@@ -8,9 +8,10 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 use sqlx::{Executor, FromRow, PgConnection};
 
-use crate::on_every_era;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
+use crate::support::real_schema;
+use crate::{on_eras, on_every_era};
 
 on_every_era!(
     quick:
@@ -18,6 +19,7 @@ on_every_era!(
     a_fixture_has_the_triggers_of_its_era,
     a_fixture_has_the_functions_of_its_era,
 );
+on_eras!([E] quick: era_e_has_only_columns_of_e_plus);
 
 pub fn find_files(dir: &Path, kind: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
@@ -118,6 +120,10 @@ fn catalog_columns(table: &Value) -> BTreeSet<Column> {
 }
 
 async fn a_fixture_has_the_columns_of_its_era(db: TestDatabase) {
+    if real_schema::skip_stand_alone_test() {
+        return;
+    }
+
     let mut connection = db.connect().await;
     for (name, table) in catalog_tables(db.era()) {
         assert_eq!(
@@ -128,9 +134,7 @@ async fn a_fixture_has_the_columns_of_its_era(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-async fn era_e_has_only_columns_of_e_plus() {
-    let db = TestDatabase::new(Era::E).await;
+async fn era_e_has_only_columns_of_e_plus(db: TestDatabase) {
     let mut connection = db.connect().await;
     let typed = |columns: BTreeSet<Column>| -> BTreeSet<_> {
         columns
@@ -149,6 +153,10 @@ async fn era_e_has_only_columns_of_e_plus() {
 }
 
 async fn a_fixture_has_the_triggers_of_its_era(db: TestDatabase) {
+    if real_schema::skip_stand_alone_test() {
+        return;
+    }
+
     for (name, table) in catalog_tables(db.era()) {
         let triggers = table["triggers"].as_array().into_iter().flatten();
         let expected: BTreeSet<&str> = triggers.map(|trigger| trigger.as_str().unwrap()).collect();
@@ -207,6 +215,10 @@ async fn words_reachable_from_store(db: &TestDatabase) -> BTreeSet<String> {
 }
 
 async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
+    if real_schema::skip_stand_alone_test() {
+        return;
+    }
+
     let reached = words_reachable_from_store(&db).await;
     let mut connection = db.connect().await;
 

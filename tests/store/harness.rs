@@ -7,7 +7,6 @@ use sqlx::postgres::{PgConnectOptions, PgConnection};
 use sqlx::{Connection, Executor};
 use uuid::Uuid;
 
-use crate::on_every_era_and_e;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -15,6 +14,7 @@ use crate::support::pooler::Pooler;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::worker::{RowOutcome, Worker};
+use crate::{on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(
     quick:
@@ -24,6 +24,8 @@ on_every_era_and_e!(
     a_vanished_worker_keeps_its_leases,
     rows_are_inserted_and_databases_are_isolated,
 );
+on_eras!([A] quick: era_a_has_no_dead_letters);
+on_eras!([C] quick: another_role_has_no_rights);
 
 async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
     for table in WorkTable::ALL {
@@ -186,9 +188,7 @@ async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
     assert!(held);
 }
 
-#[tokio::test]
-async fn era_a_has_no_dead_letters() {
-    let db = TestDatabase::new(Era::A).await;
+async fn era_a_has_no_dead_letters(db: TestDatabase) {
     assert!(
         db.scalar::<bool>("SELECT to_regclass('wh_dead_letters') IS NULL")
             .await
@@ -224,9 +224,7 @@ async fn a_private_server_comes_back_with_its_rows() {
     );
 }
 
-#[tokio::test]
-async fn another_role_has_no_rights() {
-    let db = TestDatabase::new(Era::C).await;
+async fn another_role_has_no_rights(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let options = PgConnectOptions::from_str(&url).unwrap();
     let mut connection = PgConnection::connect_with(&options).await.unwrap();

@@ -341,6 +341,7 @@ fn source_key() -> String {
     let mut digest = Sha256::new_with_prefix(include_str!("template.rs"));
     // Another version of PostgreSQL is another server.
     digest.update(std::env::var("WHIZBANG_PG_BIN").unwrap_or_default());
+    digest.update(super::real_schema::script().unwrap_or_default());
     for file in super::template::source_files() {
         digest.update(file.to_string_lossy().as_bytes());
         digest.update(fs::read(&file).unwrap());

@@ -6,6 +6,7 @@ use std::thread;
 use whizbang::testing::whizbang_schema::SchemaShape;
 
 use super::database::TestDatabase;
+use super::real_schema;
 
 /// A version of the service's schema, defined by its capabilities (facts §0). A later era compares
 /// as greater.
@@ -98,9 +99,9 @@ pub fn two_eras(function: &str) -> [Era; 2] {
 }
 
 /// The eras on which only the full suite runs a test function of [`on_two_eras!`]. That is the
-/// second of the two, unless `WHIZBANG_EVERY_ERA` is set.
+/// second of the two, unless `WHIZBANG_EVERY_ERA` or `WHIZBANG_TEST_SCHEMA` is set.
 pub fn second_eras(function: &str) -> Vec<Era> {
-    if std::env::var_os("WHIZBANG_EVERY_ERA").is_some() {
+    if std::env::var_os("WHIZBANG_EVERY_ERA").is_some() || real_schema::dump_path().is_some() {
         other_eras(function, &COMMON_ERAS)
     } else {
         vec![two_eras(function)[1]]
@@ -118,8 +119,14 @@ pub type EraTest = fn(TestDatabase) -> Pin<Box<dyn Future<Output = ()>>>;
 pub fn run_on(eras: &[Era], module_path: &str, test: EraTest) {
     let (_, test_name) = module_path.split_once("::").unwrap();
 
+    let (included, skipped): (Vec<Era>, Vec<Era>) =
+        eras.iter().partition(|era| real_schema::includes(**era));
+    if included.is_empty() {
+        real_schema::report_skipped(format!("it runs on {skipped:?}"));
+    }
+
     let mut failed = Vec::new();
-    for &era in eras {
+    for era in included {
         let thread = thread::Builder::new().name(format!("{test_name}::era_{}", era.letter()));
         let run = || {
             let runtime = tokio::runtime::Builder::new_current_thread()

@@ -17,6 +17,7 @@ pub mod pause;
 pub mod picture;
 pub mod pooler;
 pub mod proxy;
+pub mod real_schema;
 pub mod redact;
 pub mod release;
 pub mod row;

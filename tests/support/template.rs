@@ -18,6 +18,7 @@ use super::cluster::Cluster;
 use super::database::SCHEMA;
 use super::era::Era;
 use super::operator::{self, OPERATOR};
+use super::real_schema;
 use super::release::Release;
 
 /// Makes every function need a grant, as in a hardened database.
@@ -39,7 +40,11 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
 
     let schema = ensure_built(cluster, maintenance, era.letter(), async |url| {
         let mut connection = connect(url).await;
-        create_era_schema(&mut connection, era).await;
+        match real_schema::script().filter(|_| era == real_schema::ERA) {
+            Some(dump) => create_real_schema(cluster, url, &mut connection, dump).await,
+            None => create_era_schema(&mut connection, era).await,
+        }
+        finish_schema(&mut connection).await;
         connection.close().await.unwrap();
     })
     .await;
@@ -197,7 +202,25 @@ async fn create_era_schema(connection: &mut PgConnection, era: Era) {
     if era.shape() < SchemaShape::Corrected {
         execute(connection, CORRECTIONS).await;
     }
+}
 
+async fn create_real_schema(
+    cluster: &Cluster,
+    url: &str,
+    connection: &mut PgConnection,
+    dump: &str,
+) {
+    if !run_dump(cluster, url, dump) {
+        real_schema::reject("psql could not restore it");
+    }
+
+    execute(connection, &format!("SET search_path = {SCHEMA}")).await;
+    let seed = repo_path("tests/fixtures/real_schema_seed.sql");
+    execute_file(connection, &seed).await;
+}
+
+/// Adds the operator's schema, and the rows that every test expects.
+async fn finish_schema(connection: &mut PgConnection) {
     migrate::apply(connection).await.unwrap();
 
     // The default message type is an event that another service's projection follows.
@@ -225,10 +248,23 @@ fn restore(cluster: &Cluster, url: &str, release: Release) {
         .read_to_string(&mut script)
         .unwrap();
 
-    // Older versions of psql don't know `\restrict` and `\unrestrict`, which only guard against
-    // untrusted dumps. Compression doesn't affect the tests, and some servers are built without
-    // lz4.
-    let unportable = ["\\restrict ", "\\unrestrict ", "SET COMPRESSION lz4"];
+    assert!(
+        run_dump(cluster, url, &script),
+        "the record of {release:?} cannot be restored"
+    );
+}
+
+/// Runs the output of `pg_dump`, and returns whether it succeeded.
+fn run_dump(cluster: &Cluster, url: &str, script: &str) -> bool {
+    // Older versions don't know `\restrict` and `\unrestrict`, which only guard against untrusted
+    // dumps, or `transaction_timeout`. Compression doesn't affect the tests, and some servers are
+    // built without lz4.
+    let unportable = [
+        "\\restrict ",
+        "\\unrestrict ",
+        "SET transaction_timeout = 0;",
+        "SET COMPRESSION lz4",
+    ];
     let lines = script
         .split_inclusive('\n')
         .filter(|line| !unportable.iter().any(|word| line.contains(word)));
@@ -241,15 +277,9 @@ fn restore(cluster: &Cluster, url: &str, release: Release) {
         .spawn()
         .unwrap();
 
-    psql.stdin
-        .take()
-        .unwrap()
-        .write_all(script.as_bytes())
-        .unwrap();
-    assert!(
-        psql.wait().unwrap().success(),
-        "the record of {release:?} cannot be restored"
-    );
+    // psql stops reading at its first error, which it prints.
+    let written = psql.stdin.take().unwrap().write_all(script.as_bytes());
+    psql.wait().unwrap().success() && written.is_ok()
 }
 
 /// All files that a template of an era depends on.

@@ -239,7 +239,7 @@ impl Terminal {
     }
 
     /// Waits until the program reads single keys. A prompt does that only after it has been
-    /// written, and until then Ctrl-C is a signal rather than a key.
+    /// written, and until then Ctrl-C is a signal rather than a key, and an answer is shown twice.
     #[track_caller]
     pub fn wait_for_raw_mode(&self) {
         let deadline = Instant::now() + WAIT_TIMEOUT;

@@ -3,12 +3,13 @@
 use serde_json::Value;
 
 use super::{audit, record_operations, verify_audit};
+use crate::on_eras;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 
-#[tokio::test]
-async fn the_export_holds_every_record_as_it_was_hashed() {
-    let db = TestDatabase::new(Era::C).await;
+on_eras!([C] the_record_of_a_long_chain_is_read_in_pages);
+on_eras!([C] quick: the_export_holds_every_record_as_it_was_hashed);
+
+async fn the_export_holds_every_record_as_it_was_hashed(db: TestDatabase) {
     let operations = record_operations(&db, 3).await;
 
     let lines = audit(&db, &["export"]).expect_status(0).stdout;
@@ -46,10 +47,7 @@ async fn the_export_holds_every_record_as_it_was_hashed() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn the_record_of_a_long_chain_is_read_in_pages() {
-    let db = TestDatabase::new(Era::C).await;
+async fn the_record_of_a_long_chain_is_read_in_pages(db: TestDatabase) {
     db.execute(
         "DO $$ DECLARE v_id uuid; BEGIN FOR n IN 1..350 LOOP
              INSERT INTO whizbang_operator.operations

@@ -4,17 +4,17 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{audit, change_dead_letter};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(
     operations_are_listed_newest_first_by_every_filter,
     a_list_shows_what_was_undone
 );
+on_eras!([C] a_record_cannot_control_the_terminal);
 
 fn list_ids(db: &TestDatabase, args: &[&str]) -> Vec<String> {
     let output = audit(db, &[&["list", "-o", "ids"], args].concat()).expect_status(0);
@@ -155,10 +155,7 @@ async fn a_list_shows_what_was_undone(db: TestDatabase) {
     assert_eq!((items("done"), items("skipped")), (1, 0));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_record_cannot_control_the_terminal() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_record_cannot_control_the_terminal(db: TestDatabase) {
     db.execute(
         r"WITH o AS (
             INSERT INTO whizbang_operator.operations

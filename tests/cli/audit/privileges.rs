@@ -3,13 +3,14 @@
 use uuid::Uuid;
 
 use super::{audit, record_operations, verify_audit};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
+use crate::{on_eras, on_every_era};
 
 on_every_era!(a_role_that_may_not_see_the_record_can_still_read);
+on_eras!([C] an_operator_can_append_only_own_records_to_the_real_chain);
+on_eras!([C] quick: even_the_owner_cannot_change_the_record);
 
 const OPERATOR_SCHEMA: &str = concat!(
     include_str!("../../../migrations/operator/0001_operations.sql"),
@@ -21,9 +22,7 @@ const OPERATOR_SCHEMA: &str = concat!(
     include_str!("../../../migrations/operator/0008_approvals.sql"),
 );
 
-#[tokio::test]
-async fn even_the_owner_cannot_change_the_record() {
-    let db = TestDatabase::new(Era::C).await;
+async fn even_the_owner_cannot_change_the_record(db: TestDatabase) {
     record_operations(&db, 1).await;
 
     for sql in [
@@ -51,10 +50,7 @@ async fn even_the_owner_cannot_change_the_record() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_operator_can_append_only_own_records_to_the_real_chain() {
-    let db = TestDatabase::new(Era::C).await;
+async fn an_operator_can_append_only_own_records_to_the_real_chain(db: TestDatabase) {
     record_operations(&db, 1).await;
     let (role, url) = db.create_role().await;
     db.execute(&format!(

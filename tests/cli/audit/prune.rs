@@ -3,13 +3,13 @@
 use serde_json::Value;
 
 use crate::migrate::psql;
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(quick: a_prune_removes_only_old_row_images);
 on_two_eras!(
@@ -17,6 +17,12 @@ on_two_eras!(
     a_dry_run_reports_and_changes_nothing,
     commands_report_that_an_operation_was_pruned,
     many_chunks_are_pruned_and_verified,
+);
+on_eras!([C]
+    images_that_an_open_undo_needs_are_kept,
+    the_configuration_says_how_long_images_stay,
+    after_a_prune_only_the_broken_record_is_named,
+    only_a_prune_may_remove_images,
 );
 
 fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
@@ -222,11 +228,8 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     verify(&db, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn images_that_an_open_undo_needs_are_kept() {
+async fn images_that_an_open_undo_needs_are_kept(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let parked = park_and_delete(&db).await;
     backdate_operations(&db).await;
 
@@ -268,10 +271,7 @@ async fn a_dry_run_reports_and_changes_nothing(db: TestDatabase) {
     assert_eq!(count_images(&db).await, before);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn the_configuration_says_how_long_images_stay() {
-    let db = TestDatabase::new(Era::C).await;
+async fn the_configuration_says_how_long_images_stay(db: TestDatabase) {
     park_and_delete(&db).await;
     backdate_operations(&db).await;
 
@@ -443,10 +443,7 @@ async fn a_prune_hides_no_change() {
     assert_eq!(verify(&db, 1)["data"][0]["operation_id"], parked);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn after_a_prune_only_the_broken_record_is_named() {
-    let db = TestDatabase::new(Era::C).await;
+async fn after_a_prune_only_the_broken_record_is_named(db: TestDatabase) {
     park_and_delete(&db).await;
     backdate_operations(&db).await;
 
@@ -464,10 +461,7 @@ async fn after_a_prune_only_the_broken_record_is_named() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn only_a_prune_may_remove_images() {
-    let db = TestDatabase::new(Era::C).await;
+async fn only_a_prune_may_remove_images(db: TestDatabase) {
     let parked = park_and_delete(&db).await;
     let refused = |sql: &str, error: &str| {
         let output = psql(&db, sql);

@@ -11,11 +11,12 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::{on_every_era, on_two_eras};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_two_eras!(quick: an_operation_shows_what_it_changed);
 on_two_eras!(bodies_are_shown_only_with_raw);
 on_every_era!(every_column_that_changed_is_shown_and_no_other);
+on_eras!([C] changed_columns_are_redacted_by_the_configured_keys);
 
 async fn an_operation_shows_what_it_changed(db: TestDatabase) {
     let message = Uuid::now_v7();
@@ -150,10 +151,7 @@ async fn bodies_are_shown_only_with_raw(db: TestDatabase) {
     assert!(raw.contains("the-body") && raw.contains("s3cret"), "{raw}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn changed_columns_are_redacted_by_the_configured_keys() {
-    let db = TestDatabase::new(Era::C).await;
+async fn changed_columns_are_redacted_by_the_configured_keys(db: TestDatabase) {
     let id = db
         .insert(Row::outbox().column("scheduled_for", "2077-01-01T12:00:00Z"))
         .await;

@@ -3,13 +3,14 @@
 use serde_json::{Value, json};
 
 use super::{change_dead_letter, record_operations, verify_audit};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(quick: an_untouched_audit_verifies);
+on_eras!([C] a_long_verification_shows_its_progress);
 
 async fn an_untouched_audit_verifies(db: TestDatabase) {
     assert_eq!(verify_audit(&db)["records"], 0);
@@ -164,10 +165,7 @@ async fn a_lost_head_is_named() {
     assert_tampering_is_found("DELETE FROM audit_head", Value::Null, "head").await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_long_verification_shows_its_progress() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_long_verification_shows_its_progress(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await.to_string();
     Whizbang::new(&db)
         .args(["park", &id, "--reason", "test", "--yes"])

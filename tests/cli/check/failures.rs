@@ -2,19 +2,22 @@
 
 use super::plugin_output::parse_plugin_output;
 use super::{make_healthy, run_check};
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_every_era};
 
 on_every_era!(a_check_whose_query_fails_is_unknown_and_the_others_still_run);
+on_eras!([C]
+    a_check_that_fails_on_a_busy_server_stops_no_other,
+    a_statement_that_takes_too_long_is_unknown,
+    check_answers_in_time_when_the_server_hangs,
+);
+on_eras!([C] quick: any_failure_gives_the_unknown_state);
 
-#[tokio::test]
-async fn any_failure_gives_the_unknown_state() {
-    let db = TestDatabase::new(Era::C).await;
+async fn any_failure_gives_the_unknown_state(db: TestDatabase) {
     let whizbang = || Whizbang::new(&db).args(["check"]);
 
     for args in [
@@ -124,10 +127,7 @@ async fn a_check_whose_query_fails_is_unknown_and_the_others_still_run(db: TestD
     assert_eq!(answer.ok_count(), 8, "{answer:#?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_check_that_fails_on_a_busy_server_stops_no_other() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_check_that_fails_on_a_busy_server_stops_no_other(db: TestDatabase) {
     make_healthy(&db).await;
     db.execute("ALTER TABLE wh_dead_letters RENAME COLUMN recovered_at TO was_recovered_at")
         .await;
@@ -144,10 +144,7 @@ async fn a_check_that_fails_on_a_busy_server_stops_no_other() {
     assert_eq!(answer.ok_count(), 11, "{answer:#?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_statement_that_takes_too_long_is_unknown() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_statement_that_takes_too_long_is_unknown(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
 
     // Reading a dead letter takes a second.
@@ -185,10 +182,7 @@ async fn a_statement_that_takes_too_long_is_unknown() {
 }
 
 /// The server hangs either immediately or after two round trips.
-#[tokio::test]
-#[ignore = "full suite"]
-async fn check_answers_in_time_when_the_server_hangs() {
-    let db = TestDatabase::new(Era::C).await;
+async fn check_answers_in_time_when_the_server_hangs(db: TestDatabase) {
     for (unreachable, status) in [(&[][..], 3), (&["--unreachable", "critical"], 2)] {
         for round_trips in [0, 2] {
             let proxy = Proxy::new(&db);

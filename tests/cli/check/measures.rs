@@ -11,13 +11,14 @@ use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_two_eras!(
     each_check_counts_its_rows_and_suggests_a_working_command,
     a_check_runs_only_the_queries_it_declared,
 );
 on_every_era!(parked_rows_past_their_time_are_found);
+on_eras!([C] open_findings_count_by_severity);
 
 /// Inserts instances, dead letters and work rows for the checks to count.
 async fn insert_incident(db: &TestDatabase) {
@@ -160,11 +161,8 @@ fn resolve_all_findings(db: &TestDatabase) {
         .expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn open_findings_count_by_severity() {
+async fn open_findings_count_by_severity(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let run = |config: &str, args: &[&str]| Whizbang::new(&db).config(config).args(args).run();
     let check = |config: &str| parse_plugin_output(&run(config, &["check", "invariants"]));
     let warning = invariant_config("warning");

@@ -1,19 +1,20 @@
 //! The states of `check`, their exit codes, and how they combine.
 
 use super::{json_report, make_healthy, run_check};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::{SCHEMA, TestDatabase};
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(
     quick:
     each_state_has_its_exit_code,
     every_check_is_ok_on_a_healthy_service,
 );
+on_eras!([A] critical_outranks_unknown_which_outranks_warning);
+on_eras!([C] several_services_share_one_result);
 
 async fn each_state_has_its_exit_code(db: TestDatabase) {
     for _ in 0..3 {
@@ -65,11 +66,8 @@ async fn every_check_is_ok_on_a_healthy_service(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn critical_outranks_unknown_which_outranks_warning() {
+async fn critical_outranks_unknown_which_outranks_warning(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::A).await;
     db.insert(Row::live_instance()).await;
     db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m"))
         .await;
@@ -90,10 +88,7 @@ async fn critical_outranks_unknown_which_outranks_warning() {
     screens.add_part(&worst.output, "status line", &worst.status_line);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn several_services_share_one_result() {
-    let db = TestDatabase::new(Era::C).await;
+async fn several_services_share_one_result(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m"))
         .await;

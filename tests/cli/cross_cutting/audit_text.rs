@@ -1,16 +1,18 @@
 //! Free text for the audit log has a maximum length.
 
+use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::screens::Screens;
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn text_over_the_limit_is_a_usage_error() {
+on_eras!([C]
+    text_over_the_limit_is_a_usage_error,
+    a_plan_with_a_longer_reason_from_an_earlier_version_can_be_applied,
+);
+
+async fn text_over_the_limit_is_a_usage_error(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
 
     // The text is the last argument.
@@ -49,10 +51,7 @@ async fn text_over_the_limit_is_a_usage_error() {
         .expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_plan_with_a_longer_reason_from_an_earlier_version_can_be_applied() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_plan_with_a_longer_reason_from_an_earlier_version_can_be_applied(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let planned = Whizbang::new(&db)
         .args(["dlq", "hold", "--all", "--plan-only"])

@@ -9,6 +9,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::real_schema;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::{on_every_era, on_two_eras};
@@ -319,6 +320,11 @@ fn assert_dry_run_predicts(
 }
 
 async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
+    // The snapshot lists the privileges that the stand-alone schema's functions need.
+    if real_schema::skip_stand_alone_test() {
+        return;
+    }
+
     let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
     let row = insert_waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();

@@ -5,18 +5,19 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(
     lists_and_changes_leave_out_the_same_dead_letters,
     work_rows_are_excluded_by_type_projection_and_tenant,
 );
+on_eras!([D] an_excluded_dead_letter_still_blocks_the_rest_of_its_stream);
 
 const PAYMENT: &str = "Shop.CapturePayment, Shop, Version=1.0.0.0";
 const PARCEL: &str = "Shop.ParcelSent, Shop, Version=1.0.0.0";
@@ -126,10 +127,7 @@ async fn a_mistyped_exclusion_is_reported_and_selects_nothing_by_itself() {
     screens.add(&with_all.expect_status(0));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_excluded_dead_letter_still_blocks_the_rest_of_its_stream() {
-    let db = TestDatabase::new(Era::D).await;
+async fn an_excluded_dead_letter_still_blocks_the_rest_of_its_stream(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for message_type in [PAYMENT, PARCEL] {
         let letter = DeadLetter::outbox().message_type(message_type);

@@ -36,6 +36,7 @@ on_two_eras!(
 );
 // This test is slow, so it runs on only two eras.
 on_eras!([C, EPlus] a_server_that_goes_away_at_any_moment_leaves_all_or_nothing);
+on_eras!([C] a_wrong_password_is_reported_but_not_shown);
 
 fn command_for_url(url: &str) -> Whizbang {
     Whizbang::without_database().env("WHIZBANG_DATABASE_URL", url)
@@ -142,11 +143,8 @@ fn an_unreachable_server_is_reported() {
     add_error(&mut screens, &output, 8);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_wrong_password_is_reported_but_not_shown() {
+async fn a_wrong_password_is_reported_but_not_shown(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let mut url = url::Url::parse(&db.tcp_url()).unwrap();
     url.set_password(Some("wrong-horse")).unwrap();
 

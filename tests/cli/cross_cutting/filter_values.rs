@@ -4,11 +4,17 @@ use chrono::{Datelike, Timelike, Utc};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+
+on_eras!([C]
+    an_empty_error_text_is_refused_beside_another_filter,
+    a_type_pattern_matches_the_last_part_of_a_name,
+);
 
 #[tokio::test]
 #[ignore = "full suite"]
@@ -42,10 +48,7 @@ async fn a_time_that_a_clock_change_skips_is_refused() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_empty_error_text_is_refused_beside_another_filter() {
-    let db = TestDatabase::new(Era::C).await;
+async fn an_empty_error_text_is_refused_beside_another_filter(db: TestDatabase) {
     db.insert(DeadLetter::outbox_without_stream()).await;
     let before = db.checksum_wh_tables().await;
 
@@ -72,10 +75,7 @@ async fn an_empty_error_text_is_refused_beside_another_filter() {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_type_pattern_matches_the_last_part_of_a_name() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_type_pattern_matches_the_last_part_of_a_name(db: TestDatabase) {
     for name in [
         "Shop.Access.AccessGranted, Shop.Contracts",
         "Shop.Access+RoleGranted, Shop.Contracts",

@@ -192,6 +192,7 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
             .message_type("Lost.Placed")
             .stream(stream)
             .at("-2h")
+            .with_tenant()
             .without_state()
     };
 
@@ -209,7 +210,7 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
         (&["--newer-than", "1h"], 1),
         (&["--stream", &stream], 2),
         (&["--handler", "OrderPlaced*"], 3),
-        (&["--where", "scope.t=acme"], 3),
+        (&["--where", "scope.t=acme"], 2),
         (&["--never-attempted"], 3),
         (&["--attempts", "<=3"], 3),
         (&["--attempts", ">0"], 0),

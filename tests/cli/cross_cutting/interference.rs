@@ -2,12 +2,21 @@
 
 use uuid::Uuid;
 
+use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+
+on_eras!([C]
+    applying_a_plan_previews_its_items_and_skips_those_that_change,
+    the_chunks_that_a_colleague_committed_before_the_preview_do_not_count,
+    a_stored_plan_skips_only_what_a_colleague_has_set_aside,
+    another_role_is_a_colleague_even_under_the_planners_name,
+);
+on_eras!([C] quick: a_hold_during_the_prompt_stops_a_replay_by_id);
 
 fn command(db: &TestDatabase, actor: &str, line: &str) -> Whizbang {
     Whizbang::new(db)
@@ -48,10 +57,8 @@ async fn count_changes(db: &TestDatabase, id: Uuid) -> i64 {
     .await
 }
 
-#[tokio::test]
-async fn a_hold_during_the_prompt_stops_a_replay_by_id() {
+async fn a_hold_during_the_prompt_stops_a_replay_by_id(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let id = insert_letter(&db).await;
     let replay = format!("replay {id}");
 
@@ -110,11 +117,8 @@ async fn a_row_that_is_parked_during_the_prompt_stays_parked() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn applying_a_plan_previews_its_items_and_skips_those_that_change() {
+async fn applying_a_plan_previews_its_items_and_skips_those_that_change(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let changed = insert_letter(&db).await;
     let other = insert_letter(&db).await;
     let plan = command(&db, "maria", "dlq give-up --all --plan-only -o json");
@@ -130,10 +134,7 @@ async fn applying_a_plan_previews_its_items_and_skips_those_that_change() {
     assert_eq!(count_changes(&db, other).await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn the_chunks_that_a_colleague_committed_before_the_preview_do_not_count() {
-    let db = TestDatabase::new(Era::C).await;
+async fn the_chunks_that_a_colleague_committed_before_the_preview_do_not_count(db: TestDatabase) {
     insert_letter(&db).await;
     insert_letter(&db).await;
 
@@ -176,10 +177,7 @@ async fn store_plan(db: &TestDatabase, change: &str) -> Whizbang {
     command(db, "maria", &format!("operation apply {operation} --yes"))
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_stored_plan_skips_only_what_a_colleague_has_set_aside() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_stored_plan_skips_only_what_a_colleague_has_set_aside(db: TestDatabase) {
     let held = insert_letter(&db).await;
     let released = insert_letter(&db).await;
     let held_again = insert_letter(&db).await;
@@ -209,10 +207,7 @@ async fn a_stored_plan_skips_only_what_a_colleague_has_set_aside() {
     assert_eq!(db.scalar::<Vec<Uuid>>(open_sql).await, expected);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn another_role_is_a_colleague_even_under_the_planners_name() {
-    let db = TestDatabase::new(Era::C).await;
+async fn another_role_is_a_colleague_even_under_the_planners_name(db: TestDatabase) {
     let id = insert_letter(&db).await;
     let apply = store_plan(&db, &format!("replay {id}")).await;
 

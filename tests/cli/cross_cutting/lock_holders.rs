@@ -4,12 +4,19 @@ use serde_json::Value;
 use sqlx::{Connection, Executor, PgConnection};
 
 use super::failures::hold_lock;
+use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::release::Release;
 use crate::support::screens::Screens;
+
+on_eras!([C]
+    a_reader_that_holds_the_audit_chain_is_named,
+    a_session_that_only_waits_for_the_chain_is_not_named,
+    only_the_holder_of_this_operations_lock_is_named,
+    doctor_reports_only_the_advisory_locks_that_are_ours,
+);
 
 const RECORD_LOOK: &str = "
     BEGIN;
@@ -41,11 +48,8 @@ async fn assert_names(output: &Output, session: &mut PgConnection) {
     output.assert_stderr_contains(&format!("pg_terminate_backend({pid})"));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_reader_that_holds_the_audit_chain_is_named() {
+async fn a_reader_that_holds_the_audit_chain_is_named(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     assert_eq!(lock_findings(&db)[0]["status"], "ok");
 
@@ -82,12 +86,9 @@ async fn a_reader_that_holds_the_audit_chain_is_named() {
         .expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_session_that_only_waits_for_the_chain_is_not_named() {
+async fn a_session_that_only_waits_for_the_chain_is_not_named(db: TestDatabase) {
     const LOCK_CHAIN: &str = "SELECT FROM whizbang_operator.audit_head FOR UPDATE";
 
-    let db = TestDatabase::new(Era::C).await;
     let mut holder = hold_lock(&db, LOCK_CHAIN).await;
     let mut waiter = db.connect().await;
     let waiting = tokio::spawn(async move { waiter.execute(LOCK_CHAIN).await.map(drop) });
@@ -109,10 +110,7 @@ async fn a_session_that_only_waits_for_the_chain_is_not_named() {
     waiting.await.unwrap().unwrap();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn only_the_holder_of_this_operations_lock_is_named() {
-    let db = TestDatabase::new(Era::C).await;
+async fn only_the_holder_of_this_operations_lock_is_named(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let planned = Whizbang::new(&db)
         .args(["dlq", "hold", "--all", "--plan-only"])
@@ -155,10 +153,7 @@ async fn a_migration_names_the_session_that_blocks_it() {
     assert_names(&migrate.run().expect_status(6), &mut holder).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn doctor_reports_only_the_advisory_locks_that_are_ours() {
-    let db = TestDatabase::new(Era::C).await;
+async fn doctor_reports_only_the_advisory_locks_that_are_ours(db: TestDatabase) {
     let keys = [
         ("hashtext('whizbang_operator migrations')", "warning"),
         ("hashtext('whizbang-cli findings'), 1", "warning"),

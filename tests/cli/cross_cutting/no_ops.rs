@@ -2,17 +2,21 @@
 
 use serde_json::{Value, json};
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(
     dead_letters_that_were_given_up_do_not_stop_a_recurring_replay,
     every_change_by_filter_succeeds_a_second_time,
+);
+on_eras!([C]
+    rows_that_a_flag_or_a_status_includes_still_count,
+    give_up_ignores_what_the_service_gave_up_unless_the_status_asks_for_it,
+    a_row_that_is_parked_until_a_time_is_still_unparked,
 );
 
 fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
@@ -72,10 +76,7 @@ async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: Test
     run_change(&db, &["replay", "--all", "--expect", "2"]).expect_status(6);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn rows_that_a_flag_or_a_status_includes_still_count() {
-    let db = TestDatabase::new(Era::C).await;
+async fn rows_that_a_flag_or_a_status_includes_still_count(db: TestDatabase) {
     give_up_120(&db).await;
 
     run_change(&db, &["replay", "--all", "--override-disposition"]).expect_status(2);
@@ -89,10 +90,7 @@ async fn rows_that_a_flag_or_a_status_includes_still_count() {
     Screens::new().add(&ignored.expect_status(0));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn give_up_ignores_what_the_service_gave_up_unless_the_status_asks_for_it() {
-    let db = TestDatabase::new(Era::C).await;
+async fn give_up_ignores_what_the_service_gave_up_unless_the_status_asks_for_it(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     db.insert(DeadLetter::outbox().status(4)).await;
 
@@ -139,10 +137,7 @@ async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_row_that_is_parked_until_a_time_is_still_unparked() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_row_that_is_parked_until_a_time_is_still_unparked(db: TestDatabase) {
     let parked = db.insert(Row::outbox()).await;
     db.insert(Row::outbox().failed("boom").scheduled_in("1h"))
         .await;

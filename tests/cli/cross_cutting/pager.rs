@@ -3,11 +3,11 @@
 use std::io::Read;
 use std::process::{Command, Stdio};
 
-use crate::on_every_era;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
+use crate::{on_eras, on_every_era};
 
 on_every_era!(a_paused_pager_holds_neither_snapshot_nor_lock);
+on_eras!([C] a_closed_pipe_does_not_fail_a_list);
 
 async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
     let schema = db.era().dead_letter_schema();
@@ -58,10 +58,7 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
     assert_eq!(rest.lines().count(), 2000);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_closed_pipe_does_not_fail_a_list() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_closed_pipe_does_not_fail_a_list(db: TestDatabase) {
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, status, attempts,
            error)

@@ -4,14 +4,15 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
+// Newer services ignore an owner that isn't live.
+on_eras!([B, C, D] work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue);
 on_two_eras!(
-    work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue,
     the_lack_of_a_live_instance_is_named_as_the_cause,
     a_lease_of_an_instance_that_stopped_is_no_finding_at_once,
 );

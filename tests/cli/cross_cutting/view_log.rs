@@ -4,14 +4,19 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(whatever_shows_a_body_in_production_leaves_a_record);
+on_eras!([C]
+    the_record_has_no_value_of_a_key_that_the_configuration_redacts,
+    an_export_is_recorded_by_its_filter_and_its_number,
+    a_look_that_cannot_be_recorded_proceeds_with_a_warning,
+);
+on_eras!([C] quick: the_policy_says_where_looks_are_recorded);
 
 /// The program with a profile for `environment`.
 fn command_in_environment(
@@ -167,10 +172,7 @@ fn assert_view_is_not_a_change(
     screens.add_part(&shown, "what was seen", line.unwrap());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts() {
-    let db = TestDatabase::new(Era::C).await;
+async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts(db: TestDatabase) {
     db.insert(DeadLetter::outbox().metadata(json!({"iban": "DE89370400"})))
         .await;
 
@@ -199,11 +201,8 @@ async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_export_is_recorded_by_its_filter_and_its_number() {
+async fn an_export_is_recorded_by_its_filter_and_its_number(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     insert_dead_letter(&db).await;
     insert_dead_letter(&db).await;
 
@@ -226,10 +225,8 @@ async fn an_export_is_recorded_by_its_filter_and_its_number() {
     screens.add(&listed);
 }
 
-#[tokio::test]
-async fn the_policy_says_where_looks_are_recorded() {
+async fn the_policy_says_where_looks_are_recorded(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let (message, _) = insert_dead_letter(&db).await;
     let look = |environment: &str| {
         let shown = command_in_environment(
@@ -264,11 +261,8 @@ async fn the_policy_says_where_looks_are_recorded() {
     assert_eq!(look("staging"), 3);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
+async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let (message, _) = insert_dead_letter(&db).await;
     let look = |environment: &str, url: &str| -> Output {
         let shown = command_in_environment(

@@ -7,7 +7,6 @@ use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
@@ -17,6 +16,7 @@ on_eras!(
     releasing_a_cohort_is_recorded_and_can_be_undone,
 );
 on_eras!([D, E, EPlus] one_refused_member_keeps_the_whole_cohort_held);
+on_eras!([C] a_service_without_campaigns_says_when_they_were_introduced);
 
 const ERROR: &str = "f25ebf75bc17019f";
 
@@ -155,11 +155,8 @@ async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_service_without_campaigns_says_when_they_were_introduced() {
+async fn a_service_without_campaigns_says_when_they_were_introduced(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
 
     let shown = run(&db, &["dlq", "campaigns"]).expect_status(0);
     screens.add(&shown);

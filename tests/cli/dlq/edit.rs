@@ -379,7 +379,7 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
         .insert(DeadLetter::outbox().body(json!({"sku": "A-1"})))
         .await;
     let null = edit_from_stdin(&db, bare, "null", &[OUT_OF_ORDER, "--allow-lossy"]);
-    if db.era() >= Era::E {
+    if db.era() == Era::E {
         // The service's function treats a JSON null body as missing.
         assert_eq!(
             null.expect_status(6).json()["data"][0]["code"],

@@ -9,7 +9,6 @@ use uuid::Uuid;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 use crate::{on_eras, on_two_eras};
@@ -28,6 +27,7 @@ on_two_eras!(
 );
 // This test is slow, so it runs on only two eras.
 on_eras!([C, EPlus] an_export_takes_as_many_pages_as_it_needs);
+on_eras!([D] an_export_of_a_large_group_has_every_member);
 
 fn export(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["dlq", "export"]).args(args).run()
@@ -305,10 +305,7 @@ async fn an_export_needs_one_service_and_a_lossless_format(db: TestDatabase) {
     export(&db, &["--schema", "orders_svc"]).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_export_of_a_large_group_has_every_member() {
-    let db = TestDatabase::new(Era::D).await;
+async fn an_export_of_a_large_group_has_every_member(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     db.execute(
         "ALTER TABLE wh_dead_letters DISABLE TRIGGER USER;

@@ -10,7 +10,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
-use crate::{on_every_era, on_two_eras};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_two_eras!(quick: a_group_has_its_count_its_streams_and_its_times);
 on_two_eras!(
@@ -22,6 +22,7 @@ on_two_eras!(
     the_largest_groups_come_first_and_the_rest_is_counted,
 );
 on_every_era!(groups_of_several_services_stay_apart);
+on_eras!([D] errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole);
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
@@ -438,10 +439,7 @@ async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
     Screens::new().add(&Whizbang::new(&db).args(["dlq", "groups"]).run());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole() {
-    let db = TestDatabase::new(Era::D).await;
+async fn errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     db.execute(
         r"ALTER TABLE wh_dead_letters SET (autovacuum_enabled = false), DISABLE TRIGGER USER;

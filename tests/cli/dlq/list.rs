@@ -31,6 +31,7 @@ on_every_era!(
 );
 // This test is slow, so it runs on only two eras.
 on_eras!([C, EPlus] list_and_show_survive_odd_rows);
+on_eras!([C] quick: no_format_lets_an_error_control_the_terminal);
 
 fn dlq_list(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["dlq", "list"]).args(args).run()
@@ -540,9 +541,7 @@ async fn a_table_shows_the_first_line_of_an_error_escaped(db: TestDatabase) {
     assert_eq!(table, "ERROR\nboom \\u{1b}[31m\n");
 }
 
-#[tokio::test]
-async fn no_format_lets_an_error_control_the_terminal() {
-    let db = TestDatabase::new(Era::C).await;
+async fn no_format_lets_an_error_control_the_terminal(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("boom \u{9b}2J\u{1b}[31m\u{202e}\r!"))
         .await;
 

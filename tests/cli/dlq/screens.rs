@@ -27,6 +27,7 @@ impl Incident {
         let db = TestDatabase::new(Era::EPlus).await;
         let letter = |error, reason, age| {
             DeadLetter::outbox_in_era_e()
+                .with_tenant()
                 .stream(Uuid::nil())
                 .error(error)
                 .reason(reason)

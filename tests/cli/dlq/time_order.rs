@@ -4,16 +4,20 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(
     a_new_dead_letter_comes_before_old_ones_with_random_ids,
     the_newest_dead_letter_of_a_message_is_shown_first,
 );
+on_eras!([C]
+    a_new_match_beyond_the_first_page_is_reported,
+    a_truncated_list_of_ids_warns_even_when_quiet,
+);
+on_eras!([C] quick: a_released_cursor_continues_the_list_that_it_came_from);
 
 /// Inserts old dead letters whose ids sort after every UUIDv7 and grow with age. Returns the ids,
 /// newest first.
@@ -56,10 +60,7 @@ fn fetch_all_pages(db: &TestDatabase, flags: &[&str], mut cursor: Option<String>
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_new_match_beyond_the_first_page_is_reported() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_new_match_beyond_the_first_page_is_reported(db: TestDatabase) {
     let old = db.insert(DeadLetter::outbox().at("-2days")).await;
     db.insert(DeadLetter::outbox().status(2)).await;
 
@@ -102,9 +103,7 @@ async fn a_new_dead_letter_comes_before_old_ones_with_random_ids(db: TestDatabas
     );
 }
 
-#[tokio::test]
-async fn a_released_cursor_continues_the_list_that_it_came_from() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_released_cursor_continues_the_list_that_it_came_from(db: TestDatabase) {
     let old = insert_old_dead_letters(&db, 5).await;
     let new = db.insert(DeadLetter::outbox()).await;
 
@@ -141,10 +140,7 @@ async fn the_newest_dead_letter_of_a_message_is_shown_first(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_truncated_list_of_ids_warns_even_when_quiet() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_truncated_list_of_ids_warns_even_when_quiet(db: TestDatabase) {
     insert_old_dead_letters(&db, 3).await;
     let list = |limit| {
         Whizbang::new(&db)

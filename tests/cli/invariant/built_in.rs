@@ -8,7 +8,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
-use crate::{on_every_era, on_two_eras};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_two_eras!(quick: a_healthy_service_violates_nothing);
 on_two_eras!(
@@ -23,6 +23,12 @@ on_two_eras!(
 );
 on_every_era!(quick: built_in_invariants_know_their_eras);
 on_every_era!(a_park_that_is_past_its_end_is_found);
+on_eras!([A] an_era_without_dead_letters_is_checked_for_the_rest);
+on_eras!([C]
+    unread_violations_do_not_count_as_gone,
+    a_short_retention_makes_no_fresh_row_a_violation,
+);
+on_eras!([D] an_inbox_row_without_a_state_row_is_found);
 
 fn check(db: &TestDatabase, args: &[&str]) -> Output {
     let fixed = ["invariant", "check", "--no-record", "-o", "json"];
@@ -280,10 +286,7 @@ async fn a_dead_letter_in_two_places_is_found() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_inbox_row_without_a_state_row_is_found() {
-    let db = TestDatabase::new(Era::D).await;
+async fn an_inbox_row_without_a_state_row_is_found(db: TestDatabase) {
     db.insert(Row::inbox()).await;
     assert!(violating_keys(&db, "inbox-without-state").is_empty());
 
@@ -471,10 +474,7 @@ async fn a_stream_that_an_at_most_once_row_blocks_indefinitely_is_found(db: Test
     assert_eq!(violating_keys(&db, name), [row.to_string()]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn unread_violations_do_not_count_as_gone() {
-    let db = TestDatabase::new(Era::C).await;
+async fn unread_violations_do_not_count_as_gone(db: TestDatabase) {
     // Fill the read limit with rows of a repeatable schedule, so that any other rows go unread.
     db.execute(
         "INSERT INTO wh_outbox (message_id, stream_id, message_type, event_data, metadata,
@@ -492,10 +492,7 @@ async fn unread_violations_do_not_count_as_gone() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_short_retention_makes_no_fresh_row_a_violation() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_short_retention_makes_no_fresh_row_a_violation(db: TestDatabase) {
     db.execute(
         "INSERT INTO wh_settings (setting_key, setting_value, value_type)
            VALUES ('stuck_inbox_retention_days', '1', 'int')
@@ -549,10 +546,7 @@ async fn built_in_invariants_know_their_eras(db: TestDatabase) {
     assert_eq!(report["data"].as_array().unwrap().len(), 10);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_era_without_dead_letters_is_checked_for_the_rest() {
-    let db = TestDatabase::new(Era::A).await;
+async fn an_era_without_dead_letters_is_checked_for_the_rest(db: TestDatabase) {
     let output = check(&db, &[]).expect_status(0);
     assert_eq!(output.json()["summary"]["not_applicable"], 4);
 

@@ -3,15 +3,21 @@
 use serde_json::{Value, json};
 
 use super::invariant_row;
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(
     shipped_without_paid_is_illegal_in_every_state,
     a_bad_query_breaks_only_itself
+);
+on_eras!([C]
+    long_query_output_is_truncated,
+    an_unknown_name_lists_the_valid_ones,
+    an_invariant_of_other_profiles_does_not_hold_here,
+    invariants_in_a_broken_configuration_are_not_silently_skipped,
 );
 
 /// A command whose configuration has these invariants.
@@ -154,10 +160,7 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
     whizbang(&db, &config).args(args).run().expect_status(1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn long_query_output_is_truncated() {
-    let db = TestDatabase::new(Era::C).await;
+async fn long_query_output_is_truncated(db: TestDatabase) {
     let long =
         "[[invariant]]\nname = 'long'\nquery = \"SELECT 1 AS key, repeat('x', 1000000) AS x\"\n";
 
@@ -174,11 +177,8 @@ async fn long_query_output_is_truncated() {
     assert!(kept < 10_000, "{kept}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_unknown_name_lists_the_valid_ones() {
+async fn an_unknown_name_lists_the_valid_ones(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
 
     let output = whizbang(&db, SHIPPED_WITHOUT_PAID)
         .args(["invariant", "check", "shiped"])
@@ -188,10 +188,7 @@ async fn an_unknown_name_lists_the_valid_ones() {
     screens.add(&output);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_invariant_of_other_profiles_does_not_hold_here() {
-    let db = TestDatabase::new(Era::C).await;
+async fn an_invariant_of_other_profiles_does_not_hold_here(db: TestDatabase) {
     let config = format!(
         "[profile.here]\nurl = '{url}'\n[profile.there]\nurl = '{url}'\n
          [[invariant]]\nname = 'here'\nquery = 'SELECT 1 AS key WHERE false'\nprofiles = ['here']\n
@@ -222,11 +219,8 @@ async fn an_invariant_of_other_profiles_does_not_hold_here() {
     assert_eq!(names(&[]), "everywhere", "a URL is no profile");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn invariants_in_a_broken_configuration_are_not_silently_skipped() {
+async fn invariants_in_a_broken_configuration_are_not_silently_skipped(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
 
     let output = whizbang(&db, "[[invariant]]\nname = 'x'")
         .args(["invariant", "check"])

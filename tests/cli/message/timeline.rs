@@ -259,16 +259,9 @@ async fn a_projection_shows_its_event_and_cursor(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 3).at("-1h")).await;
     let later = db.insert(Row::stored_event(stream, 4)).await;
+    let item = Row::perspective_event().stream(stream).event(event);
+    let id = db.insert(item.failed("no such column")).await;
     db.insert(Row::cursor(stream, Some(later))).await;
-
-    let id = db
-        .insert(
-            Row::perspective_event()
-                .stream(stream)
-                .event(event)
-                .failed("no such column"),
-        )
-        .await;
 
     let output = show_json(&db, id);
 

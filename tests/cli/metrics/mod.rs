@@ -8,15 +8,21 @@ use std::os::unix::fs::PermissionsExt;
 use uuid::Uuid;
 
 use self::exposition::{Metrics, parse};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::services::{BILLING, add_billing_service};
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(quick: metrics_count_the_same_as_the_overview);
+on_eras!([A] missing_tables_have_no_samples);
+on_eras!([C]
+    the_number_of_type_labels_is_limited,
+    several_services_share_a_metric_family,
+    a_textfile_is_complete_readable_and_untouched_by_a_failed_run,
+);
 
 #[track_caller]
 fn metrics(db: &TestDatabase, args: &[&str]) -> Metrics {
@@ -165,10 +171,7 @@ async fn metrics_count_the_same_as_the_overview(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn the_number_of_type_labels_is_limited() {
-    let db = TestDatabase::new(Era::C).await;
+async fn the_number_of_type_labels_is_limited(db: TestDatabase) {
     for (name, count) in [("A", 3), ("B", 2), ("C", 1), ("D", 1)] {
         for _ in 0..count {
             db.insert(DeadLetter::outbox().message_type(name)).await;
@@ -186,10 +189,7 @@ async fn the_number_of_type_labels_is_limited() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn missing_tables_have_no_samples() {
-    let db = TestDatabase::new(Era::A).await;
+async fn missing_tables_have_no_samples(db: TestDatabase) {
     db.execute("DROP SCHEMA IF EXISTS whizbang_operator CASCADE")
         .await;
 
@@ -205,10 +205,7 @@ async fn missing_tables_have_no_samples() {
     assert_eq!(all.values("whizbang_work_rows", "table").len(), 3);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn several_services_share_a_metric_family() {
-    let db = TestDatabase::new(Era::C).await;
+async fn several_services_share_a_metric_family(db: TestDatabase) {
     add_billing_service(&db).await;
 
     let all = metrics(&db, &["--all-schemas"]);
@@ -219,10 +216,7 @@ async fn several_services_share_a_metric_family() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run(db: TestDatabase) {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("whizbang.prom");
     let write = || Whizbang::new(&db).args(["metrics", "--textfile", path.to_str().unwrap()]);

@@ -26,6 +26,7 @@ on_every_era!(
 on_eras!([B, C, D] a_role_with_the_grants_of_0_1_0_acts_as_before);
 on_every_era_and_e!(read_only_commands_need_the_read_only_grants);
 on_era_e!(an_operator_replays_through_the_services_functions);
+on_eras!([D] a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs);
 
 /// Every read command that needs privileges. ID stands for a message whose stream has the same id.
 pub const READS: &[&[&str]] = &[
@@ -262,10 +263,7 @@ async fn a_role_with_the_grants_of_0_1_0_acts_as_before(db: TestDatabase) {
     act_on_work_rows(&db, &url).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
-    let db = TestDatabase::new(Era::D).await;
+async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs(db: TestDatabase) {
     let (role, url) = create_role_of_0_1_0(&db).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let deploy = template::upgrade_sql(SchemaShape::D, SchemaShape::NEWEST);

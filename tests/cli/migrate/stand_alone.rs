@@ -3,11 +3,13 @@
 use uuid::Uuid;
 
 use super::{is_up_to_date, migrate, psql, run};
+use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::release::Release;
 use crate::support::screens::Screens;
+
+on_eras!([C] a_stand_alone_run_is_refused_where_a_whizbang_table_exists);
 
 #[tokio::test]
 #[ignore = "full suite"]
@@ -40,10 +42,7 @@ async fn a_stand_alone_run_serves_an_empty_database() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
 
     let refused = run(&db, &["--stand-alone", "--schema", "another"])

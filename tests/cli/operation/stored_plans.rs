@@ -2,17 +2,20 @@
 
 use serde_json::{Value, json};
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(
     a_stored_plan_keeps_its_warnings,
     a_plan_with_an_unknown_action_is_left_alone
+);
+on_eras!([C]
+    a_plan_is_found_by_when_and_by_whom_it_was_applied,
+    a_new_rule_of_the_policy_applies_to_a_stored_plan,
 );
 
 fn run_as(db: &TestDatabase, actor: &str, args: &[&str]) -> Output {
@@ -65,10 +68,7 @@ fn operation_ids(rows: &[Value]) -> Value {
     rows.iter().map(|row| row["operation_id"].clone()).collect()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_plan_is_found_by_when_and_by_whom_it_was_applied() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_plan_is_found_by_when_and_by_whom_it_was_applied(db: TestDatabase) {
     let plan = plan_hold(&db).await;
     let row = db.insert(Row::outbox()).await.to_string();
     let park = operation_id(&run_as(&db, "bob", &["park", &row]).expect_status(0));
@@ -116,10 +116,7 @@ async fn a_plan_is_found_by_when_and_by_whom_it_was_applied() {
     assert_eq!(list_operations(&db, &["--action", "hold"])[0]["undone"], 2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_new_rule_of_the_policy_applies_to_a_stored_plan() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_new_rule_of_the_policy_applies_to_a_stored_plan(db: TestDatabase) {
     let plan = plan_hold(&db).await;
     let owner = |args: &[&str]| {
         Whizbang::new(&db)

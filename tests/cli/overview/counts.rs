@@ -10,7 +10,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
-use crate::{on_every_era, on_two_eras};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_two_eras!(
     overview_and_poison_list_agree_about_every_state,
@@ -18,6 +18,8 @@ on_two_eras!(
     overview_and_check_take_six_round_trips_at_most,
 );
 on_every_era!(each_table_is_counted_by_the_state_of_its_rows);
+on_eras!([A] a_service_without_dead_letters_has_an_overview);
+on_eras!([C] several_services_have_a_record_each);
 
 /// One row of each state that a work row can be in, failed or not.
 async fn insert_row_in_each_state(db: &TestDatabase, table: WorkTable) {
@@ -169,10 +171,7 @@ async fn overview_and_check_take_six_round_trips_at_most(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_service_without_dead_letters_has_an_overview() {
-    let db = TestDatabase::new(Era::A).await;
+async fn a_service_without_dead_letters_has_an_overview(db: TestDatabase) {
     db.insert(Row::outbox().attempts(11).failed("boom").scheduled_in("5m"))
         .await;
 
@@ -190,10 +189,7 @@ async fn a_service_without_dead_letters_has_an_overview() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn several_services_have_a_record_each() {
-    let db = TestDatabase::new(Era::C).await;
+async fn several_services_have_a_record_each(db: TestDatabase) {
     db.execute(
         "CREATE SCHEMA billing_svc;
          DO $$ DECLARE name text; BEGIN

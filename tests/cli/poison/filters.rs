@@ -171,7 +171,7 @@ async fn the_where_flag_finds_a_tenant_in_metadata_scope_and_body(db: TestDataba
 
     assert_eq!(
         fetch_histogram(&db, &["--by", "tenant"]),
-        [(json!("acme"), 4), (json!("zeta"), 2)]
+        [(json!(null), 4), (json!("zeta"), 2)]
     );
 }
 

@@ -405,7 +405,9 @@ async fn a_restore_request_is_left_to_the_service(db: TestDatabase) {
 async fn an_old_dead_letter_gets_back_what_its_envelope_says(db: TestDatabase) {
     // This dead letter dates from before era E, when the service saved only a row's body.
     let message = Uuid::now_v7();
-    let letter = db.insert(DeadLetter::outbox().source(message)).await;
+    let letter = db
+        .insert(DeadLetter::outbox().source(message).with_tenant())
+        .await;
     expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 
     let back = fetch_row(&db, "wh_outbox", "message_id", message).await;

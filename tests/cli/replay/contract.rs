@@ -31,12 +31,13 @@ on_eras!(
 );
 // From era E on, only the service requeues inbox messages.
 on_eras!([B, C, D] quick: an_inbox_row_equals_a_recovered_one);
+on_eras!([B] a_broker_message_gets_its_handler_in_era_b);
 
 /// Inserts the same dead letter into `db` and a second database, so that a replay in the first can
 /// be compared with the service's recovery in the second.
 async fn insert_in_two_databases(db: &TestDatabase, letter: Row) -> (TestDatabase, Uuid) {
     let other = TestDatabase::new(db.era()).await;
-    let letter = letter.at("-1h");
+    let letter = letter.with_tenant().at("-1h");
     let id = db.insert(letter.clone()).await;
     other.insert(letter).await;
     db.insert(Row::unrelated_stored_event()).await;
@@ -82,6 +83,15 @@ fn expected_differences<'a>(db: &TestDatabase, lost: &[&'a str]) -> Vec<&'a str>
     [&["created_at"], lost].concat()
 }
 
+/// The newest service doesn't read the hops of an old dead letter (facts §17.3).
+fn outbox_differences(db: &TestDatabase) -> Vec<&'static str> {
+    let mut columns = expected_differences(db, &["envelope_type", "partition_number", "scope"]);
+    if db.era() == Era::EPlus {
+        columns.extend(["priority", "scope"]);
+    }
+    columns
+}
+
 async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     // Avoid the first partition, which a recovered row gets anyway.
     let message = Uuid::now_v7();
@@ -94,10 +104,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
 
     let ours = fetch_row(&db, "wh_outbox", "message_id", message).await;
     let theirs = fetch_row(&other, "wh_outbox", "message_id", message).await;
-    assert_eq!(
-        differing_columns(&ours, &theirs),
-        expected_differences(&db, &["envelope_type", "partition_number", "scope"])
-    );
+    assert_eq!(differing_columns(&ours, &theirs), outbox_differences(&db));
     assert_eq!(ours["envelope_type"], ENVELOPE_TYPE);
     assert_eq!(ours["scope"]["t"], "acme");
 
@@ -119,10 +126,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
 
     // The position may differ, because this is the database's second outbox row.
     differing.retain(|name| name != "emission_position");
-    assert_eq!(
-        differing,
-        expected_differences(&db, &["envelope_type", "partition_number", "scope"])
-    );
+    assert_eq!(differing, outbox_differences(&db));
     assert!(
         ours["partition_number"].is_null() && ours["stream_id"].is_null(),
         "{ours}"
@@ -186,10 +190,7 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
 }
 
 /// The recovery of era B can't handle broker messages, so there is nothing to compare with.
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_broker_message_gets_its_handler_in_era_b() {
-    let db = TestDatabase::new(Era::B).await;
+async fn a_broker_message_gets_its_handler_in_era_b(db: TestDatabase) {
     let message = Uuid::now_v7();
     let (_, id) = insert_in_two_databases(&db, DeadLetter::broker().source(message)).await;
 

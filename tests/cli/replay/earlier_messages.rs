@@ -7,7 +7,6 @@ use super::{OUT_OF_ORDER, expect_done_item, expect_refused_item, replay_command}
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::message::Message;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
@@ -23,6 +22,10 @@ on_two_eras!(
     an_undo_warns_if_a_later_message_could_run_first,
     a_locked_dead_letter_holds_back_those_that_were_named_before_it,
     a_head_is_not_promoted_without_a_follower_that_is_running,
+);
+on_eras!([C]
+    a_preview_follows_a_stream_from_one_batch_to_the_next,
+    an_item_that_the_server_refuses_keeps_its_followers_back,
 );
 
 /// Inserts dead letters for three consecutive events of a stream. The first has a different error
@@ -275,10 +278,7 @@ async fn projections_and_received_events_wait_too(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_preview_follows_a_stream_from_one_batch_to_the_next(db: TestDatabase) {
     let template = db.insert(DeadLetter::perspective()).await;
     db.execute(&format!(
         "INSERT INTO wh_event_store
@@ -313,10 +313,7 @@ async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
     assert_eq!(summary["ready"], summary["judged"]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_item_that_the_server_refuses_keeps_its_followers_back() {
-    let db = TestDatabase::new(Era::C).await;
+async fn an_item_that_the_server_refuses_keeps_its_followers_back(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db).await;
     db.execute("ALTER TABLE wh_outbox ADD CHECK (event_data #>> '{p,Number}' <> '2')")
         .await;

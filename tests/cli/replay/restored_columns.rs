@@ -6,7 +6,7 @@ use uuid::Uuid;
 use super::contract::ENVELOPE_TYPE;
 use super::{
     OUT_OF_ORDER, differing_columns, expect_done, expect_done_item, expect_refused_item,
-    fetch_inbox_row, fetch_row, first_item, promote, replay,
+    fetch_inbox_row, fetch_row, first_item, promote,
 };
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, MESSAGE_TYPE, WorkTable};
@@ -34,6 +34,7 @@ on_eras!(
     an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time,
     the_type_decides_whether_an_inbox_message_is_an_event,
 );
+on_eras!([C] a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_table);
 
 async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     let original = Row::outbox()
@@ -258,19 +259,15 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
             .await;
             promote(&db, id);
 
-            if db.era() >= Era::E && metadata == "null" {
-                // The service's function treats it as missing. We detect that and change nothing.
-                assert_eq!(
-                    replay(&db, id, &[OUT_OF_ORDER]).json()["data"][0]["code"],
-                    "server-refused"
-                );
-                continue;
-            }
-
             let item = expect_done_item(&db, id, &[OUT_OF_ORDER]);
             assert_eq!(item["lost"], json!([]));
 
-            let scope = if db.era() < Era::E { scope } else { None };
+            // From era E on, the service's store function decides how to say "none".
+            let (metadata, scope) = match db.era() {
+                Era::E => ("{}", None),
+                Era::EPlus => (metadata, Some("null")),
+                _ => (metadata, scope),
+            };
             let after: (String, Option<String>) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
                 "SELECT metadata::text, scope::text FROM {name} WHERE message_id = '{id}'"
             )))
@@ -302,7 +299,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
             "SELECT scope::text FROM wh_outbox WHERE message_id = '{message}'"
         ))
         .await;
-    assert_eq!(scope.as_deref(), (db.era() < Era::E).then_some("null"));
+    assert_eq!(scope.as_deref(), (db.era() != Era::E).then_some("null"));
 }
 
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
@@ -336,10 +333,9 @@ async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabas
     assert_eq!(after["metadata"], json!({"hops": 2}));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_table() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_table(
+    db: TestDatabase,
+) {
     let whole = json!({"p": {"from": "the store"}, "h": []});
     let moved = Uuid::now_v7();
     let inline = Uuid::now_v7();
@@ -383,7 +379,9 @@ async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
     .await;
 
     let message = Uuid::now_v7();
-    let letter = db.insert(DeadLetter::outbox().source(message)).await;
+    let letter = db
+        .insert(DeadLetter::outbox().source(message).with_tenant())
+        .await;
     let item = expect_done_item(&db, letter, &[OUT_OF_ORDER]);
     assert_eq!(item["lost"], json!(["flags", "status", "created_at"]));
 

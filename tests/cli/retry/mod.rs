@@ -6,13 +6,13 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::cross_cutting::work_rows::{fetch_column, first_item, item_codes, run_change, text};
-use crate::on_every_era_and_e;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
+use crate::{on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(quick: a_retried_row_is_claimable_at_once);
 on_every_era_and_e!(
@@ -22,6 +22,7 @@ on_every_era_and_e!(
     reset_attempts_gives_a_row_at_the_cap_another_try,
     what_keeps_a_due_row_from_being_claimed_is_reported,
 );
+on_eras!([D] retry_gives_an_inbox_row_its_missing_state_row);
 
 async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
     let mut screens = Screens::new();
@@ -152,11 +153,8 @@ async fn reset_attempts_gives_a_row_at_the_cap_another_try(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn retry_gives_an_inbox_row_its_missing_state_row() {
+async fn retry_gives_an_inbox_row_its_missing_state_row(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::D).await;
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::inbox().at("-1h").without_state()).await;
     for args in [

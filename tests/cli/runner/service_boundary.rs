@@ -6,6 +6,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::{Role, Team, query_as_role};
+use crate::on_eras;
 use crate::saga::repair::{database_with_checkout, sql_compensation_config};
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
@@ -14,6 +15,8 @@ use crate::support::era::Era;
 use crate::support::release::Release;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
+
+on_eras!([C] only_a_dba_turns_row_security_on_or_off);
 
 const HAS_ROW_SECURITY_SQL: &str =
     "SELECT relrowsecurity FROM pg_class WHERE oid = 'whizbang_operator.items'::regclass";
@@ -147,10 +150,7 @@ fn suggested_statement(finding: &Value) -> &str {
     remedies.last().unwrap().as_str().unwrap()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn only_a_dba_turns_row_security_on_or_off() {
-    let db = TestDatabase::new(Era::C).await;
+async fn only_a_dba_turns_row_security_on_or_off(db: TestDatabase) {
     let reader = create_role_for(&db, SCHEMA, "", &["--read-only"]).await;
     let backup = create_backup_role(&db).await;
     let mut screens = Screens::new();

@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use super::change;
 use crate::cross_cutting::notify::Webhook;
+use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -14,6 +15,8 @@ use crate::support::era::Era;
 use crate::support::message::{Message, MessageKind};
 use crate::support::row::Row;
 use crate::support::worker::{RowOutcome, Worker};
+
+on_eras!([D] it_changes_no_schedule_that_someone_else_has_set);
 
 const RUNBOOK: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
@@ -146,10 +149,7 @@ async fn far_fewer_messages_die_and_one_alert_is_posted() {
     assert!((1..=parks as usize).contains(&runs), "{listed:?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn it_changes_no_schedule_that_someone_else_has_set() {
-    let db = TestDatabase::new(Era::D).await;
+async fn it_changes_no_schedule_that_someone_else_has_set(db: TestDatabase) {
     let failed = || Row::outbox().attempts(2).failed("timeout");
     let mut expected = BTreeSet::from([db.insert(Row::outbox()).await]);
     for _ in 0..2 {

@@ -175,6 +175,7 @@ async fn an_event_that_was_cut_off_its_stream_is_not_appended_again(db: TestData
     db.execute(&format!(
         "DELETE FROM wh_event_body;
          DELETE FROM wh_event_store;
+         DELETE FROM wh_stream_lifecycle;
          INSERT INTO wh_stream_lifecycle (stream_id, stream_type, first_appended_at, first_event_at,
                                           last_appended_bucket, last_version, truncated_through_version)
          VALUES ('{}', 'Stock', now(), now(), now(), 1, 1)",

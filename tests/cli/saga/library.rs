@@ -559,3 +559,26 @@ async fn unreadable_or_locked_read_models_break_nothing() {
         "{output:?}"
     );
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_saga_whose_claim_may_be_pruned_is_probably_complete_once_its_items_have_ended() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    create_tables(&db).await;
+    let mut sagas = Vec::new();
+    for (last_item_state, age) in [(3, "2 days"), (1, "2 days"), (3, "2 hours")] {
+        let saga = insert_saga(&db, json!(1), "8 days").await;
+        for state in [2, 2, 2, last_item_state] {
+            insert_item(&db, saga, json!(state), age).await;
+        }
+        sagas.push(saga.to_string());
+    }
+
+    let stuck = rows(run(&db, "", &["saga", "stuck"]).expect_status(0));
+    let mut stuck = Vec::from_iter(stuck.iter().map(|saga| saga["saga_id"].as_str().unwrap()));
+    stuck.sort_unstable();
+    assert_eq!(stuck, sagas[1..]);
+
+    let ended = rows(run(&db, "", &["saga", "show", &sagas[0]]).expect_status(0));
+    assert_eq!(ended[0]["state"], "ProbablyComplete");
+}

@@ -4,13 +4,12 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{fetch_lane, find_remedy, run};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(quick: an_unknown_id_is_not_reported_as_unblocked);
 on_two_eras!(
@@ -19,6 +18,7 @@ on_two_eras!(
     commands_name_the_schema_that_was_given,
     the_where_flag_leads_from_an_order_to_its_stream,
 );
+on_eras!([A] streams_are_explained_without_dead_letters);
 
 async fn any_id_leads_to_its_stream(db: TestDatabase) {
     let mut screens = Screens::new();
@@ -203,10 +203,7 @@ async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
     assert_eq!(blocked["data"][0]["stream_id"], json!(projection));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn streams_are_explained_without_dead_letters() {
-    let db = TestDatabase::new(Era::A).await;
+async fn streams_are_explained_without_dead_letters(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = db
         .insert(Row::outbox().stream(stream).at("-9m").parked())

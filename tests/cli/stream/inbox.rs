@@ -9,7 +9,6 @@ use super::{
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
@@ -20,6 +19,10 @@ on_two_eras!(
     each_cause_of_an_inbox_row_is_reported_in_words
 );
 on_eras!([D, E, EPlus] a_message_that_starves_the_inbox_is_named_with_its_remedy);
+on_eras!([D]
+    an_inbox_row_without_state_is_never_claimed_until_retried,
+    an_inbox_row_without_stream_waits_while_another_instance_owns_any,
+);
 
 /// The delivery guarantee of a schedule whose occurrences are delivered at most once.
 const AT_MOST_ONCE: i32 = 1;
@@ -103,10 +106,7 @@ async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_inbox_row_without_state_is_never_claimed_until_retried() {
-    let db = TestDatabase::new(Era::D).await;
+async fn an_inbox_row_without_state_is_never_claimed_until_retried(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let id = db
@@ -126,10 +126,7 @@ async fn an_inbox_row_without_state_is_never_claimed_until_retried() {
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, id_set([id]));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
-    let db = TestDatabase::new(Era::D).await;
+async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db
         .insert(Row::inbox().column("stream_id", Value::Null).at("-9m"))

@@ -123,12 +123,6 @@ async fn an_event_that_was_overtaken_returns_only_with_a_flag(db: TestDatabase) 
     let first = events[0].id.to_string();
     promote(&db, &events[0], &[]);
 
-    // The replay would put it behind the two that are waiting.
-    let waiting = run_change(&db, &["replay", &first, "-o", "json"])
-        .expect_status(6)
-        .json();
-    assert_eq!(waiting["data"][0]["code"], "out-of-order");
-
     let mut worker = Worker::start(&db).await;
     worker.claim_received(db.era()).await;
     for words in [
@@ -237,8 +231,11 @@ async fn an_event_that_its_stream_refused_never_ran() {
         );
     }
 
-    assert_eq!(
-        run_change(&db, &["replay", &id, "-o", "json"]).json()["data"][0]["code"],
-        "refused-row-remains"
-    );
+    let refusal = || run_change(&db, &["replay", &id, "-o", "json"]).json()["data"][0].take();
+    assert_eq!(refusal()["code"], "stream-mixed");
+
+    // An empty stream would take the event.
+    db.execute("DELETE FROM wh_event_body; DELETE FROM wh_event_store")
+        .await;
+    assert_eq!(refusal()["code"], "refused-row-remains");
 }

@@ -6,13 +6,12 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{fetch_lane, json_output, run};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(
     the_where_flag_looks_into_metadata_scope_and_body_of_each_table,
@@ -20,6 +19,7 @@ on_two_eras!(
     paging_continues_after_any_name,
     an_at_most_once_occurrence_is_recognized_in_any_key_spelling,
 );
+on_eras!([C] the_where_flag_says_when_it_hits_its_limit);
 
 async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: TestDatabase) {
     let streams = |verb: &str, condition: &str| -> Vec<String> {
@@ -79,11 +79,8 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
     assert!(streams("blocked", "order.no=none").is_empty());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn the_where_flag_says_when_it_hits_its_limit() {
+async fn the_where_flag_says_when_it_hits_its_limit(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let id = db
         .insert(
             Row::outbox()

@@ -26,6 +26,7 @@ on_two_eras!(
     a_row_without_stream_is_never_blocked,
 );
 on_eras!([C, D] a_row_that_waits_to_be_grouped_blocks_in_era_c_alone);
+on_eras!([C] the_head_is_shown_even_when_counting_runs_into_its_limit);
 
 async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
@@ -308,11 +309,8 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn the_head_is_shown_even_when_counting_runs_into_its_limit() {
+async fn the_head_is_shown_even_when_counting_runs_into_its_limit(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let stream = Uuid::now_v7();
     let head = db
         .insert(Row::outbox().stream(stream).at("-9m").parked())

@@ -7,18 +7,19 @@ use uuid::Uuid;
 use super::{
     claim_all, explain, fetch_lane, find_remedy, id_set, insert_projection_rows, run_remedy,
 };
-use crate::on_two_eras;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
+use crate::{on_eras, on_two_eras};
 
+// Newer services ignore an owner that isn't live.
+on_eras!([B, C, D] a_dead_owner_keeps_its_projections);
 on_two_eras!(
     a_projection_leased_by_a_vanished_instance_blocks,
     a_live_lease_blocks_a_projection,
     a_blocked_perspective_leaves_the_others_alone,
     a_finished_projection_row_with_a_later_schedule_blocks,
-    a_dead_owner_keeps_its_projections,
     an_event_that_is_missing_or_unstamped_is_leased_again_and_again,
     a_locked_or_rewinding_cursor_holds_a_projection,
     a_projection_without_partition_is_never_claimed,

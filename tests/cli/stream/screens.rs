@@ -3,12 +3,19 @@
 use serde_json::json;
 use uuid::Uuid;
 
+use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+
+on_eras!([A] a_service_without_dead_letters_is_not_said_to_dead_letter);
+on_eras!([C]
+    a_stuck_order_is_found_listed_and_traced,
+    an_id_that_is_only_in_the_event_store_stays_whole,
+);
+on_eras!([C] quick: the_list_leads_to_the_stuck_stream_and_its_remedies);
 
 const INVALID: &str = "FluentValidation.ValidationException: Invoice.Number is already in use";
 
@@ -30,6 +37,7 @@ async fn insert_stuck_stream(db: &TestDatabase) -> (Uuid, Uuid) {
         Row::outbox()
             .stream(stream)
             .at(age)
+            .with_tenant()
             .body(json!({"p": {"orderNumber": "SO-7"}, "h": []}))
     };
 
@@ -56,10 +64,8 @@ async fn insert_retrying_stream(db: &TestDatabase, attempts: i32) -> Uuid {
     stream
 }
 
-#[tokio::test]
-async fn the_list_leads_to_the_stuck_stream_and_its_remedies() {
+async fn the_list_leads_to_the_stuck_stream_and_its_remedies(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     db.insert(Row::live_instance()).await;
     db.insert(DeadLetter::outbox()).await;
     let retrying = insert_retrying_stream(&db, 4).await;
@@ -81,11 +87,8 @@ async fn the_list_leads_to_the_stuck_stream_and_its_remedies() {
     screens.add(&on_terminal(&db, &format!("stream blocked {retrying}")));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_stuck_order_is_found_listed_and_traced() {
+async fn a_stuck_order_is_found_listed_and_traced(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     db.insert(Row::live_instance()).await;
     let (stream, head) = insert_stuck_stream(&db).await;
     db.insert(DeadLetter::outbox().stream(stream).at("-2h"))
@@ -102,10 +105,7 @@ async fn a_stuck_order_is_found_listed_and_traced() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_id_that_is_only_in_the_event_store_stays_whole() {
-    let db = TestDatabase::new(Era::C).await;
+async fn an_id_that_is_only_in_the_event_store_stays_whole(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
 
@@ -117,10 +117,7 @@ async fn an_id_that_is_only_in_the_event_store_stays_whole() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_service_without_dead_letters_is_not_said_to_dead_letter() {
-    let db = TestDatabase::new(Era::A).await;
+async fn a_service_without_dead_letters_is_not_said_to_dead_letter(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = insert_retrying_stream(&db, 20).await;
 

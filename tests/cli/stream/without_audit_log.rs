@@ -2,10 +2,13 @@
 
 use uuid::Uuid;
 
+use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::Row;
+
+on_eras!([D] a_status_that_needs_the_audit_log_does_not_match_nothing);
 
 /// The role that the README describes.
 async fn reader(db: &TestDatabase) -> Whizbang {
@@ -42,11 +45,7 @@ async fn a_park_is_neither_denied_nor_overruled() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_status_that_needs_the_audit_log_does_not_match_nothing() {
-    let db = TestDatabase::new(Era::D).await;
-
+async fn a_status_that_needs_the_audit_log_does_not_match_nothing(db: TestDatabase) {
     for command in ["list", "groups", "histogram"] {
         let refused = reader(&db)
             .await

@@ -12,7 +12,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
-use crate::{on_every_era, on_every_era_and_e};
+use crate::{on_eras, on_every_era, on_every_era_and_e};
 
 on_every_era!(quick: an_undone_replay_leaves_every_table_as_it_was);
 on_every_era!(
@@ -27,6 +27,7 @@ on_every_era_and_e!(
     an_undone_change_of_work_rows_leaves_every_table_as_it_was,
     an_undone_promote_leaves_every_table_as_it_was,
 );
+on_eras!([A] an_undo_needs_no_dead_letters);
 
 /// Asserts that a change has an effect, and that undoing it leaves no trace.
 async fn assert_undo_restores(db: &TestDatabase, args: &[&str]) {
@@ -113,11 +114,13 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
 
 async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
     let message = db.insert(Row::inbox()).await;
+    db.execute("DELETE FROM wh_message_deduplication").await;
     db.insert(Row::deduplication(message, 3)).await;
     for table in WorkTable::ALL {
         for row in [
             table
                 .row()
+                .with_tenant()
                 .attempts(12)
                 .failures(11)
                 .failed("no")
@@ -412,10 +415,7 @@ async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_undo_needs_no_dead_letters() {
-    let db = TestDatabase::new(Era::A).await;
+async fn an_undo_needs_no_dead_letters(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await.to_string();
 
     assert_undo_restores(&db, &["park", &id]).await;

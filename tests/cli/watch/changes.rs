@@ -1,15 +1,21 @@
 //! What the screen's keys do to the database.
 
 use super::{insert_blocked_stream, open_screen};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::triage::TriageScreen;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(browsing_changes_and_records_nothing);
+on_eras!([C]
+    a_key_that_its_command_would_refuse_is_not_offered,
+    in_production_the_dialog_has_the_same_guards_as_the_prompt,
+    a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only,
+    a_dead_letter_on_hold_shows_why_before_any_key_is_pressed,
+);
 
 const PARKED_COUNT_SQL: &str = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
 const OPERATION_COUNT_SQL: &str = "SELECT count(*) FROM whizbang_operator.operations";
@@ -71,10 +77,7 @@ async fn a_key_runs_the_command_in_a_dialog_and_can_be_undone() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_key_that_its_command_would_refuse_is_not_offered() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_key_that_its_command_would_refuse_is_not_offered(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(DeadLetter::outbox().status(4)).await;
     let failing = Row::inbox().failed("System.FormatException: not a number");
@@ -91,10 +94,7 @@ async fn a_key_that_its_command_would_refuse_is_not_offered() {
     assert_eq!(db.scalar::<i64>(OPERATION_COUNT_SQL).await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn in_production_the_dialog_has_the_same_guards_as_the_prompt() {
-    let db = TestDatabase::new(Era::C).await;
+async fn in_production_the_dialog_has_the_same_guards_as_the_prompt(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let id = db.insert(DeadLetter::outbox().status(2)).await;
     let config = format!(
@@ -122,10 +122,7 @@ async fn in_production_the_dialog_has_the_same_guards_as_the_prompt() {
     audit.run().assert_stdout_contains("granted_at_prompt");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, "precious").unwrap();
@@ -151,10 +148,7 @@ async fn a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only() {
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "precious");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_dead_letter_on_hold_shows_why_before_any_key_is_pressed() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_dead_letter_on_hold_shows_why_before_any_key_is_pressed(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let id = db.insert(DeadLetter::outbox().status(2)).await;
     let id = id.to_string();

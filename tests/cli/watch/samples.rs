@@ -3,14 +3,14 @@
 use serde_json::{Value, json};
 
 use super::insert_blocked_stream;
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(quick: samples_show_totals_arrivals_and_departures);
+on_eras!([C] without_a_terminal_watch_can_only_print_samples);
 
 async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     let stream = insert_blocked_stream(&db).await;
@@ -64,11 +64,8 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     assert_eq!(first["operations"], json!([]));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn without_a_terminal_watch_can_only_print_samples() {
+async fn without_a_terminal_watch_can_only_print_samples(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
 
     let refused = Whizbang::new(&db).args(["watch"]).run().expect_status(2);
     assert_eq!(refused.stdout, "");

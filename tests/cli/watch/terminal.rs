@@ -4,10 +4,19 @@
 use nix::sys::signal::Signal;
 
 use super::{insert_blocked_stream, open_screen};
+use crate::on_eras;
 use crate::support::command::Output;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+
+on_eras!([C]
+    the_screen_follows_what_happens,
+    the_terminal_is_restored_on_every_exit,
+    a_signal_does_not_hide_what_was_changed,
+    keys_work_while_the_database_is_slow,
+);
+on_eras!([C] quick: pasted_text_is_not_taken_for_keys);
 
 /// Escape sequences that leave the alternate screen, show the cursor and stop marking pasted text.
 const RESTORE_SEQUENCES: [&str; 3] = ["\u{1b}[?1049l", "\u{1b}[?25h", "\u{1b}[?2004l"];
@@ -27,10 +36,7 @@ fn assert_terminal_is_restored(output: &Output) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn the_screen_follows_what_happens() {
-    let db = TestDatabase::new(Era::C).await;
+async fn the_screen_follows_what_happens(db: TestDatabase) {
     let screen = open_screen(&db, &[]);
     screen.resize(40, 120);
     screen.expect_screen("Backlog: 0");
@@ -41,10 +47,7 @@ async fn the_screen_follows_what_happens() {
     assert_terminal_is_restored(&screen.quit());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn the_terminal_is_restored_on_every_exit() {
-    let db = TestDatabase::new(Era::C).await;
+async fn the_terminal_is_restored_on_every_exit(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &[]);
     screen.send("\u{3}");
@@ -67,10 +70,7 @@ async fn the_terminal_is_restored_on_every_exit() {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_signal_does_not_hide_what_was_changed() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_signal_does_not_hide_what_was_changed(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &[]);
     screen.select_problem("Stuck streams");
@@ -84,9 +84,7 @@ async fn a_signal_does_not_hide_what_was_changed() {
     assert!(summary.contains("whizbang audit show"), "{summary}");
 }
 
-#[tokio::test]
-async fn pasted_text_is_not_taken_for_keys() {
-    let db = TestDatabase::new(Era::C).await;
+async fn pasted_text_is_not_taken_for_keys(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &[]);
     screen.select_problem("Stuck streams");
@@ -98,10 +96,7 @@ async fn pasted_text_is_not_taken_for_keys() {
     assert!(screen.quit().stdout.contains("\u{1b}]52;c;"));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn keys_work_while_the_database_is_slow() {
-    let db = TestDatabase::new(Era::C).await;
+async fn keys_work_while_the_database_is_slow(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &["--lock-timeout", "1h", "--statement-timeout", "1h"]);
     screen.select_problem("Stuck streams");

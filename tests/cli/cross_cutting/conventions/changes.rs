@@ -6,10 +6,9 @@ use uuid::Uuid;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_two_eras!(
     quick:
@@ -25,6 +24,7 @@ on_two_eras!(
     ids_of_a_list_feed_a_change,
 );
 on_every_era!(usage_errors_found_on_the_server_also_precede_approval);
+on_eras!([C] control_characters_and_nul_are_refused);
 
 async fn insert_waiting_row(db: &TestDatabase) -> String {
     db.insert(
@@ -253,11 +253,8 @@ async fn reason_and_ticket_of_the_incident_come_from_the_environment(db: TestDat
     assert_eq!(recorded, ("outage 12".to_owned(), "OPS-12".to_owned()));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn control_characters_and_nul_are_refused() {
+async fn control_characters_and_nul_are_refused(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let id = insert_waiting_row(&db).await;
 
     assert_eq!(

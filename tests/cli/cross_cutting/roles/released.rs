@@ -6,6 +6,7 @@ use whizbang::testing::whizbang_schema::SchemaShape;
 
 use super::{OPERATOR, Role, warnings};
 use crate::migrate::grants::READS;
+use crate::on_eras;
 use crate::support::command::Output;
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -13,6 +14,8 @@ use crate::support::era::Era;
 use crate::support::release::Release;
 use crate::support::row::Row;
 use crate::support::template;
+
+on_eras!([D] an_operator_of_130171d_keeps_working);
 
 async fn role_with_release_grants<'a>(
     db: &'a TestDatabase,
@@ -105,11 +108,8 @@ const CHANGES: [&[&str]; 6] = [
     &["replay", "--assume-own", "--allow-out-of-order"],
 ];
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_operator_of_130171d_keeps_working() {
+async fn an_operator_of_130171d_keeps_working(db: TestDatabase) {
     // This release knew no era after D, so the service was upgraded after the grants were made.
-    let db = TestDatabase::new(Era::D).await;
     let role = role_with_release_grants(&db, Release::FIRST, "grants-d.sql").await;
     db.execute(&format!(
         "SET search_path = {SCHEMA}; {}",

@@ -3,9 +3,15 @@
 use serde_json::Value;
 
 use super::{APPROVER, OPERATOR, READER, Role};
+use crate::on_eras;
 use crate::support::database::{SCHEMA, TestDatabase};
-use crate::support::era::Era;
 use crate::support::screens::Screens;
+
+on_eras!([B] a_reader_that_can_delete_shared_dead_letters_gets_a_warning);
+on_eras!([C]
+    a_requester_that_can_write_gets_a_warning,
+    each_role_is_listed_for_what_it_can_do,
+);
 
 const REQUESTER: &[&str] = &["--requester"];
 
@@ -26,11 +32,8 @@ fn is_listed(findings: &[Value], check: &str, role: &Role<'_>) -> bool {
     texts(findings, check, "ok").concat().contains(&role.name)
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_requester_that_can_write_gets_a_warning() {
+async fn a_requester_that_can_write_gets_a_warning(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let requester = Role::new(&db, "", REQUESTER).await;
     let (group, _) = db.create_role().await;
     let (subgroup, _) = db.create_role().await;
@@ -83,10 +86,7 @@ async fn a_requester_that_can_write_gets_a_warning() {
     assert!(warnings.contains("pg_write_all_data"), "{findings:#?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_reader_that_can_delete_shared_dead_letters_gets_a_warning() {
-    let db = TestDatabase::new(Era::B).await;
+async fn a_reader_that_can_delete_shared_dead_letters_gets_a_warning(db: TestDatabase) {
     let reader = Role::new(&db, "", READER).await;
     db.execute(&format!(
         "GRANT DELETE ON public.wh_dead_letters TO {}",
@@ -100,12 +100,9 @@ async fn a_reader_that_can_delete_shared_dead_letters_gets_a_warning() {
     assert!(is_listed(&findings, "writers", &reader));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn each_role_is_listed_for_what_it_can_do() {
+async fn each_role_is_listed_for_what_it_can_do(db: TestDatabase) {
     const CHECKS: [&str; 4] = ["writers", "approvers", "requesters", "runners"];
 
-    let db = TestDatabase::new(Era::C).await;
     let kinds: [(&[&str], &[&str]); 5] = [
         (READER, &[]),
         (OPERATOR, &["writers"]),

@@ -213,6 +213,7 @@ async fn a_dry_run_of_a_locked_row_shows_only_the_plan(db: TestDatabase) {
 }
 
 async fn a_commit_that_the_server_refuses_is_recorded_as_failed(db: TestDatabase) {
+    let id = db.insert(Row::outbox()).await;
     db.execute(
         "CREATE FUNCTION public.refuse() RETURNS trigger LANGUAGE plpgsql AS
          $$ BEGIN RAISE EXCEPTION 'not today'; END $$;
@@ -221,7 +222,6 @@ async fn a_commit_that_the_server_refuses_is_recorded_as_failed(db: TestDatabase
     )
     .await;
 
-    let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
 
     let output = run_change(&db, 1, &["park", &text(id)]);

@@ -4,7 +4,6 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{fetch_column, first_item, item_codes, long_lived_instance, run_change, text};
-use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -12,6 +11,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
+use crate::{on_eras, on_every_era_and_e};
 
 /// Every verb, with flags that override all guards except the one under test.
 const VERBS: [&[&str]; 5] = [
@@ -33,6 +33,10 @@ on_every_era_and_e!(
     unknown_and_malformed_ids_do_not_stop_the_rest,
     approval_and_usage_come_first_and_leave_no_record,
     rows_of_a_live_instance_need_steal,
+);
+on_eras!([C]
+    a_reason_that_lost_its_quotes_is_refused,
+    an_operation_records_only_the_table_that_the_operator_named,
 );
 
 fn command_line<'a>(verb: &[&'a str], id: &'a str, flags: &[&'a str]) -> Vec<&'a str> {
@@ -385,10 +389,7 @@ async fn approval_and_usage_come_first_and_leave_no_record(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_reason_that_lost_its_quotes_is_refused() {
-    let db = TestDatabase::new(Era::C).await;
+async fn a_reason_that_lost_its_quotes_is_refused(db: TestDatabase) {
     let id = text(db.insert(Row::outbox()).await);
     for verb in [
         &["park", &id][..],
@@ -466,10 +467,7 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_operation_records_only_the_table_that_the_operator_named() {
-    let db = TestDatabase::new(Era::C).await;
+async fn an_operation_records_only_the_table_that_the_operator_named(db: TestDatabase) {
     db.insert(Row::outbox()).await;
     db.insert(Row::perspective_event()).await;
 

@@ -69,8 +69,7 @@ async fn a_row_of_an_instance_that_the_service_calls_alive_is_left_alone(db: Tes
 
 async fn without_the_function_the_window_of_the_instance_counts(db: TestDatabase) {
     db.execute(
-        "DROP FUNCTION IF EXISTS wh_instance_is_live(uuid) CASCADE;
-         ALTER TABLE wh_service_instances ADD COLUMN IF NOT EXISTS liveness_window_seconds int",
+        "ALTER TABLE wh_service_instances ADD COLUMN IF NOT EXISTS liveness_window_seconds int",
     )
     .await;
 
@@ -79,8 +78,13 @@ async fn without_the_function_the_window_of_the_instance_counts(db: TestDatabase
         .await;
     let usual = db.insert(pooled_instance()).await;
     let row = |holder: Uuid| Row::outbox().leased_by(holder, "5m");
-    assert_refused_as_leased(&db, &text(db.insert(row(patient)).await));
-    run_change(&db, 0, &["release", &text(db.insert(row(usual)).await)]);
+    let kept = db.insert(row(patient)).await;
+    let abandoned = db.insert(row(usual)).await;
+    db.execute("DROP FUNCTION IF EXISTS wh_instance_is_live(uuid) CASCADE")
+        .await;
+
+    assert_refused_as_leased(&db, &text(kept));
+    run_change(&db, 0, &["release", &text(abandoned)]);
 }
 
 async fn liveness_is_not_guessed_if_the_function_fails(db: TestDatabase) {

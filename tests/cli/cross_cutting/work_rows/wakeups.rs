@@ -158,8 +158,8 @@ async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase
 
 async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
     let owner = db.insert(long_lived_instance()).await;
-    let mut wakeups = Wakeups::listen(&db, &[owner]).await;
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;
+    let mut wakeups = Wakeups::listen(&db, &[owner]).await;
 
     // Imitate a service function that runs as part of the change.
     db.execute(&format!(

@@ -3,15 +3,15 @@
 use serde_json::Value;
 
 use super::{fetch_status_and_disposition, run};
-use crate::on_two_eras;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(quick: the_row_before_can_be_restored_from_the_record);
 on_two_eras!(a_given_up_dead_letter_needs_override_disposition);
+on_eras!([B] shared_dead_letters_of_several_services_have_no_known_owner);
 
 async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     let mut screens = Screens::new();
@@ -67,11 +67,8 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
     assert_eq!(db.scalar::<Value>(row_sql).await, before);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn shared_dead_letters_of_several_services_have_no_known_owner() {
+async fn shared_dead_letters_of_several_services_have_no_known_owner(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::B).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
 
     let alone = run(&db, &["hold", &id]).expect_status(0);

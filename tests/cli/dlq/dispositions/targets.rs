@@ -6,8 +6,7 @@ use uuid::Uuid;
 use super::{dlq, fetch_status_and_disposition, run};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
-use crate::{on_newer_eras, on_two_eras};
+use crate::{on_eras, on_newer_eras, on_two_eras};
 
 on_two_eras!(
     a_recovered_dead_letter_is_refused,
@@ -15,6 +14,7 @@ on_two_eras!(
     unknown_and_malformed_ids_are_named_and_the_rest_is_done,
 );
 on_newer_eras!(a_message_id_names_its_only_unrecovered_dead_letter);
+on_eras!([A] without_dead_letters_the_missing_table_is_named);
 
 async fn a_recovered_dead_letter_is_refused(db: TestDatabase) {
     let id = db
@@ -119,10 +119,7 @@ async fn unknown_and_malformed_ids_are_named_and_the_rest_is_done(db: TestDataba
     run(&db, &["hold", &unknown.to_string()]).expect_status(6);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn without_dead_letters_the_missing_table_is_named() {
-    let db = TestDatabase::new(Era::A).await;
+async fn without_dead_letters_the_missing_table_is_named(db: TestDatabase) {
     let id = Uuid::now_v7().to_string();
     for args in [["hold", &id].as_slice(), &["note", &id, "text"]] {
         let output = run(&db, args).expect_status(7);

@@ -6,13 +6,17 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
-use crate::{on_every_era, on_two_eras};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_two_eras!(quick: unhold_brings_back_the_recovery_time_from_before_the_hold);
 on_two_eras!(a_recovery_time_from_before_another_hold_is_not_brought_back);
 on_every_era!(
     unhold_warns_of_a_lossy_recovery_and_offers_replay,
     a_hold_by_another_service_is_ignored,
+);
+on_eras!([C]
+    a_summary_says_that_the_service_retries_what_needed_a_decision,
+    without_retries_the_effect_is_the_end_that_the_policy_has,
 );
 
 async fn unhold_warns_of_a_lossy_recovery_and_offers_replay(db: TestDatabase) {
@@ -81,11 +85,8 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
 }
 
 /// A summary has no room for the effect on each dead letter, and shows only some of the warnings.
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_summary_says_that_the_service_retries_what_needed_a_decision() {
+async fn a_summary_says_that_the_service_retries_what_needed_a_decision(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
     let held_by_service = || DeadLetter::outbox_without_stream().status(2);
     let id = db.insert(held_by_service().reason(2)).await;
     for _ in 0..24 {
@@ -102,11 +103,8 @@ async fn a_summary_says_that_the_service_retries_what_needed_a_decision() {
     assert!(is_due(&db, id).await);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn without_retries_the_effect_is_the_end_that_the_policy_has() {
+async fn without_retries_the_effect_is_the_end_that_the_policy_has(db: TestDatabase) {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
 
     // The service gives up after transport errors, but holds after serialization errors.
     for reason in [2, 3] {

@@ -1,10 +1,12 @@
 //! `policy show` and `policy set`.
 
 use super::GuardedDatabase;
+use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::screens::Screens;
+
+on_eras!([C] rules_are_suggested_until_recovery_needs_approval_like_a_replay);
 
 /// The rules of the policy, as lines of CSV.
 fn policy_rules(db: &TestDatabase) -> Vec<String> {
@@ -89,10 +91,7 @@ async fn only_the_owner_sets_the_policy() {
     guarded.verify_audit();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn rules_are_suggested_until_recovery_needs_approval_like_a_replay() {
-    let db = TestDatabase::new(Era::C).await;
+async fn rules_are_suggested_until_recovery_needs_approval_like_a_replay(db: TestDatabase) {
     let suggestion = || {
         let shown = Whizbang::new(&db).args(["policy", "show"]);
         let shown = shown.run_on_terminal().expect_status(0);

@@ -13,7 +13,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_two_eras!(quick: an_unattended_selection_needs_an_expected_count);
 on_two_eras!(
@@ -21,6 +21,10 @@ on_two_eras!(
     a_person_sees_the_plan_and_may_decline,
 );
 on_every_era!(a_plan_has_warnings_about_the_selection_as_a_whole);
+on_eras!([D]
+    the_preview_of_a_very_large_change_is_estimated_from_all_its_streams,
+    an_estimate_makes_no_promise_about_the_end_of_a_long_stream,
+);
 
 async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
     let mut screens = Screens::new();
@@ -189,10 +193,7 @@ fn add_warnings_and_objections(screens: &mut Screens, plan: &Output) {
     screens.add_part(plan, "warnings and objections", lines.join("\n"));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn the_preview_of_a_very_large_change_is_estimated_from_all_its_streams() {
-    let db = TestDatabase::new(Era::D).await;
+async fn the_preview_of_a_very_large_change_is_estimated_from_all_its_streams(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("System.TimeoutException: timed out"))
         .await;
 
@@ -235,10 +236,7 @@ async fn the_preview_of_a_very_large_change_is_estimated_from_all_its_streams() 
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_estimate_makes_no_promise_about_the_end_of_a_long_stream() {
-    let db = TestDatabase::new(Era::D).await;
+async fn an_estimate_makes_no_promise_about_the_end_of_a_long_stream(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
 
     // In each of 400 streams, the 30th of 100 messages is damaged and holds back the rest.

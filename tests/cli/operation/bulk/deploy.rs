@@ -6,11 +6,18 @@ use super::{
     assert_audit_has_items, change_command, count_requeued, insert_dead_letters, plan_replay,
     resume_command, totals,
 };
+use crate::on_eras;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::operator;
 use crate::support::template::upgrade_sql;
+
+on_eras!([C]
+    the_next_era_arrives_in_the_middle_of_a_replay,
+    an_unmappable_schema_stops_the_run_between_chunks,
+);
+on_eras!([D] a_service_with_another_recovery_arrives_in_the_middle_of_a_replay);
 
 /// The script that upgrades the service, and gives the operator the grants for the new era.
 async fn deploy_script(from: Era, to: Era) -> String {
@@ -39,10 +46,7 @@ async fn assert_bodies_match_dead_letters(db: &TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn the_next_era_arrives_in_the_middle_of_a_replay() {
-    let db = TestDatabase::new(Era::C).await;
+async fn the_next_era_arrives_in_the_middle_of_a_replay(db: TestDatabase) {
     let deploy = deploy_script(Era::C, Era::D).await;
     insert_dead_letters(&db, 50).await;
 
@@ -77,10 +81,7 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay() {
     assert_audit_has_items(&db, 80).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
-    let db = TestDatabase::new(Era::D).await;
+async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay(db: TestDatabase) {
     let deploy = deploy_script(Era::D, Era::EPlus).await;
     insert_dead_letters(&db, 50).await;
 
@@ -115,10 +116,7 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     assert_eq!(count_requeued(&db).await, (0, 0));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn an_unmappable_schema_stops_the_run_between_chunks() {
-    let db = TestDatabase::new(Era::C).await;
+async fn an_unmappable_schema_stops_the_run_between_chunks(db: TestDatabase) {
     insert_dead_letters(&db, 40).await;
     let operation = plan_replay(&db);
     db.execute("ALTER TABLE wh_outbox RENAME COLUMN event_data TO payload")

@@ -6,21 +6,18 @@ use super::{
     compensate, count_rows, create_refunds_table, database_with_checkout, insert_captured_checkout,
     item_code, kill_while_holding_messages, sql_compensation_config, state_of_repair,
 };
-use crate::on_two_eras;
 use crate::saga::{checkout_id, create_tables, rows};
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::{on_eras, on_two_eras};
 
 on_two_eras!(quick: the_pending_messages_of_a_saga_are_held_before_it_is_compensated);
+on_eras!([A] without_dead_letters_pending_messages_are_parked);
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn without_dead_letters_pending_messages_are_parked() {
-    let db = TestDatabase::new(Era::A).await;
+async fn without_dead_letters_pending_messages_are_parked(db: TestDatabase) {
     create_tables(&db).await;
     create_refunds_table(&db).await;
 
