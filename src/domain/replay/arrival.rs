@@ -102,6 +102,10 @@ impl ArrivalGap {
         self.before.is_some()
     }
 
+    pub fn has_neighbours(self) -> bool {
+        self.after.is_some() || self.before.is_some()
+    }
+
     fn key_at(self, received_at: Instant) -> ClaimKey {
         ClaimKey {
             received_at,

@@ -35,6 +35,8 @@ pub struct StreamDeadLetter {
     pub version: Option<i32>,
     /// The service that sent a received message, and its commit sequence there.
     pub origin: Option<(String, i64)>,
+    /// When a received message arrived, if whizbang promoted it.
+    pub first_arrival: Option<Instant>,
     /// Whether a received message is an event, if that is known.
     pub is_event: Option<bool>,
     /// The service has stored the message's event, which fixes its version.
@@ -228,6 +230,12 @@ fn sort_queue(letters: &mut Vec<StreamDeadLetter>, follows_versions: bool) {
             let commit_sequence = letter.origin.as_ref().map(|&(_, sequence)| sequence);
             (commit_sequence, letter.ordering_id)
         });
+    } else if letters.iter().all(|letter| letter.first_arrival.is_some())
+        && letters
+            .iter()
+            .any(|letter| letter.ordering_id.get_version_num() != 7)
+    {
+        letters.sort_by_key(|letter| (letter.first_arrival, letter.ordering_id));
     } else {
         // Projections are ordered by event id, whatever its kind. The other tables are ordered by
         // time, which only a UUIDv7 contains.
@@ -271,6 +279,7 @@ mod tests {
             message_type: "Shop.OrderPlaced".to_owned(),
             is_open: true,
             ordering_id: message_id,
+            first_arrival: None,
             version: None,
             origin: None,
             is_event: None,

@@ -18,6 +18,9 @@ on_era_e!(
     a_replay_never_gives_an_event_the_age_at_which_it_is_deleted,
     an_old_event_keeps_its_place_when_it_is_unparked,
     an_old_event_keeps_its_place_when_its_promotion_is_undone,
+    a_very_old_event_is_not_renewed_past_its_followers,
+    promoted_events_with_random_ids_return_in_their_order_of_arrival,
+    the_last_event_of_a_replay_is_not_left_to_the_service,
     an_event_goes_behind_an_earlier_one_that_was_replayed_first,
 );
 
@@ -34,6 +37,11 @@ fn sequenced_events() -> [Message; 6] {
 async fn receive(db: &TestDatabase, event: &Message, minutes: i32) {
     let age = format!("-{}m", minutes + 1 - event.number);
     db.insert(event.inbox_row().at(&age)).await;
+}
+
+async fn fetch_queue(db: &TestDatabase) -> Vec<Uuid> {
+    db.scalar("SELECT array_agg(message_id ORDER BY received_at, message_id) FROM wh_inbox_state")
+        .await
 }
 
 /// Lets a worker claim small batches, and returns the events' numbers in the order of their
@@ -146,6 +154,49 @@ async fn an_event_goes_behind_an_earlier_one_that_was_replayed_first(db: TestDat
         change(&db, &format!("replay {}", event.id)).expect_status(0);
     }
 
-    let queue = "SELECT array_agg(message_id ORDER BY received_at, message_id) FROM wh_inbox_state";
-    assert_eq!(db.scalar::<Vec<Uuid>>(queue).await, [first.id, second.id]);
+    assert_eq!(fetch_queue(&db).await, [first.id, second.id]);
+}
+
+async fn a_very_old_event_is_not_renewed_past_its_followers(db: TestDatabase) {
+    let [first, second, ..] = sequenced_events();
+    receive(&db, &first, 6 * 24 * 60 + 60).await;
+    receive(&db, &second, 10).await;
+    let id = first.id;
+
+    assert_eq!(refusal(&db, &format!("retry {id} --at +2d")), "deletion");
+
+    change(&db, &format!("promote {id} --generation g1")).expect_status(0);
+    assert_eq!(refusal(&db, "undo"), "out-of-order");
+    change(&db, &format!("replay {id}")).expect_status(0);
+    assert_eq!(run_service(&db).await, [1, 2]);
+}
+
+async fn promoted_events_with_random_ids_return_in_their_order_of_arrival(db: TestDatabase) {
+    let events = Message::events::<3>().map(|event| Message {
+        id: Uuid::from_u128(9 - u128::try_from(event.number).unwrap()),
+        ..event
+    });
+    for event in &events {
+        receive(&db, event, 10).await;
+    }
+    change(&db, "promote --all --generation g1").expect_status(0);
+
+    let last = format!("replay {}", events[2].id);
+    assert_eq!(refusal(&db, &last), "out-of-order");
+    change(&db, "replay --status on-hold").expect_status(0);
+
+    assert_eq!(fetch_queue(&db).await, events.map(|event| event.id));
+}
+
+async fn the_last_event_of_a_replay_is_not_left_to_the_service(db: TestDatabase) {
+    let events = sequenced_events();
+    for event in &events {
+        receive(&db, event, 10).await;
+    }
+    change(&db, "promote --all --generation g1").expect_status(0);
+    db.insert(Row::live_instance()).await;
+
+    change(&db, "replay --status on-hold --chunk 5").expect_status(0);
+
+    assert_eq!(fetch_queue(&db).await, events.map(|event| event.id));
 }

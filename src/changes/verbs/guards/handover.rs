@@ -109,7 +109,9 @@ impl HandoverChecks {
 pub async fn add_objections<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
-    MessageHistory { evidence, letters }: MessageHistory,
+    MessageHistory {
+        evidence, letters, ..
+    }: MessageHistory,
 ) -> Result<()> {
     let has_several_services = tx.capabilities().services.len() > 1;
     let owners = by_dead_letter(letters.candidates);

@@ -1,6 +1,8 @@
 //! Applies the rules of [`crate::domain::rerun`] to planned items. A replay applies them as part of
 //! its own plan.
 
+use std::collections::BTreeSet;
+
 use uuid::Uuid;
 
 use crate::changes::verbs::replay::StreamOrder;
@@ -37,6 +39,8 @@ pub struct MessageHistory {
     pub evidence: EvidenceById,
     /// All dead letters of the messages.
     pub letters: ReplayCandidates,
+    /// The dead letters of unstored events that have later ones waiting in the inbox.
+    pub followed_by_events: BTreeSet<Uuid>,
 }
 
 /// Objects to rerunning the dead letters that `dead_letter_id_of` picks from the items.
@@ -62,6 +66,8 @@ pub async fn check_dead_letters<F>(
         Some((dead_letter_id_of(item)?, time))
     };
     let batch: RequeueBatch = planned.iter().filter_map(batch_entry).collect();
+    let is_followed = |id: &Uuid| order.is_later_event_waiting(*id);
+    let followed_by_events = ids.iter().copied().filter(is_followed).collect();
     let evidence = rerun::fetch_for_dead_letters(tx, ids).await?;
 
     for item in planned {
@@ -103,7 +109,11 @@ pub async fn check_dead_letters<F>(
         }
     }
 
-    Ok(MessageHistory { evidence, letters })
+    Ok(MessageHistory {
+        evidence,
+        letters,
+        followed_by_events,
+    })
 }
 
 /// Objects to rerunning the work rows that `row_of` picks from the items.

@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::objection::{Objection, ObjectionCode};
-use crate::domain::replay::arrival::ReceivedEvent;
+use crate::domain::replay::arrival::{ArrivalGap, ReceivedEvent};
 use crate::domain::replay::choice::replay_table;
 use crate::domain::replay::earlier::{DeadLetterQueues, RequeueBatch, StreamDeadLetter};
 use crate::domain::replay::facts::{ReplayDetails, TypicalColumns};
@@ -168,7 +168,14 @@ impl StreamOrder {
 
     /// Whether the order of a dead letter's stream depends on when its message is requeued.
     pub(super) fn is_contested(&self, dead_letter_id: Uuid) -> bool {
-        self.queues.has_neighbours(dead_letter_id) || self.later(dead_letter_id).is_event_waiting()
+        let events = self.later(dead_letter_id).events;
+        let gap = events.and_then(|events| events.gap);
+        self.queues.has_neighbours(dead_letter_id) || gap.is_some_and(ArrivalGap::has_neighbours)
+    }
+
+    /// Whether the dead letter has an event that isn't stored yet, and a later one waits.
+    pub fn is_later_event_waiting(&self, dead_letter_id: Uuid) -> bool {
+        self.later(dead_letter_id).is_event_waiting()
     }
 
     /// The dead letter's place among those of its queue, if it has one.

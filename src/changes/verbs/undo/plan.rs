@@ -16,7 +16,7 @@ use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
 use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::earlier::RequeueTime;
-use crate::domain::rerun::RerunRoute;
+use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, RerunRoute};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -212,14 +212,14 @@ fn plan_restored_row(
 
     if settings.method == UndoMethod::ReinsertRow {
         // Renew the time of an old row, as a replay does, or the service would delete it at once
-        // (facts §6.11).
-        row.is_unstored &= tx.capabilities().has_inbox_chain();
-        if facts.table == WorkTable::Inbox
-            && row.created_at < now.saturating_sub(retention / 2)
-            && !retention::must_keep_place(&row, now, retention, now)
-        {
+        // (facts §6.11). An event that isn't stored yet keeps its place for as long as it can.
+        let is_old = if row.is_unstored && tx.capabilities().has_inbox_chain() {
+            retention::deletion_warning(&row, None, retention, now, None).is_some()
+        } else {
+            facts.table == WorkTable::Inbox && row.created_at < now.saturating_sub(retention / 2)
+        };
+        if is_old {
             row.created_at = now;
-            item.warnings.extend(retention::lost_place_warning(&row));
         }
         facts.placed_at = Some(row.created_at);
     }
@@ -269,6 +269,11 @@ async fn check_rerun(
         .then_some(RequeueTime::Now);
     let history =
         rerun::check_dead_letters(tx, planned, route, |_| requeue, runnable_dead_letter_id).await?;
+    for (item, id) in planned.iter_mut().zip(&runnable_ids) {
+        if let Some(id) = id.filter(|id| history.followed_by_events.contains(id)) {
+            object_if_renewed(item, id);
+        }
+    }
     object_to_second_run(tx, planned, &runnable_ids, history, settings.action).await?;
 
     let unparked = |item: &UndoItem| {
@@ -288,6 +293,25 @@ async fn check_rerun(
     }
 
     Ok(())
+}
+
+/// Objects if a received event gets a new arrival time, which puts it behind its followers.
+fn object_if_renewed(item: &mut PlannedItem<UndoItem>, dead_letter_id: Uuid) {
+    let Some(facts) = &item.facts else { return };
+    let former_time = facts.recorded.row_before.as_ref().map(|row| row.created_at);
+    if facts.placed_at.is_none() || facts.placed_at == former_time {
+        return;
+    }
+
+    let message = format!(
+        "It is too old to get its arrival time back, and would be stored after the newer events \
+         that wait in its stream. Try {} instead.",
+        command!("replay {dead_letter_id}")
+    );
+    item.objections.push(
+        Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
+            .with_plural("They would run after newer messages that are waiting."),
+    );
 }
 
 /// Warns about what withdrawing a message can't reverse: the side effects of the service's

@@ -59,6 +59,12 @@ impl StreamQueues {
             .is_some_and(|queue| queue.len() <= 1)
     }
 
+    /// Whether messages wait behind a row, or they could not be counted.
+    pub fn may_have_followers(&self, row: &WorkRow) -> bool {
+        self.rows_behind(row, &BTreeSet::new())
+            .is_none_or(|impact| impact.follower_count > 0)
+    }
+
     fn rows_behind(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Option<BlockingImpact> {
         let queue = self.by_table.get(&row.table)?;
         followers::blocking_impact(queue, row.message_id, removed)

@@ -48,7 +48,8 @@ pub async fn fetch_inbox_retention(
 
 /// Like [`check`], but renews the row instead if the service would then keep it until it is due.
 ///
-/// A row that has more than half of its retention left by then is not renewed.
+/// A row that has more than half of its retention left by then is not renewed. Nor is an event
+/// that would lose its place in the stream.
 pub fn renew_or_check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     let Some(facts) = &mut item.facts else { return };
     if facts.row.table != WorkTable::Inbox {
@@ -59,31 +60,16 @@ pub fn renew_or_check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     let runs_at = facts.new_schedule.map_or(now, |due_at| due_at.max(now));
     let is_recent = facts.row.created_at > runs_at.saturating_sub(retention / 2);
     let renewal_helps = runs_at <= now.saturating_add(retention).saturating_sub(CLAIM_MARGIN);
-    if is_recent || must_keep_place(&facts.row, runs_at, retention, now) || !renewal_helps {
+    let must_keep_place =
+        facts.row.is_unstored && facts.batch.queues.may_have_followers(&facts.row);
+    if is_recent || must_keep_place || !renewal_helps {
         check(item, retention);
         return;
     }
 
     facts.is_renewed = true;
-    item.warnings.extend(lost_place_warning(&facts.row));
     item.effect
         .push("Its arrival time is reset, so that the service doesn't delete it first.");
-}
-
-/// Whether a row must not be renewed. An event that isn't stored yet would lose its place in the
-/// stream, so it is renewed only if it is about to be deleted.
-pub fn must_keep_place(row: &WorkRow, runs_at: Instant, retention: Duration, now: Instant) -> bool {
-    row.is_unstored && deletion_warning(row, Some(runs_at), retention, now, None).is_none()
-}
-
-/// Warns if renewing a row changes its place in the stream.
-pub fn lost_place_warning(row: &WorkRow) -> Option<Warning> {
-    row.is_unstored.then(|| {
-        Warning::new(
-            "It will be stored after any newer events that wait in its stream.",
-            "They will be stored after any newer events that wait in their streams.",
-        )
-    })
 }
 
 /// Sets the new `received_at` on the renewed rows whose ids are in `changed`.

@@ -53,6 +53,7 @@ SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream
        state.is_open, message.id AS ordering_id, event.version,
        CASE WHEN kind.is_received THEN d.envelope #>> '{event_data,sid}' END AS origin,
        CASE WHEN kind.is_received THEN nullif(substring(d.envelope #>> '{event_data,sseq}' FROM '^\d{1,18}$')::bigint, 0) END AS origin_sequence,
+       (promoted.before ->> 'received_at')::timestamptz AS first_arrival,
        CASE
            WHEN NOT kind.is_received THEN NULL
            WHEN event.version IS NOT NULL OR d.failure_reason IN (22, 25, 26, 27) THEN true
