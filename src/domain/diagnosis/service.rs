@@ -96,7 +96,10 @@ impl ServiceCircumstances {
     pub fn starving_row(&self) -> Option<Uuid> {
         // Without a partition map, an instance ignores such a row while another holds a stream.
         let is_ignored = self.partitions.is_empty() && self.stream_holders.len() > 1;
-        self.starving_rows.first().copied().filter(|_| !is_ignored)
+        if is_ignored {
+            return None;
+        }
+        self.starving_rows.first().copied()
     }
 
     /// Reports a message that keeps the inbox from being claimed.

@@ -106,6 +106,12 @@ impl ArrivalGap {
         self.after.is_some() || self.before.is_some()
     }
 
+    /// Whether the message would precede an earlier event if it got its first arrival time back.
+    pub fn would_overtake_in_place(self) -> bool {
+        let after = self.after.map(|after| after.received_at);
+        self.first_arrival.is_some() && self.first_arrival < after
+    }
+
     fn key_at(self, received_at: Instant) -> ClaimKey {
         ClaimKey {
             received_at,

@@ -492,10 +492,17 @@ pub fn overtaken_objection(placement: StreamPlacement, later: &LaterMessages) ->
         return None;
     }
 
-    let message = format!(
-        "newer messages are waiting, and it would be placed {}",
-        placement.description()
-    );
+    let message = match placement {
+        StreamPlacement::Tail(_, TailReason::TooOld) => {
+            "Newer events have waited so long that a place ahead of them would expose it to \
+             deletion. To keep the order, promote them too, and replay them all together."
+                .to_owned()
+        }
+        _ => format!(
+            "newer messages are waiting, and it would be placed {}",
+            placement.description()
+        ),
+    };
     Some(
         Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
             .with_plural("They would run after newer messages that are waiting."),

@@ -19,6 +19,8 @@ on_era_e!(
     an_old_event_keeps_its_place_when_it_is_unparked,
     an_old_event_keeps_its_place_when_its_promotion_is_undone,
     a_very_old_event_is_not_renewed_past_its_followers,
+    a_lease_that_protects_an_old_event_is_not_released,
+    an_undo_does_not_overtake_an_earlier_event_that_was_renewed,
     promoted_events_with_random_ids_return_in_their_order_of_arrival,
     the_last_event_of_a_replay_is_not_left_to_the_service,
     an_event_goes_behind_an_earlier_one_that_was_replayed_first,
@@ -199,4 +201,33 @@ async fn the_last_event_of_a_replay_is_not_left_to_the_service(db: TestDatabase)
     change(&db, "replay --status on-hold --chunk 5").expect_status(0);
 
     assert_eq!(fetch_queue(&db).await, events.map(|event| event.id));
+}
+
+async fn a_lease_that_protects_an_old_event_is_not_released(db: TestDatabase) {
+    let [first, second, ..] = sequenced_events();
+    receive(&db, &first, 8 * 24 * 60).await;
+    receive(&db, &second, 10).await;
+    db.execute("UPDATE wh_inbox_state SET instance_id = gen_random_uuid(), lease_expiry = now()")
+        .await;
+
+    let release = |event: &Message| format!("release-lease {}", event.id);
+    assert_eq!(refusal(&db, &release(&first)), "deletion");
+    change(&db, &release(&second)).expect_status(0);
+}
+
+async fn an_undo_does_not_overtake_an_earlier_event_that_was_renewed(db: TestDatabase) {
+    let [first, second, ..] = sequenced_events();
+    receive(&db, &first, 6 * 24 * 60 + 60).await;
+    receive(&db, &second, 10).await;
+    db.execute("UPDATE wh_inbox_state SET scheduled_for = now() + interval '5 minutes'")
+        .await;
+    let promote = change(&db, &format!("promote {} --generation g1", second.id)).expect_status(0);
+    change(&db, &format!("retry {}", first.id)).expect_status(0);
+
+    let promote = promote.json()["summary"]["operation_id"].take();
+    let undo = format!("undo {}", promote.as_str().unwrap());
+    assert_eq!(refusal(&db, &undo), "out-of-order");
+
+    change(&db, &format!("replay {}", second.id)).expect_status(0);
+    assert_eq!(fetch_queue(&db).await, [first.id, second.id]);
 }

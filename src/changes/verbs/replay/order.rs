@@ -128,10 +128,10 @@ impl StreamOrder {
     pub fn object_to_earlier_requeued(&self, dead_letter_id: Uuid) -> Option<Objection> {
         let former = self.former_positions.get(&dead_letter_id)?;
         let overtakes = former.overtakes(&self.neighbours(dead_letter_id))
-            || self
-                .later(dead_letter_id)
-                .events
-                .is_some_and(|events| events.follows_requeued);
+            || self.later(dead_letter_id).events.is_some_and(|events| {
+                events.follows_requeued
+                    || events.gap.is_some_and(ArrivalGap::would_overtake_in_place)
+            });
         if !overtakes {
             return None;
         }

@@ -48,8 +48,9 @@ pub async fn fetch_inbox_retention(
 
 /// Like [`check`], but renews the row instead if the service would then keep it until it is due.
 ///
-/// A row that has more than half of its retention left by then is not renewed. Nor is an event
-/// that would lose its place in the stream.
+/// A row that has more than half of its retention left by then is not renewed. An event that isn't
+/// stored yet would lose its place in the stream, so it is renewed only if it is about to be
+/// deleted and has no followers.
 pub fn renew_or_check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     let Some(facts) = &mut item.facts else { return };
     if facts.row.table != WorkTable::Inbox {
@@ -60,11 +61,26 @@ pub fn renew_or_check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     let runs_at = facts.new_schedule.map_or(now, |due_at| due_at.max(now));
     let is_recent = facts.row.created_at > runs_at.saturating_sub(retention / 2);
     let renewal_helps = runs_at <= now.saturating_add(retention).saturating_sub(CLAIM_MARGIN);
-    let must_keep_place =
-        facts.row.is_unstored && facts.batch.queues.may_have_followers(&facts.row);
-    if is_recent || must_keep_place || !renewal_helps {
+    if is_recent || !renewal_helps {
         check(item, retention);
         return;
+    }
+
+    if facts.row.is_unstored {
+        let table = facts.batch.table;
+        let Some(deletion) = deletion_warning(&facts.row, Some(runs_at), retention, now, table)
+        else {
+            return;
+        };
+        if facts.batch.queues.may_have_followers(&facts.row) {
+            // Until this change, a lease has kept the row from being deleted.
+            if facts.row.instance_id.is_some() {
+                item.objections.push(deletion_objection(deletion));
+            } else {
+                check(item, retention);
+            }
+            return;
+        }
     }
 
     facts.is_renewed = true;
@@ -99,15 +115,13 @@ pub fn check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     let RowBatch { now, table, .. } = *facts.batch;
 
     match deletion_warning(&facts.row, facts.new_schedule, retention, now, table) {
-        Some(warning) if !facts.will_be_due() => {
-            item.objections.push(Objection::unless(
-                ACCEPT_DELETION,
-                ObjectionCode::Deletion,
-                warning.about_one,
-            ));
-        }
+        Some(warning) if !facts.will_be_due() => item.objections.push(deletion_objection(warning)),
         warning => item.warnings.extend(warning),
     }
+}
+
+fn deletion_objection(warning: Warning) -> Objection {
+    Objection::unless(ACCEPT_DELETION, ObjectionCode::Deletion, warning.about_one)
 }
 
 /// Describes the deletion, if it would come before the row is due or shortly after.
