@@ -68,6 +68,13 @@ fn payload(table: WorkTable) -> String {
     name.to_owned()
 }
 
+/// Inserts a row, and discards the notification that the service's store function may send.
+async fn insert_quietly(db: &TestDatabase, row: Row, wakeups: &mut Wakeups) -> Uuid {
+    let id = db.insert(row).await;
+    wakeups.received().await;
+    id
+}
+
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let mut screens = Screens::new();
     let owner = db.insert(long_lived_instance()).await;
@@ -97,7 +104,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
             } else {
                 row.parked()
             };
-            let id = text(db.insert(row).await);
+            let id = text(insert_quietly(&db, row, &mut wakeups).await);
 
             run_change(&db, 0, &[verb, &["--dry-run", &id]].concat());
             assert_eq!(
@@ -147,7 +154,7 @@ async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase
     let mut wakeups = Wakeups::listen(&db, &[owner]).await;
 
     for row in [Row::inbox(), Row::outbox().column("stream_id", json!(null))] {
-        let id = text(db.insert(row).await);
+        let id = text(insert_quietly(&db, row, &mut wakeups).await);
         run_change(&db, 0, &["promote", "--generation", "g", &id]);
 
         let mut received = wakeups.received().await;
