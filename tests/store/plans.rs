@@ -1,14 +1,13 @@
 //! Checks that the queries needed during an incident use the best index that each era has.
 
-use chrono::{DateTime, Utc};
-use sqlx::postgres::{PgArguments, PgRow};
-use sqlx::types::Json;
-use sqlx::{Arguments, Row as _};
+use std::fmt::Display;
+
+use sqlx::{AssertSqlSafe, Either, Executor, SqlSafeStr, Statement, TypeInfo};
 use uuid::Uuid;
-use whizbang::testing::Query;
+use whizbang::testing::{Query, replace_parameters};
 
 use crate::on_every_era;
-use crate::queries::{find_query, probe_capabilities};
+use crate::queries::{find_query, number_parameters, probe_capabilities};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
@@ -23,13 +22,21 @@ on_every_era!(
     the_heads_of_outbox_streams_are_found_by_index,
 );
 
-/// Builds the arguments of a statement.
-macro_rules! arguments {
-    ($($value:expr),+ $(,)?) => {{
-        let mut arguments = PgArguments::default();
-        $(arguments.add($value).unwrap();)+
-        arguments
-    }};
+/// The values of some of a statement's parameters, as text.
+type Values = Vec<(&'static str, String)>;
+
+macro_rules! values {
+    ($($name:literal => $value:expr),* $(,)?) => {
+        vec![$(($name, $value.to_string())),*]
+    };
+}
+
+fn array(elements: &[impl Display]) -> String {
+    let elements: Vec<String> = elements
+        .iter()
+        .map(|element| format!("{:?}", element.to_string()))
+        .collect();
+    format!("{{{}}}", elements.join(","))
 }
 
 /// Inserts many outbox and inbox rows, of which one in a hundred has failed often.
@@ -61,81 +68,39 @@ async fn insert_work_rows(db: &TestDatabase) {
     .await;
 }
 
-/// The plan of a statement as whizbang runs it: unnamed, planned with its values.
-async fn explain_query(db: &TestDatabase, query: Query, arguments: PgArguments) -> String {
-    explain(
-        db,
-        &query.sql_for(&probe_capabilities(db).await, None),
-        arguments,
-    )
-    .await
+async fn explain_query(db: &TestDatabase, query: Query, values: Values) -> String {
+    let sql = query.sql_for(&probe_capabilities(db).await, None);
+    explain(db, &sql, values).await
 }
 
-async fn explain(db: &TestDatabase, sql: &str, arguments: PgArguments) -> String {
-    let explain = format!("EXPLAIN {sql}");
-    let rows: Vec<PgRow> = sqlx::query_with(sqlx::AssertSqlSafe(explain), arguments)
-        .persistent(false)
-        .fetch_all(&mut db.connect().await)
-        .await
-        .unwrap_or_else(|error| panic!("{error}: {sql}"));
-
-    rows.iter()
-        .map(|row| row.get::<String, _>(0))
-        .collect::<Vec<_>>()
-        .join("\n")
-}
-
-/// The arguments for the first page of blocked streams, limited to the causes that an index can
-/// find.
-fn first_page_arguments() -> PgArguments {
-    arguments![
-        51_i64,
-        None::<DateTime<Utc>>,
-        None::<String>,
-        None::<Uuid>,
-        None::<String>,
-        None::<Uuid>,
-        false,
-        None::<Vec<Uuid>>,
-        false,
-    ]
-}
-
-/// The parameters of a filter that only sets a minimum of attempts. The SQL of each filter
-/// describes them.
-fn filter_arguments(min_attempts: Option<i32>, work_rows: bool) -> PgArguments {
-    let mut arguments = PgArguments::default();
-    arguments.add(None::<Vec<i32>>).unwrap();
-    arguments.add(None::<Vec<String>>).unwrap();
-    arguments.add(None::<Vec<String>>).unwrap();
-    arguments.add(None::<Vec<String>>).unwrap();
-    arguments.add(None::<Vec<Uuid>>).unwrap();
-    arguments.add(None::<Vec<String>>).unwrap();
-    arguments.add(None::<Vec<String>>).unwrap();
-    arguments.add(min_attempts).unwrap();
-    arguments.add(None::<i32>).unwrap();
-    arguments.add(false).unwrap();
-    arguments.add(None::<DateTime<Utc>>).unwrap();
-    arguments.add(None::<DateTime<Utc>>).unwrap();
-    arguments.add(None::<Json<serde_json::Value>>).unwrap();
-    arguments.add(None::<Vec<String>>).unwrap();
-
-    if work_rows {
-        arguments.add(None::<Vec<String>>).unwrap();
-        arguments.add(false).unwrap();
-        arguments.add(None::<Vec<String>>).unwrap();
-    } else {
-        arguments.add(None::<Vec<i32>>).unwrap();
-        arguments.add(None::<Vec<String>>).unwrap();
-        arguments.add(None::<Vec<Uuid>>).unwrap();
-        arguments.add(false).unwrap();
-        arguments.add(vec![3]).unwrap();
+/// The plan of a statement as whizbang runs it, which is with its values. A parameter without a
+/// value is false or null, which turns a condition of a filter off.
+async fn explain(db: &TestDatabase, sql: &str, values: Values) -> String {
+    let (numbered, names) = number_parameters(sql);
+    for (name, _) in &values {
+        assert!(names.iter().any(|known| known == name), "{name}: {sql}");
     }
 
-    arguments.add(None::<Vec<String>>).unwrap();
-    arguments.add(None::<Vec<String>>).unwrap();
-    arguments.add(false).unwrap();
-    arguments
+    let mut connection = db.connect().await;
+    let prepared = connection.prepare(AssertSqlSafe(numbered).into_sql_str());
+    let prepared = prepared.await.unwrap();
+    let Some(Either::Left(types)) = prepared.parameters() else {
+        panic!("the parameters have no types: {sql}");
+    };
+
+    let sql = replace_parameters(sql, |name| {
+        let type_name = types[names.iter().position(|known| known == name)?].name();
+        Some(match values.iter().find(|(given, _)| *given == name) {
+            Some((_, value)) => format!("('{value}'::{type_name})"),
+            None if type_name == "BOOL" => "false".to_owned(),
+            None => format!("(NULL::{type_name})"),
+        })
+    });
+    let lines: Vec<String> = sqlx::query_scalar(AssertSqlSafe(format!("EXPLAIN {sql}")))
+        .fetch_all(&mut connection)
+        .await
+        .unwrap_or_else(|error| panic!("{error}: {sql}"));
+    lines.join("\n")
 }
 
 async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: TestDatabase) {
@@ -153,18 +118,10 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         } else {
             "poison::LIST_BY_TIME"
         });
-        let mut arguments = filter_arguments(Some(10), true);
-        arguments.add(None::<DateTime<Utc>>).unwrap();
-        arguments.add(None::<Uuid>).unwrap();
-        arguments.add(None::<Vec<String>>).unwrap();
-        arguments.add(51_i64).unwrap();
+        let mut values = values!["8" => 10, "24" => 51];
+        values.extend(newest.map(|newest| ("25", newest.to_string())));
 
-        match newest {
-            None => arguments.add(None::<i32>).unwrap(),
-            Some(newest) => arguments.add(newest).unwrap(),
-        }
-
-        let plan = explain_query(&db, list, arguments).await;
+        let plan = explain_query(&db, list, values).await;
         assert!(
             plan.contains("idx_outbox_stuck_sentinel") && plan.contains(inbox_index),
             "{newest:?}: {plan}"
@@ -192,24 +149,15 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         // Rows without a state row have no attempts, so a minimum of attempts skips the search for
         // them.
         for min_attempts in [None, Some(10)] {
-            let plan = explain_query(
-                &db,
-                find_query("verdict_filter::WORK_ROWS"),
-                filter_arguments(min_attempts, true),
-            )
-            .await;
+            let values = Vec::from_iter(min_attempts.map(|min| ("8", min.to_string())));
+            let plan = explain_query(&db, find_query("verdict_filter::WORK_ROWS"), values).await;
             assert_eq!(plan.contains("Anti Join"), min_attempts.is_none(), "{plan}");
         }
     }
 }
 
 async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db: TestDatabase) {
-    let plan = explain_query(
-        &db,
-        find_query("verdict_filter::WORK_ROWS"),
-        filter_arguments(None, true),
-    )
-    .await;
+    let plan = explain_query(&db, find_query("verdict_filter::WORK_ROWS"), values![]).await;
     assert!(
         !plan.contains("event_store") && !plan.contains("event_body"),
         "{plan}"
@@ -218,13 +166,13 @@ async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db:
 
 async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
     insert_work_rows(&db).await;
-    let ids = || arguments![vec![Uuid::max()]];
 
-    for name in [
-        "other_ids::MESSAGES",
-        "rows::IN_SEVERAL_TABLES",
-        "dead_letters::BACK_IN_WORK",
+    for (name, parameter) in [
+        ("other_ids::MESSAGES", "1"),
+        ("rows::IN_SEVERAL_TABLES", "1"),
+        ("dead_letters::BACK_IN_WORK", "1"),
     ] {
+        let ids = || vec![(parameter, array(&[Uuid::max()]))];
         let on_shapes = find_query(name);
         let text = on_shapes.text().replace("inbox_rows", "wh_inbox");
         assert_ne!(on_shapes.text(), text);
@@ -268,15 +216,8 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
     .await;
 
     for is_newest_first in [true, false] {
-        let mut arguments = filter_arguments(None, false);
-        arguments.add(None::<DateTime<Utc>>).unwrap();
-        arguments.add(None::<Uuid>).unwrap();
-        arguments.add(false).unwrap();
-        arguments.add(51_i64).unwrap();
-        arguments.add(is_newest_first).unwrap();
-        arguments.add(false).unwrap();
-
-        let plan = explain_query(&db, find_query("dead_letters::LIST"), arguments).await;
+        let values = values!["26" => 51, "27" => is_newest_first];
+        let plan = explain_query(&db, find_query("dead_letters::LIST"), values).await;
 
         assert_eq!(
             plan.matches("Seq Scan on wh_dead_letters d").count(),
@@ -292,12 +233,8 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
 
 async fn failed_rows_are_counted_by_the_index_of_failed_rows(db: TestDatabase) {
     insert_work_rows(&db).await;
-    let mut arguments = filter_arguments(None, true);
-    arguments.add("reason").unwrap();
-    arguments.add(Vec::<DateTime<Utc>>::new()).unwrap();
-    arguments.add(false).unwrap();
-
-    let plan = explain_query(&db, find_query("poison::HISTOGRAM"), arguments).await;
+    let values = values!["21" => "reason"];
+    let plan = explain_query(&db, find_query("poison::HISTOGRAM"), values).await;
 
     assert!(plan.contains("idx_outbox_failure_reason"), "{plan}");
 }
@@ -311,11 +248,7 @@ async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     )
     .await;
 
-    let mut arguments = first_page_arguments();
-    arguments.add(false).unwrap();
-    arguments.add(false).unwrap();
-
-    let plan = explain_query(&db, find_query("BLOCKED_OUTBOX"), arguments).await;
+    let plan = explain_query(&db, find_query("BLOCKED_OUTBOX"), values!["1" => 51]).await;
     assert!(!plan.contains("Seq Scan on wh_outbox"), "{plan}");
 
     // The rows are read once, however many results derive from them.
@@ -365,8 +298,8 @@ async fn fill_for_an_operation(db: &TestDatabase) {
     .await;
 }
 
-/// The statements of a replay chunk and an undo chunk, with their arguments.
-async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, PgArguments)> {
+/// The statements of a replay chunk and an undo chunk, with their values.
+async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Values)> {
     let schema_name = db.era().dead_letter_schema();
     let ids: Vec<Uuid> = db
         .scalar(&format!(
@@ -379,51 +312,70 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Pg
     let sql_on = |name: &str, table: &str| find_query(name).sql_for(&schema, Some(table));
 
     // Use few ids: these tables are so small that a full scan would win for many.
-    let few = &ids[..50];
-    let chunk = &ids[..500];
+    let few = array(&ids[..50]);
+    let chunk = array(&ids);
     let ordinals: Vec<i32> = (10_000..10_500).collect();
-    let notes = vec![Json(serde_json::json!({"notes_since": "reserved"})); 500];
+    let saved_states = array(&[r#"{"notes_since": "reserved"}"#; 500]);
 
     let mut statements = vec![
-        (sql("replay_owners::EVIDENCE"), arguments![few]),
-        (sql("FORMER_DEATHS"), arguments![few, "s"]),
-        (sql("CLAIM"), arguments![operation, 10_000, 500, i32::MAX]),
+        (sql("replay_owners::EVIDENCE"), values!["1" => few]),
+        (sql("FORMER_DEATHS"), values!["1" => few, "2" => "s"]),
+        (
+            sql("CLAIM"),
+            values![
+                "1" => operation, "2" => 10_000, "3" => 500,
+                "4" => i32::MAX,
+            ],
+        ),
         (
             sql("REMOVE_MEMBERS"),
-            arguments![operation, &ordinals, 10_000, 10_499],
+            values![
+                "1" => operation, "2" => array(&ordinals),
+                "3" => 10_000, "4" => 10_499,
+            ],
         ),
-        (sql("UNRESERVE"), arguments![operation, &ordinals, i64::MAX]),
-        (sql("TO_RESERVE"), arguments![operation, 10_000, 500_i64]),
+        (
+            sql("UNRESERVE"),
+            values!["1" => operation, "2" => array(&ordinals), "3" => i64::MAX],
+        ),
+        (
+            sql("TO_RESERVE"),
+            values!["1" => operation, "2" => 10_000, "3" => 500],
+        ),
         (
             sql("RESERVE"),
-            arguments![
-                operation, &ordinals, 10_000, 10_499, chunk, "ann", "reserved"
+            values![
+                "1" => operation, "2" => array(&ordinals),
+                "3" => 10_000, "4" => 10_499,
+                "5" => chunk, "6" => "ann", "7" => "reserved",
             ],
         ),
         (
             sql_on("GIVEN_BACK", "wh_dead_letters"),
-            arguments![chunk, notes],
+            values!["1" => chunk, "2" => saved_states],
         ),
-        (sql_on("rows::REMOVE", "wh_inbox"), arguments![few]),
+        (sql_on("rows::REMOVE", "wh_inbox"), values!["1" => few]),
     ];
 
     for table in ["wh_outbox", "wh_dead_letters"] {
-        let changes = vec![Json(serde_json::json!({})); 50];
-        statements.push((
-            sql_on("UPDATE_RECORDED", table),
-            arguments![operation, &ordinals[..50], changes],
-        ));
+        let values = values![
+            "1" => operation, "2" => array(&ordinals[..50]),
+            "3" => array(&["{}"; 50]),
+        ];
+        statements.push((sql_on("UPDATE_RECORDED", table), values));
     }
 
     // In era B, no index finds the dead letters of a message.
     if db.era() != Era::B {
-        statements.push((sql("replay::LOCK"), arguments![few, true]));
-        statements.push((sql("dead_letters::CANDIDATES"), arguments![few, true]));
+        for name in ["replay::LOCK", "dead_letters::CANDIDATES"] {
+            statements.push((sql(name), values!["1" => few, "2" => true]));
+        }
     }
 
     if db.era() >= Era::D {
-        let neighbours = arguments![&ids[..10], Vec::<Uuid>::new(), false, &ids[..10]];
-        statements.push((sql("OUTBOX_NEIGHBOURS"), neighbours));
+        let ids = array(&ids[..10]);
+        let values = values!["1" => ids, "2" => "{}", "4" => ids];
+        statements.push((sql("OUTBOX_NEIGHBOURS"), values));
     }
 
     statements
@@ -445,8 +397,8 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
         "wh_outbox",
     ];
 
-    for (sql, arguments) in chunk_statements(&db, operation).await {
-        let plan = explain(&db, &sql, arguments).await;
+    for (sql, values) in chunk_statements(&db, operation).await {
+        let plan = explain(&db, &sql, values).await;
 
         let scans = plan.lines().filter(|line| {
             tables

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use sqlx::{AssertSqlSafe, Executor, SqlSafeStr};
 use uuid::Uuid;
-use whizbang::testing::{Capabilities, Query};
+use whizbang::testing::{Capabilities, Query, replace_parameters};
 
 use crate::approvals::open_store;
 use crate::catalog::find_files;
@@ -37,22 +37,29 @@ fn queries_on_tables() -> Vec<(Query, Option<&'static str>)> {
     Query::all().into_iter().flat_map(on_tables).collect()
 }
 
+/// Numbers the parameters of a statement in the order of their first use, and lists their names.
+pub fn number_parameters(sql: &str) -> (String, Vec<String>) {
+    let mut names: Vec<String> = Vec::new();
+    let numbered = replace_parameters(sql, |name| {
+        let index = names.iter().position(|known| known == name);
+        let index = index.unwrap_or_else(|| {
+            names.push(name.to_owned());
+            names.len() - 1
+        });
+        Some(format!("${}", index + 1))
+    });
+    (numbered, names)
+}
+
 /// Splits SQL into statements, keeping function bodies intact.
 fn single_statements(text: &str) -> Vec<String> {
     if text.contains("$$") {
         return vec![text.to_owned()];
     }
 
-    let code: Vec<&str> = text
-        .lines()
-        .filter_map(|line| line.split("-- ").next())
-        .filter(|line| line.trim() != "--")
-        .collect();
-    let statements = code.join("\n");
-    let statements = statements
+    let statements = text
         .split(';')
         .filter(|statement| !statement.trim().is_empty());
-
     statements.map(str::to_owned).collect()
 }
 
@@ -127,6 +134,7 @@ async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'stat
         ]);
 
         for sql in forms.iter().flat_map(|sql| single_statements(sql)) {
+            let (sql, _) = number_parameters(&sql);
             if let Err(error) = connection.prepare(AssertSqlSafe(sql).into_sql_str()).await {
                 errors.push(format!("{} {table:?}: {error}", query.name));
             }
@@ -263,6 +271,7 @@ async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
             "rows::LOCK"
         });
         let lock = lock.sql_for(&probe_capabilities(&db).await, Some(tables[0]));
+        let (lock, _) = number_parameters(&lock);
         let mut holder = db.connect().await;
         holder.execute("BEGIN").await.unwrap();
 

@@ -11,7 +11,6 @@ use crate::base::instant::Instant;
 
 queries! {
     // Cancels a backend's statement, provided that it is still in our transaction.
-    // $1 process id of the backend  $2 start of the transaction that is to be stopped
     CANCEL = ["
         SELECT pg_cancel_backend(a.pid)
         FROM pg_stat_activity AS a

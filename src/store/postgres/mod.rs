@@ -19,5 +19,6 @@ pub(super) mod query;
 pub mod quoting;
 pub(super) mod read;
 pub(super) mod session;
+pub mod sql_text;
 pub(super) mod statement;
 pub(super) mod waits;

@@ -30,7 +30,6 @@ queries! {
 
     // Tries to take a named lock for the transaction. The two-key form cannot collide with the
     // service's one-key locks.
-    // $1 name
     TRY_LOCK = ["SELECT pg_try_advisory_xact_lock(hashtext('whizbang-cli'), hashtext($1)) AS held"];
 
     PING = ["SELECT 1 AS here"];

@@ -21,7 +21,7 @@ use super::progress::{Backend, ConnectionProgress};
 use super::query::Query;
 use super::quoting::quote_identifier;
 use super::read::ReadTx;
-use super::statement::{inline_literals, strip_comments};
+use super::sql_text::{replace_parameters, strip_comments};
 use super::waits::{ServerWait, WaitEvent, WaitListener};
 use crate::base::instant::Instant;
 use crate::domain::scope::ServiceScope;
@@ -542,16 +542,19 @@ pub(in crate::store) fn queue_settings(
     } else {
         "off"
     };
-    let values: [&str; 5] = [
-        &search_path(capabilities),
-        &timeout_setting(timeouts.statement),
-        &timeout_setting(timeouts.lock),
-        &capabilities.service,
-        row_security,
-    ];
-    let literals = values.map(quote_string);
 
-    CommandQueue::starting_with(inline_literals(&SETTINGS.text(), &literals))
+    let settings = replace_parameters(&strip_comments(&SETTINGS.text()), |name| {
+        let value = match name {
+            "search_path" => &search_path(capabilities),
+            "statement_timeout" => &timeout_setting(timeouts.statement),
+            "lock_timeout" => &timeout_setting(timeouts.lock),
+            "service" => &capabilities.service,
+            "row_security" => row_security,
+            _ => return None,
+        };
+        Some(quote_string(value))
+    });
+    CommandQueue::starting_with(settings)
 }
 
 fn timeout_setting(timeout: Duration) -> String {

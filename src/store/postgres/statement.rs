@@ -1,5 +1,4 @@
-//! A SQL statement and its arguments. If possible, the arguments are inlined as literals to save a
-//! round trip.
+//! A SQL statement and the values of its named parameters.
 //!
 //! Bound parameters cost two round trips. Plain text costs one, which it can share with other
 //! statements. A statement is therefore sent as text if all of its arguments have a literal (see
@@ -17,10 +16,10 @@ use super::catalog::Capabilities;
 use super::depth::ScanCutoff;
 use super::query::{NOTHING, Query};
 use super::session::SqlRewriter;
+use super::sql_text::{replace_parameters, strip_comments};
 
 queries! {
-    // $1 milliseconds
-    SET_TIMEOUT = ["SELECT set_config('statement_timeout', $1::text, true)"];
+    SET_TIMEOUT = ["SELECT set_config('statement_timeout', $milliseconds::text, true)"];
 }
 
 /// A driver query with bound parameters.
@@ -33,6 +32,8 @@ pub struct Statement {
     query: Option<Query>,
     sql: Cow<'static, str>,
     arguments: Result<PgArguments, String>,
+    /// The name of each argument.
+    names: Vec<&'static str>,
     /// The arguments as SQL, unless one of them has to be bound.
     literals: Option<Vec<String>>,
     scan_cutoff: Option<ScanCutoff>,
@@ -46,6 +47,7 @@ pub(in crate::store) fn statement(query: Query) -> Statement {
         query: Some(query),
         sql: query.text(),
         arguments: Ok(PgArguments::default()),
+        names: Vec::new(),
         literals: Some(Vec::new()),
         scan_cutoff: None,
         error_context: None,
@@ -77,14 +79,25 @@ impl Statement {
 
     /// Creates a statement that sets the timeout for each later statement of the transaction.
     pub(in crate::store) fn set_timeout(timeout: Duration) -> Self {
-        statement(SET_TIMEOUT).bind(i64::try_from(timeout.as_millis().max(1)).unwrap_or(i64::MAX))
+        let milliseconds = i64::try_from(timeout.as_millis().max(1)).unwrap_or(i64::MAX);
+        statement(SET_TIMEOUT).param("milliseconds", milliseconds)
     }
 
-    /// Adds the next argument. If it cannot be encoded, sending the statement fails.
-    pub(in crate::store) fn bind<'v, V>(mut self, value: V) -> Self
+    /// Gives a value to the next numbered parameter. These must precede the named ones.
+    pub(in crate::store) fn bind<'v, V>(self, value: V) -> Self
     where
         V: Argument + Encode<'v, Postgres> + Type<Postgres>,
     {
+        self.param("", value)
+    }
+
+    /// Gives a value to the parameter `$name`. If it cannot be encoded, sending the statement
+    /// fails.
+    pub(in crate::store) fn param<'v, V>(mut self, name: &'static str, value: V) -> Self
+    where
+        V: Argument + Encode<'v, Postgres> + Type<Postgres>,
+    {
+        self.names.push(name);
         self.literals = self.literals.and_then(|mut literals| {
             literals.push(format!(
                 "({}::{})",
@@ -152,14 +165,14 @@ impl Statement {
         !self.changes_setting() && !self.sql.is_empty()
     }
 
-    /// Returns the SQL for a schema, with its `$n` parameters still in place.
+    /// Returns the SQL for a schema, with its parameters still in place.
     pub(in crate::store) fn rewritten_sql(
         &self,
         rewrite: SqlRewriter,
         schema: &Capabilities,
     ) -> String {
         if self.is_built_in() {
-            rewrite(&self.sql, schema, self.scan_cutoff)
+            rewrite(&strip_comments(&self.sql), schema, self.scan_cutoff)
         } else {
             self.sql.to_string()
         }
@@ -172,24 +185,46 @@ impl Statement {
         }
 
         match &self.literals {
-            Some(literals) => WireStatement::Text(inline_literals(
-                &self.rewritten_sql(rewrite, schema),
-                literals,
-            )),
+            Some(literals) => {
+                let sql = self.rewritten_sql(rewrite, schema);
+                WireStatement::Text(self.resolve_names(&sql, |index| literals[index].clone()))
+            }
             None => WireStatement::Bound(self.into_bound(rewrite, schema)),
         }
     }
 
     pub(super) fn into_bound(self, rewrite: SqlRewriter, schema: &Capabilities) -> BoundStatement {
         let mut sql = self.rewritten_sql(rewrite, schema);
-        if self.is_built_in() {
-            sql = strip_comments(&sql);
+        if self.is_built_in() || self.names.iter().any(|name| !name.is_empty()) {
+            sql = self.resolve_names(&sql, |index| format!("${}", index + 1));
         }
 
         BoundStatement {
             sql,
             arguments: self.arguments,
         }
+    }
+
+    /// Replaces each named parameter by the SQL for the argument at its index.
+    ///
+    /// In a debug build, a name without a value or a value without a name panics. In a release
+    /// build, the server rejects the former and ignores the latter.
+    fn resolve_names(&self, sql: &str, argument_sql: impl Fn(usize) -> String) -> String {
+        let query = self.query.map_or("a statement", |query| query.name);
+        let mut is_used = vec![false; self.names.len()];
+
+        let sql = replace_parameters(sql, |name| {
+            let number = name.parse::<usize>().ok().map(|number| number - 1);
+            let index = number.or_else(|| self.names.iter().position(|known| *known == name));
+            debug_assert!(index.is_some(), "{query} has no value for ${name}");
+            is_used[index?] = true;
+            index.map(&argument_sql)
+        });
+
+        for (name, is_used) in self.names.iter().zip(is_used) {
+            debug_assert!(is_used || name.is_empty(), "{query} does not use ${name}");
+        }
+        sql
     }
 }
 
@@ -224,60 +259,6 @@ impl BoundStatement {
     }
 }
 
-/// Strips the comments from `sql`, because the database's encoding may lack their characters.
-pub(super) fn strip_comments(sql: &str) -> String {
-    inline_literals(sql, &[])
-}
-
-/// Replaces the parameters of `sql` by `literals` and drops its comments. Quoted text stays as it
-/// is.
-pub(super) fn inline_literals(sql: &str, literals: &[String]) -> String {
-    let mut text = String::with_capacity(sql.len());
-    let mut rest = sql;
-    while let Some(start) = find_delimiter(rest) {
-        text.push_str(&rest[..start]);
-        let (delimiter, tail) = rest[start..].split_at(1);
-        // The delimiter starts a comment, a minus sign, a parameter or quoted text.
-        let body_length = match delimiter {
-            "-" if tail.starts_with('-') => tail.find('\n').unwrap_or(tail.len()),
-            "-" => 0,
-            "$" => tail.bytes().take_while(u8::is_ascii_digit).count(),
-            quote => tail.find(quote).map_or(tail.len(), |end| end + 1),
-        };
-        let body = &tail[..body_length];
-
-        let parameter = if delimiter == "$" {
-            body.parse::<usize>().ok()
-        } else {
-            None
-        };
-        match parameter.and_then(|number| literals.get(number.checked_sub(1)?)) {
-            Some(literal) => text.push_str(literal),
-            // Drop a comment.
-            None if delimiter == "-" && !body.is_empty() => {}
-            // Copy anything else.
-            None => text.extend([delimiter, body]),
-        }
-
-        rest = &tail[body_length..];
-    }
-
-    text + rest
-}
-
-/// Returns the offset of the first character that may start quoted text, a comment or a parameter.
-/// It matches bytes, which is many times faster than `str::find` in a debug build.
-fn find_delimiter(sql: &str) -> Option<usize> {
-    let mut rest = sql.as_bytes();
-    loop {
-        match rest {
-            [b'\'' | b'"' | b'-' | b'$', ..] => return Some(sql.len() - rest.len()),
-            [_, tail @ ..] => rest = tail,
-            [] => return None,
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -286,25 +267,51 @@ mod tests {
         statement.into_wire(|sql, _, _| sql.to_owned(), &Capabilities::default())
     }
 
+    fn select_two() -> Statement {
+        statement(Query {
+            parts: &["SELECT $text, $number -- $comment"],
+            ..NOTHING
+        })
+    }
+
     #[test]
-    fn parameters_are_replaced_only_in_code() {
-        let sql = "-- $1 isn't here\nSELECT $2 - $1, '$1 -- it''s', \"$2\" -- $1\nWHERE $10";
-        let text = inline_literals(sql, &["one".to_owned(), "$1".to_owned()]);
-        assert_eq!(text, "\nSELECT $1 - one, '$1 -- it''s', \"$2\" \nWHERE $10");
+    fn trusted_arguments_are_written_into_the_text() {
+        let select = select_two().param("number", -4_i32).param("text", "o'b\\c");
+        assert_eq!(
+            to_wire(select).text(),
+            Some(r"SELECT (E'o''b\\c'::TEXT), (E'-4'::INT4) ")
+        );
     }
 
     #[test]
     fn one_untrusted_argument_makes_the_whole_statement_bound() {
-        let select = statement(Query {
-            parts: &["SELECT $1, $2"],
-            ..NOTHING
-        })
-        .bind(-4_i32);
-        assert_eq!(
-            to_wire(select.clone().bind("o'b\\c")).text(),
-            Some(r"SELECT (E'-4'::INT4), (E'o''b\\c'::TEXT)")
-        );
-        assert_eq!(to_wire(select.bind("typed".to_owned())).text(), None);
+        let select = select_two()
+            .param("number", -4_i32)
+            .param("text", "typed".to_owned());
+        let WireStatement::Bound(bound) = to_wire(select) else {
+            panic!("the statement is text");
+        };
+        assert_eq!(bound.sql, "SELECT $2, $1 ");
+    }
+
+    #[test]
+    #[should_panic = "has no value for $text"]
+    fn a_name_needs_a_value() {
+        to_wire(select_two().param("number", 1));
+    }
+
+    #[test]
+    #[should_panic = "does not use $comment"]
+    fn a_value_needs_a_name() {
+        let select = select_two().param("number", 1).param("text", "a");
+        to_wire(select.param("comment", "b".to_owned()));
+    }
+
+    #[test]
+    #[should_panic = "does not use $number"]
+    fn a_name_takes_only_one_value() {
+        let select = select_two().param("number", 1).param("text", "a");
+        to_wire(select.param("number", 2));
     }
 
     /// Only ASCII exists in every server encoding.

@@ -56,7 +56,6 @@ queries! {
     DISABLE_ROW_SECURITY = [include_str!("disable_row_security.sql")];
 
     // Stores the name of the stand-alone schema for `CREATE_SERVICE` and `ENTER_SERVICE`.
-    // $1 schema
     CHOOSE_SERVICE = ["SELECT set_config('whizbang.schema', $1, true)"];
 
     // Creates the schema that `CHOOSE_SERVICE` named. A DO block takes no parameters.

@@ -1,11 +1,10 @@
 -- Applies our settings to this transaction only, so that they also work behind a pooler.
--- $1 search_path  $2 statement_timeout  $3 lock_timeout  $4 the service  $5 row_security
-SELECT pg_catalog.set_config('search_path', $1, true),
-       pg_catalog.set_config('statement_timeout', $2, true),
-       pg_catalog.set_config('lock_timeout', $3, true),
-       pg_catalog.set_config('whizbang.service', $4, true),
+SELECT pg_catalog.set_config('search_path', $search_path, true),
+       pg_catalog.set_config('statement_timeout', $statement_timeout, true),
+       pg_catalog.set_config('lock_timeout', $lock_timeout, true),
+       pg_catalog.set_config('whizbang.service', $service, true),
        -- When this is off, a policy that would hide rows raises an error instead.
-       pg_catalog.set_config('row_security', $5, true),
+       pg_catalog.set_config('row_security', $row_security, true),
        -- SQL_ASCII stores any bytes. If we asked for UTF-8, one invalid byte would fail the whole statement.
        CASE WHEN pg_catalog.getdatabaseencoding() = 'SQL_ASCII'
             THEN pg_catalog.set_config('client_encoding', 'SQL_ASCII', true) END,
