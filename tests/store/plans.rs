@@ -336,31 +336,31 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Va
         ),
         (
             sql("UNRESERVE"),
-            values!["1" => operation, "2" => array(&ordinals), "3" => i64::MAX],
+            values!["operation" => operation, "ordinals" => array(&ordinals), "limit" => i64::MAX],
         ),
         (
             sql("TO_RESERVE"),
-            values!["1" => operation, "2" => 10_000, "3" => 500],
+            values!["operation" => operation, "from_ordinal" => 10_000, "limit" => 500],
         ),
         (
             sql("RESERVE"),
             values![
-                "1" => operation, "2" => array(&ordinals),
-                "3" => 10_000, "4" => 10_499,
-                "5" => chunk, "6" => "ann", "7" => "reserved",
+                "operation" => operation, "ordinals" => array(&ordinals),
+                "first_ordinal" => 10_000, "last_ordinal" => 10_499,
+                "locked_dead_letters" => chunk, "actor" => "ann", "note" => "reserved",
             ],
         ),
         (
             sql_on("GIVEN_BACK", "wh_dead_letters"),
-            values!["1" => chunk, "2" => saved_states],
+            values!["dead_letters" => chunk, "saved_states" => saved_states],
         ),
-        (sql_on("rows::REMOVE", "wh_inbox"), values!["1" => few]),
+        (sql_on("rows::REMOVE", "wh_inbox"), values!["keys" => few]),
     ];
 
     for table in ["wh_outbox", "wh_dead_letters"] {
         let values = values![
-            "1" => operation, "2" => array(&ordinals[..50]),
-            "3" => array(&["{}"; 50]),
+            "operation" => operation, "ordinals" => array(&ordinals[..50]),
+            "overrides" => array(&["{}"; 50]),
         ];
         statements.push((sql_on("UPDATE_RECORDED", table), values));
     }

@@ -1,10 +1,9 @@
 -- The new dead letters of a promote, each with the recorded row that it was made of. The table is compared too, because
 -- one message id can be in two of them (facts §6.24).
--- $1 operation  $2 the new dead letters
 WITH promoted AS NOT MATERIALIZED (
     SELECT d.*, i.before
-    FROM unnest($2::uuid[]) AS item (dead_letter_id)
+    FROM unnest($dead_letters::uuid[]) AS item (dead_letter_id)
     CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
-    JOIN whizbang_operator.items AS i ON i.operation_id = $1 AND i.message_id = d.source_id
+    JOIN whizbang_operator.items AS i ON i.operation_id = $operation AND i.message_id = d.source_id
         AND d.source_table = CASE i.source_table WHEN 'perspective' THEN 'wh_perspective_events' ELSE 'wh_' || i.source_table END
 )

@@ -5,16 +5,16 @@
 -- message type (facts §3.6), the event store, the values saved in the dead letter, what was inferred from live rows,
 -- and the before-image. Together they make "known", which the values that a replay sets override in turn. Columns that
 -- a waiting row leaves unset are dropped from the image.
--- $1 dead letters  $2 the time each gets  $3 the operation of each before-image  $4 its ordinal
--- $5 what was inferred for each  $6 restore the priority
 WITH replayed AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_table, d.source_id, d.destination, d.sent_type AS message_type, d.perspective_name, d.envelope,
            item.placed_at, d.sent_stream_id AS stream_id, compute_partition(d.sent_stream_id) AS partition_number,
            stated.columns || coalesce(event.columns, '{}') || saved.columns || item.inferred || known.columns AS known,
            coalesce((image.before ->> 'status')::int, (item.inferred ->> 'status')::int, 0) & ~32768 AS status,
-           CASE WHEN $6 THEN coalesce(known.columns ->> 'priority', item.inferred ->> 'priority', saved.columns ->> 'priority', stated.columns ->> 'priority')::int
+           CASE WHEN $restore_priority THEN coalesce(known.columns ->> 'priority', item.inferred ->> 'priority',
+               saved.columns ->> 'priority', stated.columns ->> 'priority')::int
                 ELSE 250 END AS priority
-    FROM unnest($1::uuid[], $2::timestamptz[], $3::uuid[], $4::int[], $5::jsonb[])
+    FROM unnest($dead_letters::uuid[], $placement_times::timestamptz[], $image_operations::uuid[],
+                $image_ordinals::int[], $inferred_columns::jsonb[])
         AS item (dead_letter_id, placed_at, operation_id, ordinal, inferred)
     CROSS JOIN LATERAL (
         SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = item.dead_letter_id AND d.recovered_at IS NULL OFFSET 0

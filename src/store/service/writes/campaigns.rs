@@ -8,8 +8,9 @@ use crate::store::postgres::statement::statement;
 
 queries! {
     // Has the service release the dead letters held for an error, and returns their number.
-    // $1 fingerprint  $2 seconds over which it spreads them
-    RELEASE = ["SELECT release_held_dead_letter_cohort($1::varchar, $2::int)::bigint AS released"],
+    RELEASE = ["
+        SELECT release_held_dead_letter_cohort($fingerprint::varchar, $stagger_seconds::int)::bigint
+            AS released"],
         needs: ["function release_held_dead_letter_cohort"];
 }
 
@@ -31,8 +32,8 @@ pub async fn release(
     expected: usize,
 ) -> Result<()> {
     let release = statement(RELEASE)
-        .bind(fingerprint.to_owned())
-        .bind(stagger_seconds);
+        .param("fingerprint", fingerprint.to_owned())
+        .param("stagger_seconds", stagger_seconds);
     let ReleasedCount { released } = tx
         .fetch_one("release the dead letters through the service", release)
         .await?;

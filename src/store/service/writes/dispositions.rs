@@ -101,7 +101,7 @@ pub async fn decide(
         OperatorDecision::Recover => {
             let due_times: Vec<Option<Instant>> =
                 letters.iter().map(|(_, due_at)| *due_at).collect();
-            bind_expected_state(SCHEDULE, letters).bind(due_times)
+            bind_expected_state(SCHEDULE, letters).param("due_times", due_times)
         }
     };
     let function = decision.function();
@@ -109,12 +109,12 @@ pub async fn decide(
 
     let follows_message = tx.capabilities().recovery_rules().follows_message;
     let decided = statement(DISPOSITIONS_DECIDED)
-        .bind(called.clone())
-        .bind(decision.status().as_i32())
-        .bind(disposition.as_i32())
-        .bind(note.actor.clone())
-        .bind(note.text.clone())
-        .bind(follows_message);
+        .param("ids", called.clone())
+        .param("status", decision.status().as_i32())
+        .param("disposition", disposition.as_i32())
+        .param("actor", note.actor.clone())
+        .param("note", note.text.clone())
+        .param("follows_message", follows_message);
     let changed =
         update_dead_letters(tx, "record the decision on the dead letters", decided).await?;
 
@@ -146,7 +146,10 @@ fn bind_expected_state(sql: Query, letters: &[(&DeadLetter, Option<Instant>)]) -
         dispositions.push(letter.disposition.as_i32());
     }
 
-    statement(sql).bind(ids).bind(statuses).bind(dispositions)
+    statement(sql)
+        .param("ids", ids)
+        .param("expected_statuses", statuses)
+        .param("expected_dispositions", dispositions)
 }
 
 /// Appends a line to the notes, and returns the new states.
@@ -156,9 +159,9 @@ pub async fn add_note(
     note: &OperatorNote,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let noted = statement(NOTED)
-        .bind(ids.to_vec())
-        .bind(note.actor.clone())
-        .bind(note.text.clone());
+        .param("ids", ids.to_vec())
+        .param("actor", note.actor.clone())
+        .param("note", note.text.clone());
     update_dead_letters(tx, "add the note", noted).await
 }
 
@@ -180,9 +183,9 @@ pub async fn find_sweepable(
     generation: &str,
 ) -> Result<BTreeSet<Uuid>> {
     let query = statement(SWEEPABLE)
-        .bind(ids.to_vec())
-        .bind(generation.to_owned())
-        .bind(statuses_skipped_by_sweep(tx));
+        .param("ids", ids.to_vec())
+        .param("generation", generation.to_owned())
+        .param("skipped_statuses", statuses_skipped_by_sweep(tx));
     tx.fetch_ids("preview the sweep", query).await
 }
 
@@ -195,11 +198,11 @@ pub async fn sweep(
     note: &OperatorNote,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let swept = statement(SWEPT)
-        .bind(ids.to_vec())
-        .bind(generation.to_owned())
-        .bind(statuses_skipped_by_sweep(tx))
-        .bind(note.actor.clone())
-        .bind(note.text.clone());
+        .param("ids", ids.to_vec())
+        .param("generation", generation.to_owned())
+        .param("skipped_statuses", statuses_skipped_by_sweep(tx))
+        .param("actor", note.actor.clone())
+        .param("note", note.text.clone());
     update_dead_letters(tx, "sweep the dead letters", swept).await
 }
 
@@ -220,7 +223,7 @@ pub(super) async fn fetch_current_states(
     tx: &mut ReadTx<'_>,
     ids: &BTreeSet<Uuid>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
-    let query = statement(STATE).bind(ids.iter().copied().collect::<Vec<_>>());
+    let query = statement(STATE).param("ids", ids.iter().copied().collect::<Vec<_>>());
     let rows: Vec<LetterStateRow> = tx.fetch_all("read the dead letters", query).await?;
 
     let mut states = BTreeMap::new();
@@ -245,7 +248,9 @@ pub async fn fetch_due_times_before_hold(
     }
 
     let service = tx.capabilities().service.clone();
-    let query = statement(DUE_BEFORE_HOLD).bind(ids.to_vec()).bind(service);
+    let query = statement(DUE_BEFORE_HOLD)
+        .param("ids", ids.to_vec())
+        .param("service", service);
     let rows: Vec<PreviousSchedule> = tx.fetch_all("look up when they were due", query).await?;
     Ok(rows
         .into_iter()

@@ -19,12 +19,11 @@ use crate::store::service::messages::bodies::StoredBody;
 
 queries! {
     // The pretty-printed body of a dead letter, with its numbers exactly as stored.
-    // $1 id
     BODY = ["
         SELECT d.dead_letter_id AS id, jsonb_pretty(d.envelope -> 'event_data') AS body,
                NULL AS metadata, NULL AS scope
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = $1"],
+        WHERE d.dead_letter_id = $dead_letter"],
         needs: ["wh_dead_letters"];
 
     DRAFT = [include_str!("edits/draft.sql"), rows::INSERT], tables: ["wh_dead_letters"];
@@ -62,7 +61,7 @@ struct OriginalColumns {
 
 /// Reads the pretty-printed body of a dead letter, if its envelope has one.
 pub async fn fetch_body(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<Option<String>> {
-    let query = statement(BODY).bind(dead_letter);
+    let query = statement(BODY).param("dead_letter", dead_letter);
     let stored: Option<StoredBody> = tx.fetch_optional("read the body", query).await?;
     Ok(stored.and_then(|stored| stored.body))
 }
@@ -78,11 +77,11 @@ pub async fn send(
 ) -> Result<EditOutcome> {
     let draft_id = Uuid::now_v7();
     let created = statement(DRAFT)
-        .bind(original.dead_letter_id)
-        .bind(draft_id)
-        .bind(edit.message_id)
-        .bind(edit.old_body.clone())
-        .bind(edit.new_body.clone())
+        .param("dead_letter", original.dead_letter_id)
+        .param("copy_id", draft_id)
+        .param("new_message_id", edit.message_id)
+        .param("old_body", edit.old_body.clone())
+        .param("new_body", edit.new_body.clone())
         .insert(
             tx,
             "create the edited message",
@@ -126,8 +125,11 @@ async fn fetch_inherited_columns(
     original: &MessageToRequeue,
     restore_priority: bool,
 ) -> Result<Value> {
-    let query =
-        bind_replays(statement(COLUMNS), std::slice::from_ref(original)).bind(restore_priority);
+    let query = bind_replays(
+        statement(COLUMNS),
+        std::slice::from_ref(original),
+        restore_priority,
+    );
     let row: OriginalColumns = tx.fetch_one("read the original message", query).await?;
     let Json(mut columns) = row.columns;
 

@@ -56,10 +56,10 @@ pub async fn import(
     progress_to_restore.read(tx, recovered_events).await?;
 
     let imported = statement(IMPORTED)
-        .bind(lines.to_vec())
-        .bind(hold)
-        .bind(note.actor.clone())
-        .bind(note.text.clone());
+        .param("lines", lines.to_vec())
+        .param("hold", hold)
+        .param("actor", note.actor.clone())
+        .param("note", note.text.clone());
     let error_context = "insert the dead letters";
     let inserted = imported
         .insert(tx, error_context, "wh_dead_letters", &InsertColumns::Known)

@@ -33,7 +33,7 @@ pub async fn snapshot(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Valu
         return Ok(Vec::new());
     }
 
-    let query = statement(LINKED).bind(messages.to_vec());
+    let query = statement(LINKED).param("messages", messages.to_vec());
     let images: Vec<LinkedLetterRow> = tx
         .fetch_all("read the messages' other dead letters", query)
         .await?;
@@ -56,7 +56,7 @@ pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<U
 
     let error_context = "restore the messages' other dead letters";
     let restored = statement(RELINKED)
-        .bind(images)
+        .param("images", images)
         .update(tx, error_context, "wh_dead_letters", &DECISION_COLUMNS)
         .await?;
     Ok(restored.into_iter().collect())

@@ -19,22 +19,20 @@ use crate::store::postgres::statement::statement;
 
 queries! {
     // The events of the collective items among these dead letters.
-    // $1 dead letters
     EVENTS = ["
         SELECT d.dead_letter_id, (d.envelope ->> 'event_id')::uuid
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1) AND d.source_table = 'wh_perspective_events'
+        WHERE d.dead_letter_id = ANY ($dead_letters) AND d.source_table = 'wh_perspective_events'
           AND d.perspective_name = '__collective__' AND d.envelope ? 'event_id'"],
         needs: ["wh_dead_letters"];
 
     // The progress rows of each event.
-    // $1 events
     ROWS = ["
         SELECT event.id, (
             SELECT coalesce(jsonb_agg(p ORDER BY p.entry_key), '[]')
             FROM wh_collective_apply_progress AS p WHERE p.event_id = event.id
         )
-        FROM unnest($1::uuid[]) AS event (id)"],
+        FROM unnest($events::uuid[]) AS event (id)"],
         needs: ["wh_collective_apply_progress"];
 
     WRITE = [include_str!("progress/write.sql")], needs: ["wh_collective_apply_progress"];
@@ -61,7 +59,7 @@ pub async fn fetch_events_by_dead_letter(
         return Ok(BTreeMap::new());
     }
 
-    let query = statement(EVENTS).bind(letters);
+    let query = statement(EVENTS).param("dead_letters", letters);
     let rows: Vec<(Uuid, Uuid)> = tx.fetch_all("look for collective events", query).await?;
     Ok(rows.into_iter().collect())
 }
@@ -86,7 +84,7 @@ impl CollectiveProgress {
             return Ok(());
         }
 
-        let query = statement(ROWS).bind(events);
+        let query = statement(ROWS).param("events", events);
         let rows: Vec<(Uuid, Json<Vec<Value>>)> = tx
             .fetch_all("read the progress of collective events", query)
             .await?;
@@ -160,7 +158,7 @@ impl CollectiveProgress {
 
         let events: Vec<Uuid> = self.0.keys().copied().collect();
         let rows: Value = self.0.into_values().flatten().collect();
-        let write = statement(WRITE).bind(events).bind(rows);
+        let write = statement(WRITE).param("events", events).param("rows", rows);
         tx.execute("restore the progress of collective events", write)
             .await
             .map(drop)

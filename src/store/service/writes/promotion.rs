@@ -42,33 +42,31 @@ queries! {
         needs: ["wh_schema_versions"];
 
     // The Whizbang versions that instances report, with null for any that report none.
-    // $1 instances
     LIBRARY_VERSIONS = ["
         SELECT DISTINCT running.version
         FROM (SELECT NULL::text AS library_version) AS absent
         CROSS JOIN LATERAL (
             SELECT library_version::text AS version FROM wh_service_instances AS i
-            WHERE i.instance_id = ANY ($1)
+            WHERE i.instance_id = ANY ($instances)
         ) AS running"];
 
     // Which of these events are no longer in the event store.
-    // $1 event ids
     EVENTS_GONE = ["
         SELECT asked.id
-        FROM unnest($1::uuid[]) AS asked (id)
+        FROM unnest($events::uuid[]) AS asked (id)
         WHERE NOT EXISTS (SELECT FROM wh_event_store AS e WHERE e.event_id = asked.id)"];
 
     // Moves work rows to the dead letters with the service's function. A row's error is passed only
     // where the function does not add it itself, because it would otherwise be stored twice
     // (facts §3.1 and §6.28).
-    // $1 ids  $2 their new dead letter ids  $3 failure reasons  $4 generation  $5 source table
-    // $6 its name in `work`  $7 pass the row's error
     MOVE = ["
         SELECT m.id, move_to_dead_letters(
-            m.dead_letter_id, $5, m.id, m.reason,
-            CASE WHEN $7 THEN (SELECT w.error FROM work AS w WHERE w.name = $6 AND w.id = m.id) END,
-            NULL, $4) AS moved
-        FROM unnest($1::uuid[], $2::uuid[], $3::int[]) AS m (id, dead_letter_id, reason)"],
+            m.dead_letter_id, $source_table, m.id, m.reason,
+            CASE WHEN $pass_error THEN (SELECT w.error FROM work AS w
+                                        WHERE w.name = $work_name AND w.id = m.id) END,
+            NULL, $generation) AS moved
+        FROM unnest($ids::uuid[], $dead_letters::uuid[], $reasons::int[])
+            AS m (id, dead_letter_id, reason)"],
         needs: ["function move_to_dead_letters"];
 
     // New dead letters whose text is not the row's own error exactly once.
@@ -136,7 +134,7 @@ struct LibraryVersionRow {
 /// Reads the Whizbang version of the live instances, if they all report the same one.
 pub async fn fetch_library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let live: Vec<Uuid> = instances::fetch_live_ids(tx).await?.into_iter().collect();
-    let find = statement(LIBRARY_VERSIONS).bind(live);
+    let find = statement(LIBRARY_VERSIONS).param("instances", live);
     let mut versions: Vec<LibraryVersionRow> = tx
         .fetch_all("check which Whizbang version the instances run", find)
         .await?;
@@ -152,7 +150,7 @@ pub async fn find_missing_events(tx: &mut ReadTx<'_>, events: &[Uuid]) -> Result
     if events.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let find = statement(EVENTS_GONE).bind(events.to_vec());
+    let find = statement(EVENTS_GONE).param("events", events.to_vec());
     tx.fetch_ids("look for the events", find).await
 }
 
@@ -229,13 +227,13 @@ fn move_query(tx: &ReadTx<'_>, table: WorkTable, rows: &RowsToMove, generation: 
     let adds_error = table != WorkTable::Outbox
         && capabilities.has_column("wh_message_deduplication", "observation_count");
     statement(MOVE)
-        .bind(rows.ids.clone())
-        .bind(rows.dead_letter_ids.clone())
-        .bind(rows.failure_reasons.clone())
-        .bind(generation.to_owned())
-        .bind(table.wh_name())
-        .bind(table.name())
-        .bind(!adds_error)
+        .param("ids", rows.ids.clone())
+        .param("dead_letters", rows.dead_letter_ids.clone())
+        .param("reasons", rows.failure_reasons.clone())
+        .param("generation", generation.to_owned())
+        .param("source_table", table.wh_name())
+        .param("work_name", table.name())
+        .param("pass_error", !adds_error)
 }
 
 /// Ensures that each new dead letter has its row's error exactly once, whatever the service's
@@ -243,16 +241,16 @@ fn move_query(tx: &ReadTx<'_>, table: WorkTable, rows: &RowsToMove, generation: 
 pub async fn correct_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let operation = tx.operation_id();
     let query = statement(OTHER_TEXTS)
-        .bind(operation)
-        .bind(dead_letter_ids.to_vec());
+        .param("operation", operation)
+        .param("dead_letters", dead_letter_ids.to_vec());
     let ids: Vec<Uuid> = tx.fetch_ids("compare the errors", query).await?;
     if ids.is_empty() {
         return Ok(());
     }
 
     statement(CORRECTED_TEXTS)
-        .bind(operation)
-        .bind(ids)
+        .param("operation", operation)
+        .param("dead_letters", ids)
         .update(
             tx,
             "save the rows' errors",
@@ -274,8 +272,11 @@ const ERROR_COLUMNS: [&str; 3] = [
 /// ones, from which it would otherwise recover the messages.
 pub async fn verify(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let query = statement(DEVIATIONS)
-        .bind(tx.operation_id())
-        .bind(dead_letter_ids.to_vec())
-        .bind(tx.capabilities().recovery_rules().follows_message);
+        .param("operation", tx.operation_id())
+        .param("dead_letters", dead_letter_ids.to_vec())
+        .param(
+            "follows_message",
+            tx.capabilities().recovery_rules().follows_message,
+        );
     result_check::expect_no_deviations(tx, [query]).await
 }

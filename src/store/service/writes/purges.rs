@@ -20,14 +20,13 @@ queries! {
     PURGEABLE = [include_str!("purges/purgeable.sql")], needs: ["wh_dead_letters"];
 
     // Deletes all dead letters of these streams, and counts them by stream.
-    // $1 streams
     ERASE = ["
         WITH letters AS (
             SELECT d.dead_letter_id, d.stream_id FROM wh_dead_letters AS d
-            WHERE d.stream_id = ANY ($1)
+            WHERE d.stream_id = ANY ($streams)
             UNION ALL
             SELECT d.dead_letter_id, d.sent_stream_id FROM streamless_letters AS d
-            WHERE d.sent_stream_id = ANY ($1)
+            WHERE d.sent_stream_id = ANY ($streams)
         ), erased AS (
             DELETE FROM wh_dead_letters AS d USING letters
             WHERE d.dead_letter_id = letters.dead_letter_id
@@ -65,7 +64,7 @@ pub struct PurgedLetter {
 /// Deletes the recovered or given-up dead letters among `ids`, except those whose envelope or
 /// metadata is JSON null. Returns the deleted ids. Their before-images must already be recorded.
 pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    let query = statement(PURGEABLE).bind(ids.to_vec());
+    let query = statement(PURGEABLE).param("ids", ids.to_vec());
     let finished: Vec<Uuid> = tx
         .fetch_ids("check which dead letters are finished", query)
         .await?;
@@ -74,7 +73,7 @@ pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
 
 /// Deletes all dead letters of these streams without saving them. Returns their number by stream.
 pub async fn erase(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<BTreeMap<Uuid, i64>> {
-    let erase = statement(ERASE).bind(streams.to_vec());
+    let erase = statement(ERASE).param("streams", streams.to_vec());
     let counts: Vec<(Uuid, i64)> = tx.fetch_all("delete the dead letters", erase).await?;
     Ok(counts.into_iter().collect())
 }
@@ -90,9 +89,9 @@ pub async fn fetch_purged(
 
     let service = tx.capabilities().service.clone();
     let query = statement(PURGED)
-        .bind(purge)
-        .bind(ids.to_vec())
-        .bind(service);
+        .param("purge", purge)
+        .param("dead_letters", ids.to_vec())
+        .param("service", service);
     let rows: Vec<PurgedLetter> = tx.fetch_all("read the purged dead letters", query).await?;
 
     Ok(rows

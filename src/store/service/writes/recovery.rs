@@ -42,10 +42,9 @@ queries! {
 
     // Calls the service's recovery for each dead letter. It accepts only pending ones (see
     // MAKE_PENDING).
-    // $1 dead letters  $2 number of partitions
     RECOVER = ["
-        SELECT item.id, wh_recover_dead_letter(item.id, $2) AS recovered
-        FROM unnest($1::uuid[]) AS item (id)"],
+        SELECT item.id, wh_recover_dead_letter(item.id, $partition_count) AS recovered
+        FROM unnest($dead_letters::uuid[]) AS item (id)"],
         needs: ["function wh_recover_dead_letter"];
 
     KEEP_OUT_OF_SCAN = [include_str!("recovery/keep_out_of_scan.sql")],
@@ -67,11 +66,10 @@ queries! {
 
     // Images of dead letters without their envelope and metadata. Used for those that a replay
     // gives up, and for the state after a recovery.
-    // $1 dead letters
     pub(in crate::store) DEAD_LETTER_IMAGES = ["
         SELECT d.dead_letter_id AS id, to_jsonb(d) - 'envelope' - 'metadata' AS image
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1)"],
+        WHERE d.dead_letter_id = ANY ($dead_letters)"],
         needs: ["wh_dead_letters"];
 }
 
@@ -125,7 +123,7 @@ pub async fn recover(
         WorkTable::Perspective => {}
     }
 
-    let keep_out = statement(KEEP_OUT_OF_SCAN).bind(dead_letter_ids(replays));
+    let keep_out = statement(KEEP_OUT_OF_SCAN).param("dead_letters", dead_letter_ids(replays));
     tx.enqueue("keep the dead letters out of the service's scan", keep_out)
         .await?;
 
@@ -141,8 +139,7 @@ async fn complete_envelopes(tx: &mut AuditedTx<'_>, replays: &[MessageToRequeue]
     // The message keeps its own priority. This flag only affects rows that we insert ourselves.
     let restore_priority = false;
     let error_context = "complete the dead letters";
-    bind_replays(statement(COMPLETED), replays)
-        .bind(restore_priority)
+    bind_replays(statement(COMPLETED), replays, restore_priority)
         .update(tx, error_context, "wh_dead_letters", &["envelope"])
         .await?;
     Ok(())
@@ -159,16 +156,17 @@ async fn call_recovery(
     let letters = dead_letter_ids(replays);
     let due_now = false;
     let make_pending = statement(MAKE_PENDING)
-        .bind(letters.clone())
-        .bind(due_now)
+        .param("dead_letters", letters.clone())
+        .param("due_now", due_now)
         .with_error_context("mark the dead letters as pending");
     let recover = if table == WorkTable::Inbox {
         let restore_priority = true;
-        bind_replays(statement(STORE_INBOX), replays)
-            .bind(restore_priority)
-            .bind(partition_count)
+        bind_replays(statement(STORE_INBOX), replays, restore_priority)
+            .param("partition_count", partition_count)
     } else {
-        statement(RECOVER).bind(letters).bind(partition_count)
+        statement(RECOVER)
+            .param("dead_letters", letters)
+            .param("partition_count", partition_count)
     };
     let [_, results] = tx.batch(error_context, [make_pending, recover]).await?;
 
@@ -198,14 +196,16 @@ async fn verify(
         && tx
             .capabilities()
             .has_column("wh_outbox", "emission_position");
-    let positions = statement_if(has_positions, POSITION_TAKEN).bind(&letters);
+    let positions = statement_if(has_positions, POSITION_TAKEN).param("dead_letters", &letters);
     let links = match table {
-        WorkTable::Outbox => statement(LINK_DEVIATIONS_OUTBOX).bind(letters),
+        WorkTable::Outbox => statement(LINK_DEVIATIONS_OUTBOX).param("dead_letters", letters),
         WorkTable::Inbox => {
             let restore_priority = true;
-            bind_replays(statement(LINK_DEVIATIONS_INBOX), replays).bind(restore_priority)
+            bind_replays(statement(LINK_DEVIATIONS_INBOX), replays, restore_priority)
         }
-        WorkTable::Perspective => statement(LINK_DEVIATIONS_PERSPECTIVE).bind(letters),
+        WorkTable::Perspective => {
+            statement(LINK_DEVIATIONS_PERSPECTIVE).param("dead_letters", letters)
+        }
     };
 
     let queries = [positions, replay::deviations_query(table, replays), links];
@@ -221,7 +221,9 @@ async fn verify(
 pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)]) -> Result<()> {
     let ids: Vec<Uuid> = letters.iter().map(|&(id, _)| id).collect();
     let due_now = true;
-    let make_pending = statement(MAKE_PENDING).bind(ids).bind(due_now);
+    let make_pending = statement(MAKE_PENDING)
+        .param("dead_letters", ids)
+        .param("due_now", due_now);
     tx.execute("mark the dead letters as pending", make_pending)
         .await?;
 
@@ -299,7 +301,7 @@ pub async fn fetch_current_images(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, serde_json::Value>> {
-    let query = statement(DEAD_LETTER_IMAGES).bind(ids.to_vec());
+    let query = statement(DEAD_LETTER_IMAGES).param("dead_letters", ids.to_vec());
     let images: Vec<replay::LetterImageRow> = tx.fetch_all("read the dead letters", query).await?;
     Ok(images
         .into_iter()

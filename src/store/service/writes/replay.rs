@@ -33,10 +33,9 @@ queries! {
     SETTLED = [include_str!("replay/settled.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
 
     // Gives up the dead letters that a replay supersedes.
-    // $1 dead letters
     GIVE_UP = ["
         SELECT mark_dead_letter_permanently_failed(given_up.id)
-        FROM unnest($1::uuid[]) AS given_up (id)"],
+        FROM unnest($dead_letters::uuid[]) AS given_up (id)"],
         needs: ["wh_dead_letters", "function mark_dead_letter_permanently_failed"];
 
     NOTED_SUPERSEDED = [include_str!("replay/noted_superseded.sql"), rows::UPDATE],
@@ -51,12 +50,11 @@ queries! {
         ) AS here"];
 
     // The current and the new observation count of each message.
-    // $1 messages  $2 start counting anew
     OBSERVED = ["
         SELECT m.message_id AS id, m.observation_count AS before,
-               CASE WHEN $2 THEN 0 ELSE m.observation_count + 1 END AS after
+               CASE WHEN $reset THEN 0 ELSE m.observation_count + 1 END AS after
         FROM wh_message_deduplication AS m
-        WHERE m.message_id = ANY ($1)"],
+        WHERE m.message_id = ANY ($messages)"],
         needs: ["wh_message_deduplication.observation_count"];
 
     REQUEUED = [TO_REPLAY, include_str!("replay/rows.sql"), rows::INSERT],
@@ -96,7 +94,7 @@ pub async fn lock_streams(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<()
     if streams.is_empty() {
         return Ok(());
     }
-    let lock = statement(LOCK_STREAMS).bind(streams.to_vec());
+    let lock = statement(LOCK_STREAMS).param("streams", streams.to_vec());
     tx.execute("wait for another replay into the stream", lock)
         .await
         .map(drop)
@@ -128,8 +126,7 @@ pub async fn requeue(
     } else {
         REQUEUED
     };
-    let inserted = bind_replays(statement(query), replays)
-        .bind(restore_priority)
+    let inserted = bind_replays(statement(query), replays, restore_priority)
         .insert(
             tx,
             "requeue the messages",
@@ -155,12 +152,6 @@ pub(super) fn deviations_query<'r>(
     table: WorkTable,
     replays: impl IntoIterator<Item = &'r MessageToRequeue>,
 ) -> Statement {
-    let sql = match table {
-        WorkTable::Outbox => DEVIATIONS_OUTBOX,
-        WorkTable::Inbox => DEVIATIONS_INBOX,
-        WorkTable::Perspective => DEVIATIONS_PERSPECTIVE,
-    };
-
     let mut letters = Vec::new();
     let mut times = Vec::new();
     let mut positions = Vec::new();
@@ -170,13 +161,21 @@ pub(super) fn deviations_query<'r>(
         positions.push(replay.position);
     }
 
-    statement(sql).bind(letters).bind(times).bind(positions)
+    let check = match table {
+        WorkTable::Outbox => statement(DEVIATIONS_OUTBOX)
+            .param("placement_times", times)
+            .param("positions", positions),
+        WorkTable::Inbox => statement(DEVIATIONS_INBOX).param("placement_times", times),
+        WorkTable::Perspective => statement(DEVIATIONS_PERSPECTIVE),
+    };
+    check.param("dead_letters", letters)
 }
 
-/// Binds all but the last parameter of [`TO_REPLAY`].
+/// Binds the parameters of [`TO_REPLAY`].
 pub(in crate::store) fn bind_replays(
     statement: Statement,
     replays: &[MessageToRequeue],
+    restore_priority: bool,
 ) -> Statement {
     let letters: Vec<Uuid> = replays.iter().map(|replay| replay.dead_letter_id).collect();
     let times: Vec<Instant> = replays.iter().map(|replay| replay.placed_at).collect();
@@ -188,18 +187,19 @@ pub(in crate::store) fn bind_replays(
         .collect();
 
     statement
-        .bind(letters)
-        .bind(times)
-        .bind(operations)
-        .bind(ordinals)
-        .bind(inferred)
+        .param("dead_letters", letters)
+        .param("placement_times", times)
+        .param("image_operations", operations)
+        .param("image_ordinals", ordinals)
+        .param("inferred_columns", inferred)
+        .param("restore_priority", restore_priority)
 }
 
 /// Marks replayed dead letters as recovered, as the service would. Fails (1) if one does not end up
 /// recovered.
 pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()> {
     let settled = statement(SETTLED)
-        .bind(dead_letters.to_vec())
+        .param("dead_letters", dead_letters.to_vec())
         .update(
             tx,
             "settle the dead letters",
@@ -244,17 +244,17 @@ pub async fn supersede(
         return Ok(BTreeMap::new());
     }
 
-    let query = statement(DEAD_LETTER_IMAGES).bind(given_up.to_vec());
+    let query = statement(DEAD_LETTER_IMAGES).param("dead_letters", given_up.to_vec());
     let images: Vec<LetterImageRow> = tx.fetch_all("read the older dead letters", query).await?;
-    let give_up = statement(GIVE_UP).bind(given_up.to_vec());
+    let give_up = statement(GIVE_UP).param("dead_letters", given_up.to_vec());
     tx.execute("give up the older dead letters", give_up)
         .await?;
 
     let error_context = "record why they were given up";
     let noted = statement(NOTED_SUPERSEDED)
-        .bind(given_up.to_vec())
-        .bind(replayed.to_vec())
-        .bind(tx.operation_id())
+        .param("dead_letters", given_up.to_vec())
+        .param("replayed_instead", replayed.to_vec())
+        .param("operation", tx.operation_id())
         .update(tx, error_context, "wh_dead_letters", &DECISION_COLUMNS)
         .await?;
     if noted.len() != given_up.len() {
@@ -303,7 +303,9 @@ pub async fn update_observation_counts(
     }
 
     lock_observations(tx, messages).await?;
-    let observe = statement(OBSERVED).bind(messages.to_vec()).bind(reset);
+    let observe = statement(OBSERVED)
+        .param("messages", messages.to_vec())
+        .param("reset", reset);
     let observed: Vec<ObservationChange> =
         tx.fetch_all("read the observation counts", observe).await?;
 

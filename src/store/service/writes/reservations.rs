@@ -53,9 +53,9 @@ pub(in crate::store) async fn reserve(
     note: &OperatorNote,
 ) -> Result<ReservedBatch> {
     let members = statement(TO_RESERVE)
-        .bind(tx.operation_id())
-        .bind(first_ordinal)
-        .bind(limit);
+        .param("operation", tx.operation_id())
+        .param("from_ordinal", first_ordinal)
+        .param("limit", limit);
     let members: Vec<MemberToReserve> =
         tx.fetch_all("claim the next dead letters", members).await?;
     let (Some(first), Some(last)) = (members.first(), members.last()) else {
@@ -70,18 +70,22 @@ pub(in crate::store) async fn reserve(
     let locked = dead_letters::lock(tx, &ids, wait).await?;
 
     let reserve = statement(RESERVE)
-        .bind(tx.operation_id())
-        .bind(
+        .param("operation", tx.operation_id())
+        .param(
+            "ordinals",
             members
                 .iter()
                 .map(|member| member.ordinal)
                 .collect::<Vec<_>>(),
         )
-        .bind(first.ordinal)
-        .bind(last.ordinal)
-        .bind(locked.into_iter().collect::<Vec<_>>())
-        .bind(note.actor.clone())
-        .bind(note.text.clone());
+        .param("first_ordinal", first.ordinal)
+        .param("last_ordinal", last.ordinal)
+        .param(
+            "locked_dead_letters",
+            locked.into_iter().collect::<Vec<_>>(),
+        )
+        .param("actor", note.actor.clone())
+        .param("note", note.text.clone());
     let reserved: Vec<ReservedRow> = tx
         .fetch_all("save the dead letters' state", reserve)
         .await?;
@@ -130,9 +134,9 @@ pub(in crate::store) async fn release(
     limit: i64,
 ) -> Result<(usize, usize)> {
     let unreserve = statement(UNRESERVE)
-        .bind(tx.operation_id())
-        .bind(ordinals.map(<[i32]>::to_vec))
-        .bind(limit);
+        .param("operation", tx.operation_id())
+        .param("ordinals", ordinals.map(<[i32]>::to_vec))
+        .param("limit", limit);
     let saved: Vec<SavedState> = tx.fetch_all("read the reservations", unreserve).await?;
     if saved.is_empty() {
         return Ok((0, 0));
@@ -145,8 +149,8 @@ pub(in crate::store) async fn release(
     dead_letters::lock(tx, &ids, wait).await?;
 
     let released = statement(GIVEN_BACK)
-        .bind(ids)
-        .bind(images)
+        .param("dead_letters", ids)
+        .param("saved_states", images)
         .update(
             tx,
             "release the reservations",

@@ -83,7 +83,9 @@ pub fn compare_query(
     ordinals: &[i32],
 ) -> Statement {
     let sql = table.map_or_else(dead_letters_statement, |table| rows_statement(tx, table));
-    sql.bind(operation).bind(ordinals).bind(Vec::<Value>::new())
+    sql.param("operation", operation)
+        .param("ordinals", ordinals)
+        .param("assigned_values", Vec::<Value>::new())
 }
 
 fn dead_letters_statement() -> Statement {
@@ -109,7 +111,10 @@ async fn compare(
         return Ok(BTreeMap::new());
     }
 
-    let compare = sql.bind(operation).bind(ordinals.to_vec()).bind(assigned);
+    let compare = sql
+        .param("operation", operation)
+        .param("ordinals", ordinals.to_vec())
+        .param("assigned_values", assigned);
     let rows: Vec<RowDifference> = tx
         .fetch_all("compare the rows with the saved rows", compare)
         .await?;

@@ -19,9 +19,8 @@ queries! {
         tables: ["wh_inbox"];
 
     // Locks rows in the common lock order.
-    // $1 keys
     LOCK = ["
-        SELECT w.{key} AS id FROM {table} AS w WHERE w.{key} = ANY ($1)
+        SELECT w.{key} AS id FROM {table} AS w WHERE w.{key} = ANY ($keys)
         ORDER BY {order} FOR UPDATE {held}"],
         tables: [
             "wh_outbox", "wh_inbox", "wh_perspective_events", "wh_dead_letters",
@@ -30,8 +29,7 @@ queries! {
 
     // Deletes rows and returns their keys. An inbox row's state row is deleted with it
     // (facts §1.3).
-    // $1 keys
-    REMOVE = ["DELETE FROM {table} AS w WHERE w.{key} = ANY ($1) RETURNING w.{key} AS id"],
+    REMOVE = ["DELETE FROM {table} AS w WHERE w.{key} = ANY ($keys) RETURNING w.{key} AS id"],
         tables: [
             "wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters"
         ];
@@ -63,7 +61,9 @@ const RECORDED: &str = include_str!("rows/recorded.sql");
 /// Builds an update from explicit keys and values.
 pub(super) fn update_from_values(rows: impl Iterator<Item = (Uuid, Value)>) -> Statement {
     let (keys, values): (Vec<Uuid>, Vec<Value>) = rows.unzip();
-    statement(UPDATE_NAMED).bind(keys).bind(values)
+    statement(UPDATE_NAMED)
+        .param("keys", keys)
+        .param("images", values)
 }
 
 /// Builds an update from the before-images of an operation's items. Each ordinal is paired with
@@ -97,9 +97,9 @@ fn bind_before_images(
 ) -> Statement {
     let (ordinals, overrides): (Vec<i32>, Vec<Value>) = items.unzip();
     statement(query)
-        .bind(operation)
-        .bind(ordinals)
-        .bind(overrides)
+        .param("operation", operation)
+        .param("ordinals", ordinals)
+        .param("overrides", overrides)
 }
 
 /// Whether the table's rows keep their work state in `wh_inbox_state`.
@@ -218,7 +218,7 @@ pub(in crate::store) async fn lock(
         statement(sql)
             .for_table(table)
             .wait_for_locks(wait)
-            .bind(keys),
+            .param("keys", keys),
     )
     .await
 }
@@ -230,6 +230,9 @@ pub(in crate::store) async fn remove(
     table: &str,
     keys: Vec<Uuid>,
 ) -> Result<BTreeSet<Uuid>> {
-    tx.fetch_ids(error_context, statement(REMOVE).for_table(table).bind(keys))
-        .await
+    tx.fetch_ids(
+        error_context,
+        statement(REMOVE).for_table(table).param("keys", keys),
+    )
+    .await
 }

@@ -107,8 +107,8 @@ pub async fn insert_missing_states(
     let columns = InsertColumns::Recorded(names.map(str::to_owned).into());
 
     statement(STATES)
-        .bind(ids.to_vec())
-        .bind(scheduled_for.to_vec())
+        .param("ids", ids.to_vec())
+        .param("schedules", scheduled_for.to_vec())
         .insert(tx, "set the rows' state", "wh_inbox_state", &columns)
         .await
 }

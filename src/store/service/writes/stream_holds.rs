@@ -39,16 +39,14 @@ queries! {
     OVERTAKEN = [include_str!("stream_holds/overtaken.sql")];
 
     // The streams of those rows that a worker could claim, with null for a row without one.
-    // $1 table  $2 rows
     STREAMS_OF_CLAIMABLE = ["
         SELECT DISTINCT w.stream_id FROM work AS w
-        WHERE w.name = $1 AND w.id = ANY ($2) AND could_be_claimed(w)"];
+        WHERE w.name = $table AND w.id = ANY ($ids) AND could_be_claimed(w)"];
 
     // Those of the streams that have a row that a worker could claim.
-    // $1 table  $2 streams
     WITH_CLAIMABLE = ["
         SELECT DISTINCT w.stream_id AS id FROM work AS w
-        WHERE w.name = $1 AND w.stream_id = ANY ($2) AND could_be_claimed(w)"];
+        WHERE w.name = $table AND w.stream_id = ANY ($streams) AND could_be_claimed(w)"];
 }
 
 const HOLD: &str = include_str!("stream_holds/hold.sql");
@@ -104,7 +102,9 @@ pub async fn hold(
         return Ok(BTreeMap::new());
     }
     if tx.is_dry_run() {
-        let query = statement(WITH_CLAIMABLE).bind(table.name()).bind(streams);
+        let query = statement(WITH_CLAIMABLE)
+            .param("table", table.name())
+            .param("streams", streams);
         let busy: Vec<Uuid> = tx.fetch_ids("look for waiting rows", query).await?;
         tx.is_prediction |= !busy.is_empty();
         return Ok(BTreeMap::new());
@@ -149,7 +149,9 @@ pub(in crate::store) async fn hold_streams_of(
         return Ok(());
     }
 
-    let query = statement(STREAMS_OF_CLAIMABLE).bind(table.name()).bind(ids);
+    let query = statement(STREAMS_OF_CLAIMABLE)
+        .param("table", table.name())
+        .param("ids", ids);
     let streams: Vec<(Option<Uuid>,)> = tx.fetch_all("look for waiting rows", query).await?;
     if tx.is_dry_run() {
         tx.is_prediction |= !streams.is_empty();
@@ -184,8 +186,12 @@ async fn lock_streams(
     };
 
     let lock = statement(query).for_table(table_with_schedules(table));
-    tx.fetch_all("hold the streams", lock.bind(streams).bind(MAX_HELD_ROWS))
-        .await
+    tx.fetch_all(
+        "hold the streams",
+        lock.param("streams", streams)
+            .param("max_rows", MAX_HELD_ROWS),
+    )
+    .await
 }
 
 /// The table that has the schedules of held rows. An inbox that keeps an order is always split.
@@ -202,8 +208,11 @@ pub async fn find_overtaken(tx: &mut ReadTx<'_>, streams: &[Uuid]) -> Result<BTr
     if streams.is_empty() {
         return Ok(BTreeSet::new());
     }
-    tx.fetch_ids("look for new messages", statement(OVERTAKEN).bind(streams))
-        .await
+    tx.fetch_ids(
+        "look for new messages",
+        statement(OVERTAKEN).param("streams", streams),
+    )
+    .await
 }
 
 #[derive(FromRow)]
@@ -231,8 +240,8 @@ pub(in crate::store) async fn postpone(tx: &mut AuditedTx<'_>) -> Result<Postpon
     for (table, ids) in std::mem::take(&mut tx.held_rows) {
         let update = statement(POSTPONE)
             .for_table(table_with_schedules(table))
-            .bind(Vec::from_iter(ids))
-            .bind(POSTPONEMENT_SECONDS);
+            .param("keys", Vec::from_iter(ids))
+            .param("seconds", POSTPONEMENT_SECONDS);
         let rows: Vec<PostponedRow> = tx.fetch_all("hold the streams", update).await?;
 
         if !rows.is_empty() {
@@ -254,9 +263,9 @@ pub(in crate::store) async fn resume(
         let schedules: Vec<Option<Instant>> = rows.iter().map(|row| row.scheduled_for).collect();
         let update = statement(RESUME)
             .for_table(table_with_schedules(*table))
-            .bind(ids)
-            .bind(schedules)
-            .bind(rows[0].until);
+            .param("keys", ids)
+            .param("schedules", schedules)
+            .param("postponed_until", rows[0].until);
         tx.execute("release the streams", update).await?;
 
         let streams: Vec<Option<Uuid>> = rows.iter().map(|row| row.stream_id).collect();

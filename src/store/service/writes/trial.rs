@@ -17,35 +17,33 @@ use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
     // The image of the trial's outbox row.
-    // $1 message id
-    ROW = ["SELECT pg_catalog.to_jsonb(w) AS image FROM wh_outbox AS w WHERE w.message_id = $1"];
+    ROW = ["
+        SELECT pg_catalog.to_jsonb(w) AS image FROM wh_outbox AS w WHERE w.message_id = $message"];
 
     // Recovers the trial's dead letter, in schemas since October 2026. No shape can stand in for a
     // function, so this is a query of its own.
-    // $1 dead letter
-    RECOVER_IN_STORE = ["SELECT coalesce(wh_recover_dead_letter($1, 10000), false) AS done"],
+    RECOVER_IN_STORE = ["
+        SELECT coalesce(wh_recover_dead_letter($dead_letter, 10000), false) AS done"],
         needs: ["wh_dead_letters", "function wh_recover_dead_letter"];
 
     // Recovers the trial's dead letter, in schemas from before October 2026.
-    // $1 dead letter
-    RECOVER = ["SELECT coalesce(recover_dead_letter($1), false) AS done"],
+    RECOVER = ["SELECT coalesce(recover_dead_letter($dead_letter), false) AS done"],
         needs: ["wh_dead_letters", "function recover_dead_letter"];
 
     // Moves the trial's row to the dead letters.
-    // $1 id for the new dead letter  $2 message id
     MOVE = ["
-        SELECT move_to_dead_letters($1, 'wh_outbox', $2, 99, 'trial', NULL, 'trial') IS NOT NULL
+        SELECT move_to_dead_letters($dead_letter, 'wh_outbox', $message, 99, 'trial', NULL,
+                                    'trial') IS NOT NULL
                AS done"],
         needs: ["function move_to_dead_letters"];
 
     // The state of the trial's dead letter, and its outbox row if there is one.
-    // $1 dead letter
     LOOK = ["
         SELECT d.recovery_status, d.operator_disposition,
                (SELECT pg_catalog.to_jsonb(w) FROM wh_outbox AS w
                 WHERE w.message_id = d.source_id) AS image
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = $1"],
+        WHERE d.dead_letter_id = $dead_letter"],
         needs: ["wh_dead_letters"];
 }
 
@@ -143,7 +141,7 @@ async fn move_and_recover(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let follows_message = tx.capabilities().recovery_rules().follows_message;
     insert_dummy_row(tx, message).await?;
 
-    let row = statement(ROW).bind(message);
+    let row = statement(ROW).param("message", message);
     let RowImage { image: before } = tx.fetch_one("read the row", row).await?;
     if !call_function(tx, move_query(first_dead_letter, message)).await? {
         return Ok(Some("a row was not dead-lettered".to_owned()));
@@ -154,7 +152,12 @@ async fn move_and_recover(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     } else {
         RECOVER
     };
-    if !call_function(tx, statement(recover).bind(first_dead_letter)).await? {
+    if !call_function(
+        tx,
+        statement(recover).param("dead_letter", first_dead_letter),
+    )
+    .await?
+    {
         return Ok(Some("a dead letter was not recovered".to_owned()));
     }
 
@@ -247,8 +250,8 @@ async fn insert_dummy_row(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
     let insert = statement(INSERT_NAMED)
         .for_table("wh_outbox")
         .with_columns("", columns)
-        .bind(vec![message])
-        .bind(vec![image.clone()]);
+        .param("keys", vec![message])
+        .param("images", vec![image.clone()]);
 
     tx.fetch_ids::<Vec<_>>("insert a trial row", insert)
         .await
@@ -256,7 +259,9 @@ async fn insert_dummy_row(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
 }
 
 fn move_query(dead_letter: Uuid, message: Uuid) -> Statement {
-    statement(MOVE).bind(dead_letter).bind(message)
+    statement(MOVE)
+        .param("dead_letter", dead_letter)
+        .param("message", message)
 }
 
 async fn call_function(tx: &mut ReadTx<'_>, change: Statement) -> Result<bool> {
@@ -265,6 +270,9 @@ async fn call_function(tx: &mut ReadTx<'_>, change: Statement) -> Result<bool> {
 }
 
 async fn read_state(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<TrialState> {
-    tx.fetch_one("verify the result", statement(LOOK).bind(dead_letter))
-        .await
+    tx.fetch_one(
+        "verify the result",
+        statement(LOOK).param("dead_letter", dead_letter),
+    )
+    .await
 }

@@ -36,7 +36,9 @@ queries! {
 
 /// Binds an operation and the ordinals of its items.
 pub(in crate::store) fn items_query(sql: Query, operation: Uuid, ordinals: &[i32]) -> Statement {
-    statement(sql).bind(operation).bind(ordinals.to_vec())
+    statement(sql)
+        .param("operation", operation)
+        .param("ordinals", ordinals.to_vec())
 }
 
 #[derive(FromRow)]
@@ -256,7 +258,7 @@ fn settled_letters_query(
     messages: &BTreeSet<Uuid>,
 ) -> Statement {
     items_query(SETTLED_BY_PROMOTION, operation, ordinals)
-        .bind(messages.iter().copied().collect::<Vec<_>>())
+        .param("messages", messages.iter().copied().collect::<Vec<_>>())
 }
 
 /// Builds the values of a requeued row: no lease, and the position that the plan chose.
@@ -273,8 +275,8 @@ fn requeued_values(table: WorkTable, placed_at: Instant, reset_attempts: bool) -
 
 async fn flag_rewinds(tx: &mut AuditedTx<'_>, requeued: &BTreeSet<Uuid>) -> Result<()> {
     let flag = statement(FLAG_REWINDS)
-        .bind(requeued.iter().copied().collect::<Vec<_>>())
-        .bind(tx.capabilities().orders_by_version());
+        .param("items", requeued.iter().copied().collect::<Vec<_>>())
+        .param("orders_by_version", tx.capabilities().orders_by_version());
     tx.enqueue("flag the projections that have to rewind", flag)
         .await
 }

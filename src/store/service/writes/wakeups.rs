@@ -17,11 +17,10 @@ use crate::store::service::health::instances;
 
 queries! {
     // Notifies the owner of each stream when the transaction commits, and returns the owners.
-    // $1 payload  $2 streams
     OWNERS = ["
-        SELECT a.assigned_instance_id, pg_notify('wh_work_i_' || a.assigned_instance_id, $1)
+        SELECT a.assigned_instance_id, pg_notify('wh_work_i_' || a.assigned_instance_id, $payload)
         FROM wh_active_streams AS a
-        WHERE a.stream_id = ANY ($2::uuid[]) AND a.assigned_instance_id IS NOT NULL"];
+        WHERE a.stream_id = ANY ($streams::uuid[]) AND a.assigned_instance_id IS NOT NULL"];
 
     // Returns a row if the service assigns work by its partition map.
     BY_MAP = ["
@@ -34,10 +33,9 @@ queries! {
     QUEUED = ["SELECT ring_doorbells(10000)"], needs: ["function ring_doorbells"];
 
     // Notifies these instances when the transaction commits.
-    // $1 payload  $2 instances
     INSTANCES = ["
-        SELECT pg_notify('wh_work_i_' || instance_id, $1)
-        FROM unnest($2::uuid[]) AS instance (instance_id)"];
+        SELECT pg_notify('wh_work_i_' || instance_id, $payload)
+        FROM unnest($instances::uuid[]) AS instance (instance_id)"];
 }
 
 /// The notification payload that makes instances look for due dead letters.
@@ -62,7 +60,9 @@ pub async fn wake_for_work(
     let stream_ids: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
     let stream_ids: Vec<Uuid> = stream_ids.into_iter().collect();
     let error_context = "notify the stream owners";
-    let owners = statement(OWNERS).bind(table.name()).bind(&stream_ids);
+    let owners = statement(OWNERS)
+        .param("payload", table.name())
+        .param("streams", &stream_ids);
 
     // With a partition map, a stream only records who claimed it last (facts §1.6).
     let may_have_map = tx.capabilities().has_table("wh_partition_ownership");
@@ -106,6 +106,8 @@ pub(in crate::store) async fn send_queued(committed: &mut AuditedTx<'_>, timeout
 }
 
 async fn notify(tx: &mut AuditedTx<'_>, payload: &'static str, instances: &[Uuid]) -> Result<()> {
-    let notify = statement(INSTANCES).bind(payload).bind(instances.to_vec());
+    let notify = statement(INSTANCES)
+        .param("payload", payload)
+        .param("instances", instances.to_vec());
     tx.enqueue("notify the instances", notify).await
 }

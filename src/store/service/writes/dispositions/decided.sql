@@ -1,18 +1,17 @@
 -- The columns of a decision that the service's functions do not write. The functions report nothing, so this covers
 -- only rows that reached the expected status. If only the service can put inbox messages back, a requested retry
 -- (disposition 1) resets the recovery attempts, because a dead letter with none left would be held immediately.
--- $1 ids  $2 the status that the function left  $3 disposition  $4 actor  $5 text of the note
--- $6 only the service puts inbox messages back
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(
-        'recovery_attempts', CASE WHEN $6 AND $3 = 1 AND d.source_table IN ('wh_inbox', 'broker') THEN 0 ELSE d.recovery_attempts END,
-        'operator_disposition', $3::int,
-        'operator_actor', $4::text,
+        'recovery_attempts', CASE WHEN $follows_message AND $disposition = 1
+            AND d.source_table IN ('wh_inbox', 'broker') THEN 0 ELSE d.recovery_attempts END,
+        'operator_disposition', $disposition::int,
+        'operator_actor', $actor::text,
         'operator_notes', coalesce(d.operator_notes || E'\n', '')
-            || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || $4 || ': ' || $5::text
+            || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || $actor || ': ' || $note::text
     ) AS image
     FROM wh_dead_letters AS d
-    WHERE d.dead_letter_id = ANY ($1)
+    WHERE d.dead_letter_id = ANY ($ids)
       AND d.recovered_at IS NULL
-      AND d.recovery_status = $2
+      AND d.recovery_status = $status
 )

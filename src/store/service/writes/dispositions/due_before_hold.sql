@@ -1,14 +1,13 @@
 -- When dead letters were due before we held them or gave them up, according to the before-image. Skips those that we or
 -- the service have made due again since. Undone operations are ignored.
--- $1 ids  $2 service
 WITH decided AS (
     SELECT i.dead_letter_id, i.before, o.action, coalesce(o.settled_at, 'infinity') AS at
     FROM whizbang_operator.items AS i
     JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
-    WHERE i.dead_letter_id = ANY ($1)
+    WHERE i.dead_letter_id = ANY ($ids)
       AND i.result = 'done'
       AND o.action IN ('hold', 'give-up', 'unhold', 'retry-by-service', 'replay')
-      AND o.service = $2
+      AND o.service = $service
       AND (
           SELECT true
           FROM whizbang_operator.operations AS u

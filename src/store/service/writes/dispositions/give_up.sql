@@ -1,7 +1,7 @@
 -- Gives up the dead letters that are still in the expected state, and returns their ids.
--- $1 ids  $2 expected status  $3 expected disposition
 SELECT d.dead_letter_id AS id, mark_dead_letter_permanently_failed(d.dead_letter_id)
-FROM unnest($1::uuid[], $2::int[], $3::int[]) AS expected (id, status, disposition)
+FROM unnest($ids::uuid[], $expected_statuses::int[], $expected_dispositions::int[])
+    AS expected (id, status, disposition)
 JOIN wh_dead_letters AS d ON d.dead_letter_id = expected.id
 WHERE d.recovered_at IS NULL
   AND d.recovery_status = expected.status

@@ -1,9 +1,8 @@
 -- The dead letter columns that operators and recovery change. An undo uses them to detect later changes.
--- $1 ids
 SELECT d.dead_letter_id AS id, d.next_recovery_at, jsonb_build_object(
         'recovery_status', d.recovery_status, 'recovery_attempts', d.recovery_attempts, 'recovered_at', d.recovered_at,
         'next_recovery_at', d.next_recovery_at, 'operator_disposition', d.operator_disposition,
         'operator_actor', d.operator_actor, 'operator_notes', d.operator_notes,
         'retried_on_generations', d.retried_on_generations) AS state
 FROM wh_dead_letters AS d
-WHERE d.dead_letter_id = ANY ($1)
+WHERE d.dead_letter_id = ANY ($ids)

@@ -1,8 +1,7 @@
 -- Images, without bodies, of the dead letters that a new one for these messages would settle (facts §1.9). The source
 -- tables are listed because they lead the index on (source_table, source_id, ..).
--- $1 messages
 SELECT d.image
-FROM unnest($1::uuid[]) AS message (id)
+FROM unnest($messages::uuid[]) AS message (id)
 CROSS JOIN (VALUES ('wh_outbox'), ('wh_inbox'), ('broker'), ('wh_perspective_events')) AS source (source_table)
 CROSS JOIN LATERAL (
     SELECT to_jsonb(d) - 'envelope' - 'metadata' AS image

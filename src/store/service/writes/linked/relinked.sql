@@ -1,8 +1,7 @@
 -- Images that restore dead letters settled by a newer one, unless an operator has made a decision on them since.
--- $1 their images
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, image.was AS image
-    FROM unnest($1::jsonb[]) AS image (was)
+    FROM unnest($images::jsonb[]) AS image (was)
     JOIN wh_dead_letters AS d ON d.dead_letter_id = (image.was ->> 'dead_letter_id')::uuid
     WHERE d.recovery_status = 2 AND d.operator_disposition = 2 AND d.recovered_at IS NULL
 )

@@ -1,10 +1,9 @@
 -- Makes these rows the only progress rows of the events. A row that is not abandoned belongs to a running handler and stays.
--- $1 events  $2 their rows
 WITH wanted AS (
-    SELECT * FROM jsonb_populate_recordset(NULL::wh_collective_apply_progress, $2)
+    SELECT * FROM jsonb_populate_recordset(NULL::wh_collective_apply_progress, $rows)
 ), unwanted AS (
     DELETE FROM wh_collective_apply_progress AS p
-    WHERE p.event_id = ANY ($1) AND p.abandoned
+    WHERE p.event_id = ANY ($events) AND p.abandoned
       AND NOT EXISTS (SELECT FROM wanted AS w WHERE w.event_id = p.event_id AND w.entry_key = p.entry_key)
 )
 INSERT INTO wh_collective_apply_progress AS p SELECT * FROM wanted

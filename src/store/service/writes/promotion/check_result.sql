@@ -1,5 +1,4 @@
 -- Returns one row for each promoted message that differs from the plan.
--- $3 whether the service settles older linked dead letters (facts §1.9)
 SELECT found.id, found.wrong
 FROM (
     SELECT d.dead_letter_id AS id, CASE
@@ -10,7 +9,7 @@ FROM (
         WHEN NOT is_same_json(d.before -> 'metadata', d.envelope -> 'metadata') THEN 'metadata'
         WHEN d.before ->> 'message_type' <> d.message_type THEN 'message_type'
         WHEN d.before ->> 'destination' IS DISTINCT FROM d.destination THEN 'destination'
-        WHEN $3 AND (
+        WHEN $follows_message AND (
             SELECT count(*) FROM wh_dead_letters AS o
             WHERE o.source_table = d.source_table AND o.source_id = d.source_id AND o.dead_letter_id <> d.dead_letter_id
               AND o.recovery_status = 1

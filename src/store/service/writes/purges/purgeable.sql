@@ -1,9 +1,8 @@
 -- The finished dead letters among the ids. Excludes those whose envelope or metadata is JSON null, which older versions
 -- of this program could not restore.
--- $1 ids
 SELECT d.dead_letter_id AS id
 FROM wh_dead_letters AS d
-WHERE d.dead_letter_id = ANY ($1)
+WHERE d.dead_letter_id = ANY ($ids)
   AND (d.recovered_at IS NOT NULL OR d.recovery_status IN (3, 4))
   AND jsonb_typeof(d.envelope) <> 'null'
   AND jsonb_typeof(d.metadata) <> 'null'

@@ -1,6 +1,5 @@
 -- Dead letters as recorded by a purge, and whether they can be restored. "fields" lists recorded fields that the table
 -- has no column for.
--- $1 purge  $2 dead letters  $3 service
 SELECT i.ordinal, i.dead_letter_id, i.source_table, i.message_id, i.stream_id, i.before IS NOT NULL AS kept,
        (i.before ->> 'recovered_at') IS NOT NULL AS recovered,
        CASE WHEN i.before ->> 'perspective_name' = '__collective__' THEN (i.before #>> '{envelope,event_id}')::uuid END AS collective_event,
@@ -14,8 +13,8 @@ SELECT i.ordinal, i.dead_letter_id, i.source_table, i.message_id, i.stream_id, i
        ) AS fields
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
-WHERE i.operation_id = $1
-  AND i.dead_letter_id = ANY ($2)
+WHERE i.operation_id = $purge
+  AND i.dead_letter_id = ANY ($dead_letters)
   AND i.result = 'done'
   AND o.action = 'purge'
-  AND o.service = $3
+  AND o.service = $service

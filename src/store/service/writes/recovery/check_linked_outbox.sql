@@ -1,5 +1,4 @@
 -- Extra checks after the service's own recovery. Returns one row for each message that differs from the plan.
--- $1 dead letters
 SELECT found.id, found.wrong
 FROM (
     SELECT d.dead_letter_id AS id, CASE
@@ -14,7 +13,7 @@ FROM (
         WHEN w.is_event AND w.stream_id IS NOT NULL AND (SELECT e.event_id FROM wh_event_store AS e WHERE e.event_id = w.message_id) IS NULL
             THEN 'its event is not in the event store'
     END AS wrong
-    FROM unnest($1::uuid[]) AS item (dead_letter_id)
+    FROM unnest($dead_letters::uuid[]) AS item (dead_letter_id)
     CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
     LEFT JOIN LATERAL (SELECT * FROM outbox_rows AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
 ) AS found

@@ -4,7 +4,6 @@
 --
 -- The sweep skips a dead letter that lists the instance's generation. No table says which generations are running, so
 -- this adds all that have recently dead-lettered a message, swept one, or started a canary.
--- $1 dead letters
 WITH newest AS (
     SELECT d.generation,
            -- This statement appends to the list too.
@@ -30,4 +29,4 @@ SET next_recovery_at = 'infinity',
         WHERE array_position(d.retried_on_generations, wanted.generation) IS NULL
         ORDER BY wanted.generation
     )
-WHERE d.dead_letter_id = ANY ($1)
+WHERE d.dead_letter_id = ANY ($dead_letters)

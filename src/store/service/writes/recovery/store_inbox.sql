@@ -1,5 +1,4 @@
 -- Puts dead letters back into the inbox as the service would (facts §3.4, §3.5), when no instance is alive to do it.
--- $7 number of partitions
 , stored AS MATERIALIZED (
     SELECT s.message_id
     FROM store_inbox_messages((
@@ -12,7 +11,7 @@
             'RecoveredFromDeadLetterId', r.dead_letter_id
         ) ORDER BY r.stream_id, r.placed_at, r.source_id)
         FROM replayed AS r
-    ), NULL, NULL, now(), $7) AS s
+    ), NULL, NULL, now(), $partition_count) AS s
 )
 SELECT r.dead_letter_id AS id, stored.message_id IS NOT NULL AS recovered
 FROM replayed AS r

@@ -1,6 +1,5 @@
 -- Like check_outbox.sql, for the inbox, whose positions the service assigns. It reads a row and its state apart,
 -- because it also checks that the two agree.
--- $1 dead letters  $2 the time that each message gets  $3 no positions
 SELECT found.id, found.wrong
 FROM (
     SELECT d.dead_letter_id AS id, CASE
@@ -16,7 +15,7 @@ FROM (
         WHEN s.attempts <> 0 THEN 'attempts'
         WHEN w.received_at <> item.placed_at OR s.received_at <> item.placed_at THEN 'received_at'
     END AS wrong
-    FROM unnest($1::uuid[], $2::timestamptz[], $3::bigint[]) AS item (dead_letter_id, placed_at, position)
+    FROM unnest($dead_letters::uuid[], $placement_times::timestamptz[]) AS item (dead_letter_id, placed_at)
     CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
     LEFT JOIN LATERAL (SELECT * FROM inbox_rows AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
     LEFT JOIN LATERAL (SELECT * FROM inbox_states AS s WHERE s.message_id = d.source_id OFFSET 0) AS s ON true

@@ -1,6 +1,5 @@
 -- Returns one row for each replayed message that differs from the plan. Values that the dead letter lacks come from
 -- other sources.
--- $1 dead letters  $2 the time that each message gets  $3 its position
 SELECT found.id, found.wrong
 FROM (
     SELECT d.dead_letter_id AS id, CASE
@@ -17,7 +16,8 @@ FROM (
         WHEN w.created_at <> item.placed_at THEN 'created_at'
         WHEN item.position IS NOT NULL AND w.emission_position IS DISTINCT FROM item.position THEN 'emission_position'
     END AS wrong
-    FROM unnest($1::uuid[], $2::timestamptz[], $3::bigint[]) AS item (dead_letter_id, placed_at, position)
+    FROM unnest($dead_letters::uuid[], $placement_times::timestamptz[], $positions::bigint[])
+        AS item (dead_letter_id, placed_at, position)
     CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
     LEFT JOIN LATERAL (SELECT * FROM outbox_rows AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
 ) AS found

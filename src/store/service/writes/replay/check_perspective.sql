@@ -1,5 +1,4 @@
 -- Like check_outbox.sql, for projections. An item's position is that of its event.
--- $1 dead letters  $2 times and $3 positions (both unused here)
 SELECT found.id, found.wrong
 FROM (
     SELECT d.dead_letter_id AS id, CASE
@@ -10,7 +9,7 @@ FROM (
         WHEN w.scheduled_for > now() THEN 'scheduled_for'
         WHEN w.attempts <> 0 THEN 'attempts'
     END AS wrong
-    FROM unnest($1::uuid[], $2::timestamptz[], $3::bigint[]) AS item (dead_letter_id, placed_at, position)
+    FROM unnest($dead_letters::uuid[]) AS item (dead_letter_id)
     CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
     LEFT JOIN LATERAL (SELECT * FROM perspective_rows AS w WHERE w.event_work_id = d.source_id OFFSET 0) AS w ON true
 ) AS found

@@ -1,9 +1,8 @@
 -- Locks streams so that concurrent replays into one see each other. The service does not take these locks. Streams are
 -- hashed into 64 lanes. Each stream gets an exclusive lock, and its lane a shared one. If that would fill more than a
 -- third of the server's lock table, only the lanes are locked, exclusively.
--- $1 streams
 WITH stream AS (
-    SELECT DISTINCT hashtext(id::text) AS number FROM unnest($1::uuid[]) AS stream (id)
+    SELECT DISTINCT hashtext(id::text) AS number FROM unnest($streams::uuid[]) AS stream (id)
 ), size AS (
     SELECT count(*) > current_setting('max_locks_per_transaction')::int * current_setting('max_connections')::int / 3 AS large
     FROM stream

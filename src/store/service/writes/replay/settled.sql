@@ -1,5 +1,4 @@
 -- Images that mark dead letters as recovered, as the service's own recovery does (facts §3.1).
--- $1 dead letters whose messages were requeued
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(
         'recovery_status', 3,
@@ -9,5 +8,5 @@ WITH given AS MATERIALIZED (
         'retried_on_generations', d.retried_on_generations || d.generation
     ) AS image
     FROM wh_dead_letters AS d
-    WHERE d.dead_letter_id = ANY ($1) AND d.recovered_at IS NULL
+    WHERE d.dead_letter_id = ANY ($dead_letters) AND d.recovered_at IS NULL
 )

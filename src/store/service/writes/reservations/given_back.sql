@@ -1,6 +1,5 @@
 -- Images that restore reserved dead letters, keeping any notes added since. Skips those with a later decision, such as
 -- an indefinite hold.
--- $1 dead letters  $2 the saved state of each
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, (was.reserved - 'notes_since') || CASE
         WHEN d.operator_notes = was.reserved ->> 'notes_since' THEN '{}'
@@ -9,7 +8,7 @@ WITH given AS MATERIALIZED (
             'operator_notes', concat_ws(E'\n', was.reserved ->> 'operator_notes',
                 substr(d.operator_notes, length(was.reserved ->> 'notes_since') + 2)))
     END AS image
-    FROM unnest($1::uuid[], $2::jsonb[]) AS was (id, reserved)
+    FROM unnest($dead_letters::uuid[], $saved_states::jsonb[]) AS was (id, reserved)
     JOIN wh_dead_letters AS d ON d.dead_letter_id = was.id
     WHERE d.recovered_at IS NULL AND d.recovery_status = 2 AND d.operator_disposition = 2
       AND (d.operator_notes = was.reserved ->> 'notes_since'

@@ -1,16 +1,15 @@
 -- Compares dead letters with the state in which an operation left them: as recorded, or with one more recovery after a
 -- replay. Incidental updates by the service, such as fingerprints (facts §3.1), are ignored. "due" is whether the
 -- service would recover the dead letter automatically once it is restored.
--- $1 operation  $2 ordinals of its items  $3 values assigned to each since it was recorded, if known
 SELECT i.ordinal, d.dead_letter_id IS NOT NULL AS here,
        coalesce(changed.columns, '{}')
            || CASE WHEN item.given IS NULL AND i.after -> 'left' IS NULL AND d.dead_letter_id IS NOT NULL AND d.recovered_at IS NULL
                    THEN '{recovered_at}'::text[] ELSE '{}' END AS columns,
        coalesce(i.before ->> 'recovery_status' IN ('0', '1') AND i.before ->> 'operator_disposition' NOT IN ('2', '3')
                 AND i.before ->> 'recovered_at' IS NULL, false) AS due
-FROM unnest($2::int[], $3::jsonb[]) AS item (ordinal, given)
+FROM unnest($ordinals::int[], $assigned_values::jsonb[]) AS item (ordinal, given)
 CROSS JOIN LATERAL (
-    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0
+    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
 ) AS i
 LEFT JOIN wh_dead_letters AS d ON d.dead_letter_id = i.dead_letter_id
 CROSS JOIN LATERAL (

@@ -1,10 +1,9 @@
 -- Like rows.sql, for both tables of a split inbox. It avoids `inbox_rows` because it compares whole table rows. If the
 -- state row was missing before, the change created one.
--- $1 operation  $2 ordinals of its items  $3 values assigned to each beyond those in the audit log, if known
 SELECT i.ordinal, w.message_id IS NOT NULL AS here, coalesce(changed.columns, '{}') AS columns
-FROM unnest($2::int[], $3::jsonb[]) AS item (ordinal, given)
+FROM unnest($ordinals::int[], $assigned_values::jsonb[]) AS item (ordinal, given)
 CROSS JOIN LATERAL (
-    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0
+    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
 ) AS i
 LEFT JOIN wh_inbox AS w ON w.message_id = coalesce((i.after ->> 'message_id')::uuid, i.message_id)
 LEFT JOIN wh_inbox_state AS s ON s.message_id = w.message_id

@@ -1,11 +1,10 @@
 -- Compares work rows with the state in which an operation left them. After an update, only the recorded columns may
 -- differ from the before-image. After a replay, the row must be untried and at the recorded position. The same holds
 -- for an edit, under the new message id. A projection item's position is that of its event.
--- $1 operation  $2 ordinals of its items  $3 values assigned to each beyond those in the audit log, if known
 SELECT i.ordinal, w.{key} IS NOT NULL AS here, coalesce(changed.columns, '{}') AS columns
-FROM unnest($2::int[], $3::jsonb[]) AS item (ordinal, given)
+FROM unnest($ordinals::int[], $assigned_values::jsonb[]) AS item (ordinal, given)
 CROSS JOIN LATERAL (
-    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0
+    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
 ) AS i
 LEFT JOIN {table} AS w ON w.{key} = coalesce((i.after ->> '{key}')::uuid, i.message_id)
 CROSS JOIN LATERAL (

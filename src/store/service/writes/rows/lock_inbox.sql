@@ -1,7 +1,6 @@
 -- Like lock.sql, for a split inbox: first the inbox rows, then their state rows if they have any (facts §5).
--- $1 keys
 WITH inbox AS MATERIALIZED (
-    SELECT w.message_id FROM wh_inbox AS w WHERE w.message_id = ANY ($1)
+    SELECT w.message_id FROM wh_inbox AS w WHERE w.message_id = ANY ($keys)
     ORDER BY w.stream_id, w.received_at, w.message_id FOR UPDATE {held}
 ), state AS MATERIALIZED (
     SELECT s.message_id FROM wh_inbox_state AS s WHERE s.message_id IN (SELECT message_id FROM inbox)

@@ -1,11 +1,10 @@
 -- The state rows that inbox rows lack, without which nothing can claim them (facts §1.3).
--- $1 ids  $2 the schedule of each
 WITH given AS (
     SELECT w.message_id AS id, jsonb_build_object(
         'message_id', w.message_id, 'stream_id', w.stream_id, 'received_at', w.received_at, 'priority', w.priority,
         'is_event', w.is_event, 'scheduled_for', change.scheduled_for,
         'partition_number', compute_partition(nullif(w.stream_id, '00000000-0000-0000-0000-000000000000'))
     ) AS image
-    FROM unnest($1::uuid[], $2::timestamptz[]) AS change (id, scheduled_for)
+    FROM unnest($ids::uuid[], $schedules::timestamptz[]) AS change (id, scheduled_for)
     JOIN wh_inbox AS w ON w.message_id = change.id
 )

@@ -1,12 +1,11 @@
 -- Like claimable_outbox.sql, for projection items. An earlier item's lease blocks them too, but may end at any moment.
--- $1 streams
 WITH claimable AS MATERIALIZED (
     SELECT w.id, w.stream_id, row_number() OVER (ORDER BY w.stream_id, w.event_id) AS place
     FROM (
         SELECT w.event_work_id AS id, w.stream_id, w.event_id, could_be_claimed(w) AS is_free,
                bool_or(is_scheduled_ahead(w)) OVER (PARTITION BY w.stream_id, w.perspective_name ORDER BY w.event_id) AS is_blocked
         FROM perspective_rows AS w
-        WHERE w.stream_id = ANY ($1) AND w.processed_at IS NULL
+        WHERE w.stream_id = ANY ($streams) AND w.processed_at IS NULL
     ) AS w
     WHERE w.is_free AND NOT w.is_blocked
 )

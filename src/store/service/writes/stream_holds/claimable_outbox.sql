@@ -1,12 +1,12 @@
 -- Defines `claimable`: the outbox rows of some streams that a worker could claim now or in the next seconds (facts §4).
--- $1 streams
 WITH claimable AS MATERIALIZED (
     SELECT w.id, w.stream_id, row_number() OVER (ORDER BY w.stream_id, w.emission_position, w.created_at, w.id) AS place
     FROM (
         SELECT w.message_id AS id, w.stream_id, w.emission_position, w.created_at, could_be_claimed(w) AS is_free,
                min(w.created_at) FILTER (WHERE is_scheduled_ahead(w)) OVER (PARTITION BY w.stream_id) AS blocked_after
         FROM outbox_rows AS w
-        WHERE w.stream_id = ANY ($1) AND w.processed_at IS NULL AND w.published_at IS NULL AND w.coalesce_group IS NULL
+        WHERE w.stream_id = ANY ($streams) AND w.processed_at IS NULL AND w.published_at IS NULL
+          AND w.coalesce_group IS NULL
     ) AS w
     WHERE w.is_free AND (w.created_at > w.blocked_after) IS NOT TRUE
 )

@@ -1,8 +1,8 @@
 -- Locks the claimable rows of each stream from the last to the first, so that a concurrent claim, which goes the other
 -- way, gets only rows that are ahead of ours. A stream is held whole or not at all, and the shortest come first.
--- $2 the largest number of rows to lock
 , stream AS MATERIALIZED (
-    SELECT c.stream_id, count(*) AS size, sum(count(*)) OVER (ORDER BY count(*), c.stream_id) <= $2::bigint AS fits
+    SELECT c.stream_id, count(*) AS size,
+           sum(count(*)) OVER (ORDER BY count(*), c.stream_id) <= $max_rows::bigint AS fits
     FROM claimable AS c
     GROUP BY c.stream_id
 ), locked AS MATERIALIZED (

@@ -1,12 +1,11 @@
 -- The streams in which a message has arrived during this transaction, and no longer waits in the outbox.
--- $1 streams
 SELECT w.stream_id AS id
 FROM outbox_rows AS w
-WHERE w.stream_id = ANY ($1) AND w.processed_at IS NULL AND w.published_at IS NULL AND w.coalesce_group IS NULL
+WHERE w.stream_id = ANY ($streams) AND w.processed_at IS NULL AND w.published_at IS NULL AND w.coalesce_group IS NULL
   AND w.created_at > now() AND w.instance_id IS NOT NULL
 UNION
 SELECT stream.id
-FROM unnest($1::uuid[]) AS stream (id)
+FROM unnest($streams::uuid[]) AS stream (id)
 CROSS JOIN LATERAL (
     SELECT e.event_id, e.created_at FROM event_rows AS e WHERE e.stream_id = stream.id ORDER BY e.version DESC LIMIT 1
 ) AS newest

@@ -1,6 +1,5 @@
 -- Flags the projections whose cursors are past these items, with the earliest late event as the trigger. The service's
 -- store does this for a late item, but a plain INSERT does not (facts §1.5).
--- $1 projection items  $2 events are ordered by version rather than by id
 WITH late AS (
     SELECT DISTINCT ON (c.stream_id, c.perspective_name) c.stream_id, c.perspective_name, candidate.event_id
     FROM perspective_rows AS w
@@ -9,10 +8,11 @@ WITH late AS (
     CROSS JOIN LATERAL (
         SELECT (SELECT e.version FROM event_rows AS e WHERE e.event_id = w.event_id) AS of_item,
                (SELECT e.version FROM event_rows AS e WHERE e.event_id = c.last_event_id) AS of_cursor,
-               (SELECT e.version FROM event_rows AS e WHERE $2 AND e.event_id = candidate.event_id) AS of_candidate
+               (SELECT e.version FROM event_rows AS e WHERE $orders_by_version AND e.event_id = candidate.event_id)
+                   AS of_candidate
     ) AS version
-    WHERE w.event_work_id = ANY ($1) AND candidate.event_id IS NOT NULL
-      AND CASE WHEN $2 THEN version.of_item < version.of_cursor ELSE w.event_id < c.last_event_id END
+    WHERE w.event_work_id = ANY ($items) AND candidate.event_id IS NOT NULL
+      AND CASE WHEN $orders_by_version THEN version.of_item < version.of_cursor ELSE w.event_id < c.last_event_id END
     ORDER BY c.stream_id, c.perspective_name, version.of_candidate, candidate.event_id
 )
 UPDATE wh_perspective_cursors AS c

@@ -1,10 +1,10 @@
 -- Images that restore dead letters superseded by a replay, unless they have a later decision or note.
--- $1 operation  $2 ordinals of its items
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, image.was AS image
-    FROM unnest($2::int[]) AS item (ordinal)
+    FROM unnest($ordinals::int[]) AS item (ordinal)
     CROSS JOIN LATERAL (
-        SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0
+        SELECT * FROM whizbang_operator.items AS i
+        WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
     ) AS i
     CROSS JOIN LATERAL jsonb_array_elements(i.after -> 'superseded') AS image (was)
     CROSS JOIN LATERAL (SELECT length(coalesce(image.was ->> 'operator_notes' || E'\n', '')) AS length) AS notes

@@ -1,7 +1,6 @@
 -- The rows that an operation's items changed. "handed_over": the service was asked to put the message back. "renewed":
 -- the row got a new received_at. "stateless": the inbox row had no state row. "superseded": the dead letters given up
 -- with it.
--- $1 operation  $2 ordinals of its items
 SELECT i.ordinal, i.message_id, coalesce((i.after ->> 'message_id')::uuid, i.message_id) AS row_id, i.dead_letter_id,
        coalesce((i.after ->> 'handed_over')::boolean, false) AS handed_over,
        coalesce(i.after ? 'received_at', false) AS renewed,
@@ -11,7 +10,7 @@ SELECT i.ordinal, i.message_id, coalesce((i.after ->> 'message_id')::uuid, i.mes
            FROM jsonb_array_elements(CASE WHEN jsonb_typeof(i.after -> 'superseded') = 'array' THEN i.after -> 'superseded' END) AS image (was)
        ) AS superseded,
        i.after -> 'progress' AS progress
-FROM unnest($2::int[]) AS item (ordinal)
+FROM unnest($ordinals::int[]) AS item (ordinal)
 CROSS JOIN LATERAL (
-    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0
+    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
 ) AS i

@@ -1,10 +1,10 @@
 -- Images that revert the observation counted by a replay, unless the message was seen again since.
--- $1 operation  $2 ordinals of its items
 WITH given AS MATERIALIZED (
     SELECT m.message_id AS id, jsonb_build_object('observation_count', i.after #> '{observations,before}') AS image
-    FROM unnest($2::int[]) AS item (ordinal)
+    FROM unnest($ordinals::int[]) AS item (ordinal)
     CROSS JOIN LATERAL (
-        SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0
+        SELECT * FROM whizbang_operator.items AS i
+        WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
     ) AS i
     JOIN wh_message_deduplication AS m ON m.message_id = i.message_id
     WHERE m.observation_count = (i.after #>> '{observations,after}')::int
