@@ -170,7 +170,7 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
     for (name, parameter) in [
         ("other_ids::MESSAGES", "1"),
         ("rows::IN_SEVERAL_TABLES", "1"),
-        ("dead_letters::BACK_IN_WORK", "1"),
+        ("dead_letters::BACK_IN_WORK", "dead_letters"),
     ] {
         let ids = || vec![(parameter, array(&[Uuid::max()]))];
         let on_shapes = find_query(name);
@@ -216,7 +216,7 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
     .await;
 
     for is_newest_first in [true, false] {
-        let values = values!["26" => 51, "27" => is_newest_first];
+        let values = values!["limit" => 51, "newest_first" => is_newest_first];
         let plan = explain_query(&db, find_query("dead_letters::LIST"), values).await;
 
         assert_eq!(
@@ -318,8 +318,14 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Va
     let saved_states = array(&[r#"{"notes_since": "reserved"}"#; 500]);
 
     let mut statements = vec![
-        (sql("replay_owners::EVIDENCE"), values!["1" => few]),
-        (sql("FORMER_DEATHS"), values!["1" => few, "2" => "s"]),
+        (
+            sql("replay_owners::EVIDENCE"),
+            values!["dead_letters" => few],
+        ),
+        (
+            sql("FORMER_DEATHS"),
+            values!["messages" => few, "service" => "s"],
+        ),
         (
             sql("CLAIM"),
             values![
@@ -368,13 +374,13 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Va
     // In era B, no index finds the dead letters of a message.
     if db.era() != Era::B {
         for name in ["replay::LOCK", "dead_letters::CANDIDATES"] {
-            statements.push((sql(name), values!["1" => few, "2" => true]));
+            statements.push((sql(name), values!["ids" => few, "has_source_index" => true]));
         }
     }
 
     if db.era() >= Era::D {
         let ids = array(&ids[..10]);
-        let values = values!["1" => ids, "2" => "{}", "4" => ids];
+        let values = values!["dead_letters" => ids, "live_instances" => "{}", "streams" => ids];
         statements.push((sql("OUTBOX_NEIGHBOURS"), values));
     }
 

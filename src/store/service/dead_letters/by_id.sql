@@ -1,7 +1,6 @@
 -- Reads dead letters by their own ids or by those of their messages, newest first. The source tables are listed because
 -- the index of messages begins with that column.
--- $1 ids  $2 the ids are those of messages
-SELECT CASE WHEN $2 THEN d.source_id ELSE d.dead_letter_id END AS named,
+SELECT CASE WHEN $by_message THEN d.source_id ELSE d.dead_letter_id END AS named,
        d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
        d.destination, d.perspective_name,
        d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
@@ -16,6 +15,7 @@ SELECT CASE WHEN $2 THEN d.source_id ELSE d.dead_letter_id END AS named,
            THEN dead_letter_scope(d) IS NOT NULL AND (SELECT true FROM event_rows AS e WHERE e.event_id = d.source_id) IS NULL
        END IS TRUE AS scope_only_in_hops
 FROM dead_letters_as_sent AS d
-WHERE CASE WHEN $2 THEN d.source_id = ANY ($1) AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')
-           ELSE d.dead_letter_id = ANY ($1) END
+WHERE CASE WHEN $by_message
+    THEN d.source_id = ANY ($ids) AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')
+           ELSE d.dead_letter_id = ANY ($ids) END
 ORDER BY d.dead_lettered_at DESC, d.dead_letter_id DESC

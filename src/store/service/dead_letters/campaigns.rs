@@ -20,12 +20,12 @@ queries! {
 
     // The cohort as the service's campaigns see it: held dead letters with this fingerprint and no
     // operator decision (facts §2).
-    // $1 fingerprint
     COHORT = ["
         SELECT d.dead_letter_id, d.stream_id IS NOT NULL AND count(*) OVER (
                    PARTITION BY d.stream_id, d.source_table, d.perspective_name) > 1 AS shares_stream
         FROM wh_dead_letters AS d
-        WHERE d.error_fingerprint = $1::text AND d.recovered_at IS NULL AND d.recovery_status = 2
+        WHERE d.error_fingerprint = $fingerprint::text AND d.recovered_at IS NULL
+          AND d.recovery_status = 2
           AND d.operator_disposition NOT IN (2, 3)
         ORDER BY d.dead_letter_id"],
         needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
@@ -81,7 +81,7 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<HeldCoho
     partial_reads::narrow(tx, TablePart::DeadLetters).await;
     let list = statement(LIST)
         .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::DeadLetters))
-        .bind(limit);
+        .param("limit", limit);
 
     tx.fetch_all("list the service's campaigns", list)
         .await
@@ -119,8 +119,8 @@ pub async fn fetch_by_dead_letter(
     }
 
     let find = statement(OF_DEAD_LETTERS)
-        .bind(ids.to_vec())
-        .bind(count_cohort);
+        .param("ids", ids.to_vec())
+        .param("count_whole_cohort", count_cohort);
     let rows: Vec<DeadLetterCampaignRow> = tx
         .fetch_all("look for the service's campaigns", find)
         .await?;
@@ -143,7 +143,7 @@ pub async fn fetch_cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<
     if !are_supported(tx) || !tx.capabilities().has_function(RELEASE_FUNCTION) {
         return Err(release_unsupported(&tx.capabilities().service));
     }
-    let find = statement(COHORT).bind(fingerprint.to_owned());
+    let find = statement(COHORT).param("fingerprint", fingerprint.to_owned());
     tx.fetch_all("find the dead letters held for this error", find)
         .await
 }

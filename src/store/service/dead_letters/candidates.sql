@@ -1,7 +1,6 @@
 -- Reads all dead letters of the requested messages. With an index they are looked up one by one, because a join would
 -- scan the table for a few thousand ids. Without one, the scan is unavoidable. Error texts are large and rarely needed,
 -- so replay_facts::ERROR_TEXTS reads them separately.
--- $2 there is an index on the source
 SELECT d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
        d.destination, d.perspective_name,
        d.failure_reason, NULL::text AS error_text, d.attempts_when_dlq AS attempts,
@@ -14,10 +13,10 @@ FROM (
     CROSS JOIN LATERAL (
         SELECT * FROM dead_letters_as_sent AS d WHERE d.source_table = asked.source_table AND d.source_id = asked.source_id OFFSET 0
     ) AS d
-    WHERE $2
+    WHERE $has_source_index
     UNION ALL
     SELECT d.*
     FROM asked
     JOIN dead_letters_as_sent AS d ON d.source_table = asked.source_table AND d.source_id = asked.source_id
-    WHERE NOT $2
+    WHERE NOT $has_source_index
 ) AS d

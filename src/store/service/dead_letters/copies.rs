@@ -18,16 +18,15 @@ queries! {
     COLUMNS = [include_str!("copies/columns.sql")], needs: ["wh_dead_letters"];
 
     // Counts the dead letters that pass the filter.
-    // $23 only these ids (null: all)
     COUNT = [FILTERED_DEAD_LETTERS, "
         SELECT count(*) AS count FROM passing AS d
-        WHERE $23::uuid[] IS NULL OR d.dead_letter_id = ANY ($23)"],
+        WHERE $only_ids::uuid[] IS NULL OR d.dead_letter_id = ANY ($only_ids)"],
         needs: ["wh_dead_letters"];
 
-    // Fails if the table cannot store a value of the JSON object $1.
+    // Fails if the table cannot store a value of the JSON object $values.
     PARSE = ["
         SELECT count(to_jsonb(r)) AS count
-        FROM json_populate_record(NULL::wh_dead_letters, $1::text::json) AS r"],
+        FROM json_populate_record(NULL::wh_dead_letters, $values::text::json) AS r"],
         needs: ["wh_dead_letters"];
 
     EXPORT = [FILTERED_DEAD_LETTERS, include_str!("copies/export.sql")], needs: ["wh_dead_letters"];
@@ -163,7 +162,7 @@ pub async fn count(
 
     let query =
         filters::bind_dead_letter_filter(COUNT, filter, admitted, FilterContext::from_tx(tx))
-            .bind(only_ids.map(<[Uuid]>::to_vec));
+            .param("only_ids", only_ids.map(<[Uuid]>::to_vec));
     let row: CopyCountRow = tx.fetch_one("count the dead letters", query).await?;
     Ok(row.count.unsigned_abs())
 }
@@ -187,10 +186,10 @@ pub async fn fetch_page(
     let admitted = admitted.page_after(cursor.after, MAX_PAGE_ROWS as usize);
     let query =
         filters::bind_dead_letter_filter(sql, filter, &admitted, FilterContext::from_tx(tx))
-            .bind(cursor.after)
-            .bind(cursor.limit)
-            .bind(PAGE_BYTES)
-            .bind(only_ids.map(<[Uuid]>::to_vec));
+            .param("after_id", cursor.after)
+            .param("limit", cursor.limit)
+            .param("max_bytes", PAGE_BYTES)
+            .param("only_ids", only_ids.map(<[Uuid]>::to_vec));
 
     let mut page = ExportPage::default();
     let mut bytes = 0;
@@ -280,7 +279,7 @@ pub async fn compare_imports(
 /// Whether the table can store the values of a JSON object, which may have any of its columns.
 pub async fn can_store(tx: &mut ReadTx<'_>, values: String) -> Result<bool> {
     let parse = async |tx: &mut ReadTx<'_>| -> Result<CopyCountRow> {
-        tx.fetch_one("check a value", statement(PARSE).bind(values))
+        tx.fetch_one("check a value", statement(PARSE).param("values", values))
             .await
     };
     Ok(read_if_valid(tx, parse).await?.is_some())
@@ -290,7 +289,7 @@ async fn try_import_candidates(
     tx: &mut ReadTx<'_>,
     lines: &[String],
 ) -> Result<Option<Vec<ImportCandidate>>> {
-    let query = statement(CHECK_IMPORT).bind(lines.to_vec());
+    let query = statement(CHECK_IMPORT).param("lines", lines.to_vec());
     read_if_valid(tx, async |tx| {
         tx.fetch_all("compare with the existing dead letters", query)
             .await

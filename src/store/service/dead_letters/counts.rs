@@ -78,10 +78,10 @@ pub async fn count(
     let limit = if by_error { None } else { limit };
     let query =
         filters::bind_dead_letter_filter(HISTOGRAM, filter, &admitted, FilterContext::from_tx(tx))
-            .bind(<&'static str>::from(by))
-            .bind(age_bounds(tx.now()))
-            .bind(by_error)
-            .bind(limit);
+            .param("group_by", <&'static str>::from(by))
+            .param("age_bounds", age_bounds(tx.now()))
+            .param("by_error", by_error)
+            .param("max_groups", limit);
     tx.for_each_row("count the dead letters", query, on_group)
         .await
 }

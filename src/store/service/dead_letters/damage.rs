@@ -10,9 +10,9 @@ use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
-    // $1 dead letters
     AMONG = ["
-        SELECT r.dead_letter_id AS id FROM damaged_letters AS r WHERE r.dead_letter_id = ANY ($1)"],
+        SELECT r.dead_letter_id AS id FROM damaged_letters AS r
+        WHERE r.dead_letter_id = ANY ($dead_letters)"],
         needs: ["wh_dead_letters"];
 
     COUNT_SENT = ["
@@ -29,8 +29,11 @@ pub async fn find_retried_by_service(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Resul
     if ids.is_empty() || !tx.capabilities().reveals_damaging_retries() {
         return Ok(BTreeSet::new());
     }
-    tx.fetch_ids("look for the service's retries", statement(AMONG).bind(ids))
-        .await
+    tx.fetch_ids(
+        "look for the service's retries",
+        statement(AMONG).param("dead_letters", ids),
+    )
+    .await
 }
 
 /// The query behind [`count_sent`], for prefetching.

@@ -59,11 +59,17 @@ pub async fn list(
         &AdmittedRows::ANY,
         FilterContext::from_tx(tx),
     )
-    .bind(after.map(|(position, _)| position.due_at))
-    .bind(after.map(|(position, _)| position.dead_letter_id))
-    .bind(after.is_some_and(|(_, inclusive)| inclusive))
-    .bind(limit)
-    .bind(tx.capabilities().recovery_rules().follows_message);
+    .param("after_time", after.map(|(position, _)| position.due_at))
+    .param(
+        "after_id",
+        after.map(|(position, _)| position.dead_letter_id),
+    )
+    .param("inclusive", after.is_some_and(|(_, inclusive)| inclusive))
+    .param("limit", limit)
+    .param(
+        "due_follows_message",
+        tx.capabilities().recovery_rules().follows_message,
+    );
 
     tx.fetch_keyed("list the dead letters that are due", "dead_letter_id", list)
         .await

@@ -22,39 +22,36 @@ queries! {
     INCARNATIONS = [include_str!("incarnations/incarnations.sql")], needs: ["wh_dead_letters"];
 
     // Reads the bodies as text, so they can be shown without being serialized again.
-    // $1 dead letters
     ENVELOPES = ["
         SELECT d.dead_letter_id AS id, d.envelope::text AS body, d.metadata::text AS metadata,
                NULL::text AS scope
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1)"],
+        WHERE d.dead_letter_id = ANY ($dead_letters)"],
         needs: ["wh_dead_letters"];
 
     // The frames of a stack, outermost last.
-    // $1 stack
     STACK = ["
         SELECT f.frame::text AS frame
         FROM wh_stack_links AS l
         JOIN wh_stack_frames AS f ON f.frame_id = l.frame_id
-        WHERE l.stack_id = $1
+        WHERE l.stack_id = $stack
         ORDER BY l.position"],
         needs: ["wh_stack_links", "wh_stack_frames"];
 
     DEAD_LETTER_SCHEMAS = [include_str!("incarnations/other_schemas.sql")];
 
     // Switches the search_path to another schema for the rest of the transaction, or restores it.
-    // $1 schema (null: take $2 as it is)  $2 search_path
     SET_SEARCH_PATH = ["
         SELECT pg_catalog.set_config(
-            'search_path', coalesce('pg_catalog, ' || pg_catalog.quote_ident($1), $2), true
+            'search_path', coalesce('pg_catalog, ' || pg_catalog.quote_ident($schema),
+                                    $original_path), true
         ) AS search_path"];
 
     // Finds copies of these dead letters in the schema on the search_path.
-    // $1 dead letters
     COPIES = ["
         SELECT d.dead_letter_id, d.recovered_at IS NOT NULL AS recovered
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1)"],
+        WHERE d.dead_letter_id = ANY ($dead_letters)"],
         needs: ["wh_dead_letters"];
 }
 
@@ -67,8 +64,8 @@ pub async fn fetch_for_messages(
 ) -> Result<Vec<DecodedRow<Incarnation>>> {
     tx.capabilities().require_dead_letters()?;
     let find = statement(INCARNATIONS)
-        .bind(ids.to_vec())
-        .bind(whole_errors);
+        .param("ids", ids.to_vec())
+        .param("with_whole_error", whole_errors);
     tx.fetch_lenient(FIND_CONTEXT, "dead_letter_id", find).await
 }
 
@@ -83,7 +80,9 @@ pub(in crate::store) fn incarnations_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Sta
     }
 
     let whole_errors = false;
-    statement(INCARNATIONS).bind(ids).bind(whole_errors)
+    statement(INCARNATIONS)
+        .param("ids", ids)
+        .param("with_whole_error", whole_errors)
 }
 
 /// Reads the bodies of these dead letters, by dead letter id.
@@ -91,7 +90,7 @@ pub async fn fetch_envelopes(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, StoredBody>> {
-    let find = statement(ENVELOPES).bind(ids.to_vec());
+    let find = statement(ENVELOPES).param("dead_letters", ids.to_vec());
     let bodies: Vec<StoredBody> = tx.fetch_all("read the bodies", find).await?;
     Ok(bodies.into_iter().map(|body| (body.id, body)).collect())
 }
@@ -108,7 +107,7 @@ pub async fn fetch_stack(tx: &mut ReadTx<'_>, stack_id: &str) -> Result<Vec<Stri
     {
         return Ok(Vec::new());
     }
-    let find = statement(STACK).bind(stack_id.to_owned());
+    let find = statement(STACK).param("stack", stack_id.to_owned());
     let frames: Vec<Frame> = tx.fetch_all("read the stack", find).await?;
     Ok(frames.into_iter().map(|frame| frame.frame).collect())
 }
@@ -156,8 +155,8 @@ pub async fn find_in_other_schemas(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<
 
     let set_search_path = |schema: Option<String>| {
         statement(SET_SEARCH_PATH)
-            .bind(schema)
-            .bind(original_path.clone())
+            .param("schema", schema)
+            .param("original_path", original_path.clone())
     };
     for other in schemas
         .into_iter()
@@ -171,7 +170,10 @@ pub async fn find_in_other_schemas(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<
         tx.fetch_raw(error_context, set_search_path(Some(other.schema.clone())))
             .await?;
         let rows: Vec<CopyRow> = tx
-            .fetch_all(error_context, statement(COPIES).bind(ids.to_vec()))
+            .fetch_all(
+                error_context,
+                statement(COPIES).param("dead_letters", ids.to_vec()),
+            )
             .await?;
         tx.fetch_raw(error_context, set_search_path(None)).await?;
 

@@ -1,7 +1,5 @@
 -- Lists dead letters by time. Their ids don't tell it, because the service gives some of them random ids (facts §1.9).
 -- The time has no index, so the page is chosen by the keys alone, and only its rows are read in full.
--- $23 after this time  $24 and this id  $25 inclusive  $26 limit  $27 newest first
--- $28 sort by the id alone
 SELECT d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
        d.destination, d.perspective_name,
        d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
@@ -11,12 +9,15 @@ SELECT d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id,
 FROM (
     SELECT place.at, place.id
     FROM passing AS d
-    CROSS JOIN LATERAL (SELECT CASE WHEN $28::boolean THEN '-infinity' ELSE d.dead_lettered_at END, d.dead_letter_id) AS place (at, id)
-    WHERE $24::uuid IS NULL
-       OR CASE WHEN $27 THEN (place.at, place.id) < ($23::timestamptz, $24) ELSE (place.at, place.id) > ($23, $24) END
-       OR $25 AND (place.at, place.id) = ($23, $24)
-    ORDER BY CASE WHEN $27 THEN place.at END DESC, CASE WHEN $27 THEN place.id END DESC, place.at, place.id
-    LIMIT $26
+    CROSS JOIN LATERAL (SELECT CASE WHEN $by_id_alone::boolean THEN '-infinity'
+                        ELSE d.dead_lettered_at END, d.dead_letter_id) AS place (at, id)
+    WHERE $after_id::uuid IS NULL
+       OR CASE WHEN $newest_first THEN (place.at, place.id) < ($after_time::timestamptz, $after_id)
+           ELSE (place.at, place.id) > ($after_time, $after_id) END
+       OR $inclusive AND (place.at, place.id) = ($after_time, $after_id)
+    ORDER BY CASE WHEN $newest_first THEN place.at END DESC, CASE
+        WHEN $newest_first THEN place.id END DESC, place.at, place.id
+    LIMIT $limit
 ) AS page
 CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = page.id OFFSET 0) AS d
-ORDER BY CASE WHEN $27 THEN page.at END DESC, CASE WHEN $27 THEN page.id END DESC, page.at, page.id
+ORDER BY CASE WHEN $newest_first THEN page.at END DESC, CASE WHEN $newest_first THEN page.id END DESC, page.at, page.id

@@ -48,11 +48,10 @@ queries! {
 
     // The dead letters among these that maintenance marked as recovered without running them
     // (facts §1.17).
-    // $1 ids
     NEVER_RAN = ["
         SELECT d.dead_letter_id AS id
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1)
+        WHERE d.dead_letter_id = ANY ($ids)
           AND d.operator_notes COLLATE \"default\" ~ '(?n)^auto-settled by maintenance'"],
         needs: ["wh_dead_letters"];
 }
@@ -91,12 +90,12 @@ pub async fn list(
         &AdmittedRows::ANY,
         FilterContext::from_tx(tx),
     )
-    .bind(previous_time.unwrap_or(Instant::NegInfinity))
-    .bind(previous.map(|position| position.id))
-    .bind(after.is_some_and(|(_, inclusive)| inclusive))
-    .bind(limit)
-    .bind(order == TimeOrder::Newest)
-    .bind(is_ordered_by_id);
+    .param("after_time", previous_time.unwrap_or(Instant::NegInfinity))
+    .param("after_id", previous.map(|position| position.id))
+    .param("inclusive", after.is_some_and(|(_, inclusive)| inclusive))
+    .param("limit", limit)
+    .param("newest_first", order == TimeOrder::Newest)
+    .param("by_id_alone", is_ordered_by_id);
     let rows: Vec<(ListedAt, _)> = tx
         .fetch_keyed("list the dead letters", ID_COLUMN, list)
         .await?;
@@ -227,7 +226,9 @@ pub(super) enum LookupBy {
 
 /// Builds the query for the dead letters with these ids, or of these messages.
 pub(super) fn by_id_query(ids: Vec<Uuid>, kind: LookupBy) -> Statement {
-    statement(BY_ID).bind(ids).bind(kind == LookupBy::Messages)
+    statement(BY_ID)
+        .param("ids", ids)
+        .param("by_message", kind == LookupBy::Messages)
 }
 
 fn add_matches(
@@ -276,9 +277,10 @@ pub async fn fetch_all_of_messages(
 }
 
 fn same_messages_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
-    statement(CANDIDATES)
-        .bind(ids)
-        .bind(tx.capabilities().has_dead_letter_source_index())
+    statement(CANDIDATES).param("ids", ids).param(
+        "has_source_index",
+        tx.capabilities().has_dead_letter_source_index(),
+    )
 }
 
 /// The queries behind [`fetch_all_of_messages`] and [`find_requeued_before`], for prefetching.
@@ -288,14 +290,17 @@ pub fn history_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
     } else {
         NOTHING
     };
-    vec![same_messages_query(tx, ids), statement(requeued).bind(ids)]
+    vec![
+        same_messages_query(tx, ids),
+        statement(requeued).param("dead_letters", ids),
+    ]
 }
 
 /// The queries behind [`resolve_ids`] and [`find_back_in_work`], for prefetching.
 pub fn state_queries(ids: &[Uuid]) -> [Statement; 2] {
     [
         by_id_query(ids.to_vec(), LookupBy::DeadLetters),
-        statement(BACK_IN_WORK).bind(ids),
+        statement(BACK_IN_WORK).param("dead_letters", ids),
     ]
 }
 
@@ -316,7 +321,7 @@ pub async fn find_back_in_work(
         return Ok(BTreeMap::new());
     }
 
-    let find = statement(BACK_IN_WORK).bind(ids.to_vec());
+    let find = statement(BACK_IN_WORK).param("dead_letters", ids.to_vec());
     let rows: Vec<(Uuid, bool)> = tx
         .fetch_all("check whether the messages were requeued", find)
         .await?;
@@ -349,7 +354,7 @@ pub async fn find_requeued_before(
     if ids.is_empty() || !tx.capabilities().recovery_rules().follows_message {
         return Ok(BTreeMap::new());
     }
-    let find = statement(REQUEUED).bind(ids.to_vec());
+    let find = statement(REQUEUED).param("dead_letters", ids.to_vec());
     let rows: Vec<RequeuedLetterRow> = tx.fetch_all("check the messages' outcomes", find).await?;
     Ok(rows.into_iter().map(|row| (row.id, row.in_work)).collect())
 }
@@ -387,7 +392,7 @@ pub async fn find_never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Resu
         return Ok(ids);
     }
 
-    let query = statement(NEVER_RAN).bind(ids);
+    let query = statement(NEVER_RAN).param("ids", ids);
     tx.fetch_ids("read the dead letters' notes", query).await
 }
 

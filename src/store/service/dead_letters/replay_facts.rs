@@ -32,10 +32,9 @@ queries! {
 
     // Finds the events whose body is a complete message. A body without its envelope cannot be
     // received (facts §3.6).
-    // $1 events
     EVENT_BODY = ["
         SELECT e.event_id AS id FROM events AS e
-        WHERE e.event_id = ANY ($1) AND jsonb_typeof(e.event_data -> 'h') = 'array'"];
+        WHERE e.event_id = ANY ($events) AND jsonb_typeof(e.event_data -> 'h') = 'array'"];
 
     OUTBOX_NEIGHBOURS = [include_str!("replay_facts/outbox_neighbours.sql")],
         needs: ["wh_dead_letters"];
@@ -43,21 +42,20 @@ queries! {
     TYPICAL_COLUMNS = [include_str!("replay_facts/habits.sql")];
 
     // Which of these types are events, because projections follow them.
-    // $1 message types without their versions
     PROJECTED = ["
         SELECT DISTINCT unversioned_type(a.message_type) AS message_type, true AS is_event,
                NULL::int AS flags
         FROM wh_message_associations AS a
-        WHERE unversioned_type(a.message_type) = ANY ($1) AND a.association_type = 'perspective'"],
+        WHERE unversioned_type(a.message_type) = ANY ($types)
+          AND a.association_type = 'perspective'"],
         needs: ["wh_message_associations"];
 
     // Reads error texts, to check whether a message that was dead-lettered more than once failed
     // with the same error.
-    // $1 dead letters
     ERROR_TEXTS = ["
         SELECT d.dead_letter_id AS id, error_start(d.error_text) AS text
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1)"],
+        WHERE d.dead_letter_id = ANY ($dead_letters)"],
         needs: ["wh_dead_letters"];
 }
 
@@ -101,11 +99,11 @@ pub fn details_query(tx: &ReadTx<'_>, candidates: &ReplayCandidates, ids: &[Uuid
         .unzip();
 
     statement(DETAILS)
-        .bind(ids.to_vec())
-        .bind(operations)
-        .bind(ordinals)
-        .bind(event_ids(candidates, ids))
-        .bind(tx.capabilities().orders_by_version())
+        .param("dead_letters", ids.to_vec())
+        .param("image_operations", operations)
+        .param("image_ordinals", ordinals)
+        .param("item_events", event_ids(candidates, ids))
+        .param("orders_by_version", tx.capabilities().orders_by_version())
 }
 
 /// The event of each dead letter that is a projection item.
@@ -223,7 +221,10 @@ async fn find_missing_bodies(
         return Ok(());
     }
 
-    let query = statement(EVENT_BODY).bind(bodiless_by_message.keys().copied().collect::<Vec<_>>());
+    let query = statement(EVENT_BODY).param(
+        "events",
+        bodiless_by_message.keys().copied().collect::<Vec<_>>(),
+    );
     for event in tx.fetch_ids::<Vec<_>>("look for the bodies", query).await? {
         if let Some(details) = bodiless_by_message
             .get(&event)
@@ -329,10 +330,10 @@ pub async fn fetch_neighbours(
             .collect();
         let needs_scan = !tx.capabilities().has_outbox_stream_index();
         let query = statement(OUTBOX_NEIGHBOURS)
-            .bind(dead_letter_ids(&outbox))
-            .bind(live_instances.clone())
-            .bind(needs_scan)
-            .bind(Vec::from_iter(streams));
+            .param("dead_letters", dead_letter_ids(&outbox))
+            .param("live_instances", live_instances.clone())
+            .param("full_scan", needs_scan)
+            .param("streams", Vec::from_iter(streams));
 
         for row in tx.fetch_all::<NeighboursRow>(error_context, query).await? {
             neighbours
@@ -352,10 +353,10 @@ pub async fn fetch_neighbours(
     if !projections.is_empty() {
         let events = event_ids(candidates, &projections);
         let query = statement(LATER_ITEMS)
-            .bind(projections)
-            .bind(events)
-            .bind(live_instances)
-            .bind(tx.capabilities().orders_by_version());
+            .param("dead_letters", projections)
+            .param("events", events)
+            .param("live_instances", live_instances)
+            .param("orders_by_version", tx.capabilities().orders_by_version());
 
         for row in tx.fetch_all::<LaterRow>(error_context, query).await? {
             let later = LaterMessages {
@@ -408,8 +409,8 @@ pub async fn infer_typical_columns(
     let names: BTreeSet<String> = types.iter().map(unversioned).collect();
 
     let query = statement(TYPICAL_COLUMNS)
-        .bind(names.iter().cloned().collect::<Vec<_>>())
-        .bind(SAMPLE_ROWS);
+        .param("types", names.iter().cloned().collect::<Vec<_>>())
+        .param("sample_size", SAMPLE_ROWS);
     let mut rows: Vec<TypicalColumnsRow> = tx
         .fetch_all("read existing rows of this type", query)
         .await?;
@@ -420,7 +421,7 @@ pub async fn infer_typical_columns(
             .filter(|name| rows.iter().all(|row| row.message_type != **name))
             .cloned()
             .collect();
-        let query = statement(PROJECTED).bind(unsampled);
+        let query = statement(PROJECTED).param("types", unsampled);
         let projected: Vec<TypicalColumnsRow> = tx
             .fetch_all("determine which types are events", query)
             .await?;
@@ -515,7 +516,9 @@ async fn fetch_replayed_letters(
         return Ok(by_message);
     }
 
-    let query = statement(FORMER_DEATHS).bind(messages).bind(tx.service());
+    let query = statement(FORMER_DEATHS)
+        .param("messages", messages)
+        .param("service", tx.service());
     let rows: Vec<ReplayedLetterRow> = tx
         .fetch_all("check for earlier dead letters", query)
         .await?;
@@ -569,7 +572,7 @@ async fn fetch_error_signatures(
         return Ok(signatures);
     }
 
-    let query = statement(ERROR_TEXTS).bind(ids);
+    let query = statement(ERROR_TEXTS).param("dead_letters", ids);
     tx.for_each_row("compare the errors", query, |row: LetterErrorRow| {
         if let Some(signature) = row.text.as_deref().and_then(signature) {
             signatures.insert(row.id, signature);

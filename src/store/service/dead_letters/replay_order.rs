@@ -98,10 +98,13 @@ pub fn stream_letters_query(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<
         .iter()
         .any(|letter| replay_table(letter) == Some(WorkTable::Inbox));
     let query = statement(OPEN_LETTERS)
-        .bind(ids)
-        .bind(Vec::from_iter(streams))
-        .bind(any_for_inbox)
-        .bind(tx.capabilities().recovery_rules().follows_message);
+        .param("dead_letters", ids)
+        .param("streams", Vec::from_iter(streams))
+        .param("any_received", any_for_inbox)
+        .param(
+            "follows_message",
+            tx.capabilities().recovery_rules().follows_message,
+        );
     Some(query)
 }
 
@@ -149,7 +152,9 @@ pub async fn fetch_later_events(
 
     let ids = Vec::from_iter(letters.iter().map(|letter| letter.dead_letter_id));
     let received_at = Vec::from_iter(letters.iter().map(|letter| letter.event.first_arrival));
-    let query = statement(LATER_EVENTS).bind(ids).bind(received_at);
+    let query = statement(LATER_EVENTS)
+        .param("dead_letters", ids)
+        .param("arrival_times", received_at);
     let rows: Vec<LaterEventsRow> = tx
         .fetch_all("look for later events in the streams", query)
         .await?;
@@ -207,8 +212,8 @@ async fn fetch_waiting_events(
 
     let streams = BTreeSet::from_iter(letters.iter().map(|letter| letter.stream_id));
     let query = statement(WAITING_EVENTS)
-        .bind(Vec::from_iter(streams))
-        .bind(MAX_WAITING_EVENTS as i64);
+        .param("streams", Vec::from_iter(streams))
+        .param("max_per_stream", MAX_WAITING_EVENTS as i64);
     let rows: Vec<WaitingEventRow> = tx.fetch_all("read the waiting events", query).await?;
 
     for row in rows {
@@ -246,7 +251,9 @@ pub async fn fetch_followers(
     }
 
     let (ids, streams): (Vec<Uuid>, Vec<Uuid>) = messages.iter().copied().unzip();
-    let query = statement(FOLLOWERS).bind(ids).bind(streams);
+    let query = statement(FOLLOWERS)
+        .param("messages", ids)
+        .param("streams", streams);
     let rows: Vec<Followers> = tx.fetch_all("read the streams again", query).await?;
     Ok(rows.into_iter().map(|row| (row.id, row)).collect())
 }

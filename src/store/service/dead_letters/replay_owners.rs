@@ -24,9 +24,9 @@ queries! {
         needs: ["wh_dead_letters", "wh_message_deduplication"];
 
     // Finds which of these instances were evicted from this service.
-    // $1 instances
     EVICTED = ["
-        SELECT e.instance_id AS id FROM wh_instance_evictions AS e WHERE e.instance_id = ANY ($1)"],
+        SELECT e.instance_id AS id FROM wh_instance_evictions AS e
+        WHERE e.instance_id = ANY ($instances)"],
         needs: ["wh_instance_evictions"];
 
     ASSOCIATED = [include_str!("replay_owners/associated.sql")],
@@ -35,26 +35,23 @@ queries! {
 
     // Points the search_path at one schema for the following statements, and returns the previous
     // path.
-    // $1 schema
     ENTER_SCHEMA = ["
         SELECT
             current_setting('search_path') AS path,
-            set_config('search_path', 'pg_catalog, ' || quote_ident($1), true) AS changed"];
+            set_config('search_path', 'pg_catalog, ' || quote_ident($schema), true) AS changed"];
 
     // Restores the search_path after ENTER_SCHEMA.
-    // $1 the previous path
-    RESTORE_SEARCH_PATH = ["SELECT set_config('search_path', $1, true) AS path"];
+    RESTORE_SEARCH_PATH = ["SELECT set_config('search_path', $previous_path, true) AS path"];
 
     TRACES_ELSEWHERE = [include_str!("replay_owners/traces_elsewhere.sql")],
         needs: ["wh_message_deduplication"];
 
     // Finds unrecovered copies of these dead letters in another schema. Unqualified names refer to
     // that schema.
-    // $1 dead letters
     COPIES_ELSEWHERE = ["
         SELECT d.dead_letter_id AS id
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1) AND d.recovered_at IS NULL"],
+        WHERE d.dead_letter_id = ANY ($dead_letters) AND d.recovered_at IS NULL"],
         needs: ["wh_dead_letters"];
 }
 
@@ -209,9 +206,10 @@ async fn gather_local_evidence(
     let has_type_registry = capabilities.has_table("wh_message_associations")
         && capabilities.has_table("wh_service_config");
     let queries = [
-        statement(EVIDENCE).bind(&ids),
-        statement_if(has_evictions, EVICTED).bind(Vec::from_iter(dead_lettering_instances)),
-        statement_if(has_type_registry, ASSOCIATED).bind(&ids),
+        statement(EVIDENCE).param("dead_letters", &ids),
+        statement_if(has_evictions, EVICTED)
+            .param("instances", Vec::from_iter(dead_lettering_instances)),
+        statement_if(has_type_registry, ASSOCIATED).param("dead_letters", &ids),
         other_schemas_query(tx).with_error_context(OTHER_SCHEMAS_CONTEXT),
     ];
     let error_context = "determine which service owns the dead letters";
@@ -274,8 +272,8 @@ fn other_schemas_query(tx: &ReadTx<'_>) -> Statement {
     }
 
     statement(OTHER_SCHEMAS)
-        .bind(other_schemas)
-        .bind(public_may_have_copies)
+        .param("other_services", other_schemas)
+        .param("include_public", public_may_have_copies)
 }
 
 #[derive(FromRow)]
@@ -312,10 +310,10 @@ async fn gather_foreign_evidence(
             continue;
         }
 
-        let query = statement(ENTER_SCHEMA).bind(schema.schema.clone());
+        let query = statement(ENTER_SCHEMA).param("schema", schema.schema.clone());
         let previous: SearchPathRow = tx.fetch_one("read another service", query).await?;
         gather_evidence_in_schema(tx, schema, letters, events, evidence).await?;
-        let query = statement(RESTORE_SEARCH_PATH).bind(previous.path);
+        let query = statement(RESTORE_SEARCH_PATH).param("previous_path", previous.path);
         let _: SearchPathRow = tx.fetch_one("switch back to the service", query).await?;
     }
     Ok(())
@@ -346,10 +344,13 @@ async fn gather_evidence_in_schema(
             .map(|letter| letter.dead_lettered_by)
             .collect();
         let query = statement(TRACES_ELSEWHERE)
-            .bind(ids.clone())
-            .bind(dead_lettering_instances)
-            .bind(letters.iter().map(inbox_message_id).collect::<Vec<_>>())
-            .bind(letters.iter().map(event_id).collect::<Vec<_>>());
+            .param("dead_letters", ids.clone())
+            .param("movers", dead_lettering_instances)
+            .param(
+                "inbox_messages",
+                letters.iter().map(inbox_message_id).collect::<Vec<_>>(),
+            )
+            .param("events", letters.iter().map(event_id).collect::<Vec<_>>());
 
         for row in tx
             .fetch_all::<ForeignTracesRow>(error_context, query)
@@ -366,7 +367,7 @@ async fn gather_evidence_in_schema(
     }
 
     if schema.dead_letters {
-        let query = statement(COPIES_ELSEWHERE).bind(ids);
+        let query = statement(COPIES_ELSEWHERE).param("dead_letters", ids);
         for letter in tx.fetch_ids::<Vec<_>>(error_context, query).await? {
             evidence
                 .entry(letter)

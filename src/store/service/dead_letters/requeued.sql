@@ -1,6 +1,5 @@
 -- For dead letters that were requeued before, whatever their status now, returns whether the message is still waiting
 -- or running. If it is not, and there is no newer dead letter, it has probably run (facts §7).
--- $1 dead letters
 SELECT d.dead_letter_id AS id, row.names_it AS in_work
 FROM wh_dead_letters AS d
 CROSS JOIN LATERAL (
@@ -17,7 +16,7 @@ CROSS JOIN LATERAL (
         FROM perspective_rows AS w WHERE d.source_table = 'wh_perspective_events' AND w.event_work_id = d.source_id
     ) AS w ON true
 ) AS row
-WHERE d.dead_letter_id = ANY ($1) AND d.recovered_at IS NULL
+WHERE d.dead_letter_id = ANY ($dead_letters) AND d.recovered_at IS NULL
   AND (row.names_it OR (d.last_recovery_at IS NOT NULL OR d.recovery_status = 1) AND NOT row.there AND (
       SELECT count(*) FROM wh_dead_letters AS newer
       WHERE newer.source_table = d.source_table AND newer.source_id = d.source_id

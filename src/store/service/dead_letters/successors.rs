@@ -11,18 +11,17 @@ use crate::store::postgres::statement::statement;
 
 queries! {
     // Those of the dead letters that no longer exist.
-    // $1 dead letters
     MISSING = ["
-        SELECT asked.id FROM unnest($1::uuid[]) AS asked (id)
+        SELECT asked.id FROM unnest($dead_letters::uuid[]) AS asked (id)
          WHERE NOT EXISTS (SELECT FROM wh_dead_letters AS d WHERE d.dead_letter_id = asked.id)"],
         needs: ["wh_dead_letters"];
 
     // Those of the dead letters that whizbang purged unrecovered.
-    // $1 dead letters
     PURGED = ["
         SELECT i.dead_letter_id AS id
           FROM recorded_items AS i JOIN recorded_operations AS o USING (operation_id)
-         WHERE i.dead_letter_id = ANY ($1::uuid[]) AND o.action = 'purge' AND i.result = 'done'
+         WHERE i.dead_letter_id = ANY ($dead_letters::uuid[]) AND o.action = 'purge'
+           AND i.result = 'done'
            AND i.before ->> 'recovery_status' = '4'"];
 }
 
@@ -51,7 +50,7 @@ pub async fn find_missing(
     }
 
     let missing: Vec<Uuid> = tx
-        .fetch_ids(ERROR_CONTEXT, statement(MISSING).bind(ids))
+        .fetch_ids(ERROR_CONTEXT, statement(MISSING).param("dead_letters", ids))
         .await?;
     if missing.is_empty() || tx.capabilities().is_audit_log_hidden() {
         return Ok(missing
@@ -60,7 +59,7 @@ pub async fn find_missing(
             .collect());
     }
 
-    let query = statement(PURGED).bind(missing.clone());
+    let query = statement(PURGED).param("dead_letters", missing.clone());
     let purged: BTreeSet<Uuid> = tx.fetch_ids(ERROR_CONTEXT, query).await?;
 
     let fates = missing.into_iter().map(|id| {

@@ -91,8 +91,8 @@ pub fn count_query(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> 
     });
 
     statement(TOTALS)
-        .bind(within)
-        .bind(by_hour)
+        .param("within", within)
+        .param("by_hour", by_hour)
         .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::DeadLetters))
 }
 

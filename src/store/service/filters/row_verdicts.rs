@@ -115,7 +115,9 @@ pub async fn fetch_past_failures(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Resu
     let error_context = "check for earlier dead letters";
     let existing = statement(PAST_FAILURES).bind(messages);
     let deleted = if tx.capabilities().operations_readable {
-        statement(FORMER_DEATHS).bind(messages).bind(tx.service())
+        statement(FORMER_DEATHS)
+            .param("messages", messages)
+            .param("service", tx.service())
     } else {
         statement(NOTHING)
     };

@@ -1,9 +1,8 @@
 -- Resolves dead letter or message ids to messages, with every source table from which the same work can run. This CTE
 -- is prepended to statements that name it in their `with:` header, and is planned with them. The source tables are
 -- listed because the index on (source_table, source_id, ..) starts with that column.
--- $1 ids
 WITH exact AS MATERIALIZED (
-    SELECT d.dead_letter_id, d.source_table, d.source_id FROM wh_dead_letters AS d WHERE d.dead_letter_id = ANY ($1)
+    SELECT d.dead_letter_id, d.source_table, d.source_id FROM wh_dead_letters AS d WHERE d.dead_letter_id = ANY ($ids)
 ), asked AS MATERIALIZED (
     SELECT e.source_table, e.source_id FROM exact AS e
     UNION
@@ -12,7 +11,7 @@ WITH exact AS MATERIALIZED (
     WHERE e.source_table IN ('wh_inbox', 'broker')
     UNION
     SELECT source.source_table, given.id
-    FROM unnest($1::uuid[]) AS given (id)
+    FROM unnest($ids::uuid[]) AS given (id)
     CROSS JOIN (VALUES ('wh_outbox'), ('wh_inbox'), ('broker'), ('wh_perspective_events')) AS source (source_table)
     WHERE NOT EXISTS (SELECT FROM exact AS e WHERE e.dead_letter_id = given.id)
 )

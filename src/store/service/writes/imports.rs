@@ -68,7 +68,7 @@ pub async fn import(
     progress_to_restore.write(tx).await?;
 
     let states = dispositions::fetch_current_states(tx, &inserted).await?;
-    let query = statement(CHECK_IMPORT).bind(lines.to_vec());
+    let query = statement(CHECK_IMPORT).param("lines", lines.to_vec());
     let stored: Vec<ImportCandidate> = tx.fetch_all("verify the result", query).await?;
 
     let mut records = BTreeMap::new();

@@ -103,9 +103,10 @@ pub async fn lock_streams(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<()
 /// Locks the dead letters that replaying `ids` may change, and their streams. Skips dead letters
 /// that other sessions hold, and returns the locked ones.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    let lock = statement(LOCK)
-        .bind(ids.to_vec())
-        .bind(tx.capabilities().has_dead_letter_source_index());
+    let lock = statement(LOCK).param("ids", ids.to_vec()).param(
+        "has_source_index",
+        tx.capabilities().has_dead_letter_source_index(),
+    );
     let locked: Vec<LockedLetterRow> = tx.fetch_all("lock the dead letters", lock).await?;
 
     let streams: BTreeSet<Uuid> = locked.iter().filter_map(|row| row.stream_id).collect();

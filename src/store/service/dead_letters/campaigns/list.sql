@@ -1,6 +1,5 @@
 -- Lists canary campaigns, and errors with held dead letters but no campaign, latest first (facts §1.11). Campaigns skip
 -- dead letters with an operator decision (facts §2).
--- $1 row limit
 WITH held AS (
     SELECT d.error_fingerprint::text AS fingerprint, count(*) AS held, max(d.dead_lettered_at) AS newest,
            (array_agg(d.dead_letter_id ORDER BY d.dead_lettered_at DESC, d.dead_letter_id))[1] AS sample
@@ -15,7 +14,7 @@ WITH held AS (
     FROM wh_dlq_probe_campaigns AS c
     FULL JOIN held AS h ON h.fingerprint = c.fingerprint::text
     ORDER BY c.started_at DESC NULLS LAST, h.held DESC NULLS LAST, 1, c.generation
-    LIMIT $1
+    LIMIT $limit
 )
 SELECT f.*, error_start(d.error_text) AS error
 FROM found AS f

@@ -1,10 +1,9 @@
 -- The latest campaign for each dead letter's error, and whether the dead letter is one of its probes.
--- $1 ids  $2 count all held dead letters, which may scan the table (false: use only these ids)
 SELECT DISTINCT ON (d.dead_letter_id)
        d.dead_letter_id, c.fingerprint::text, c.generation, c.started_at, cardinality(c.probe_ids) AS probes, c.verdict,
        c.probes_succeeded, c.probes_failed, c.verdict_at, c.wave, c.wave_started_at, d.dead_letter_id = ANY (c.probe_ids) AS probe,
        CASE
-           WHEN $2 THEN (SELECT count(*) FROM wh_dead_letters AS h
+           WHEN $count_whole_cohort THEN (SELECT count(*) FROM wh_dead_letters AS h
                          WHERE h.error_fingerprint = d.error_fingerprint AND h.recovered_at IS NULL AND h.recovery_status = 2
                            AND h.operator_disposition NOT IN (2, 3))
            ELSE (d.recovered_at IS NULL AND d.recovery_status = 2 AND d.operator_disposition NOT IN (2, 3))::int::bigint
@@ -12,5 +11,5 @@ SELECT DISTINCT ON (d.dead_letter_id)
        NULL::text AS error
 FROM wh_dead_letters AS d
 JOIN wh_dlq_probe_campaigns AS c ON c.fingerprint = d.error_fingerprint
-WHERE d.dead_letter_id = ANY ($1)
+WHERE d.dead_letter_id = ANY ($ids)
 ORDER BY d.dead_letter_id, c.started_at DESC, c.generation DESC

@@ -1,5 +1,4 @@
 -- Exports complete dead letters as text fields, oldest first. Returns as many as fit, and at least one.
--- $23 after this id  $24 limit  $25 bytes of texts  $26 only these dead letters
 SELECT p.id, p.fields
 FROM (
     SELECT l.*, sum(l.bytes) OVER (ORDER BY l.id ROWS UNBOUNDED PRECEDING) - l.bytes AS before
@@ -10,11 +9,11 @@ FROM (
             SELECT array_agg(t.value ORDER BY t.ordinal) AS fields, sum(octet_length(t.value)) AS bytes
             FROM json_each_text(row_to_json(d)) WITH ORDINALITY AS t (key, value, ordinal)
         ) AS f
-        WHERE ($23::uuid IS NULL OR d.dead_letter_id > $23)
-          AND ($26::uuid[] IS NULL OR d.dead_letter_id = ANY ($26))
+        WHERE ($after_id::uuid IS NULL OR d.dead_letter_id > $after_id)
+          AND ($only_ids::uuid[] IS NULL OR d.dead_letter_id = ANY ($only_ids))
         ORDER BY d.dead_letter_id
-        LIMIT $24
+        LIMIT $limit
     ) AS l
 ) AS p
-WHERE p.before < $25
+WHERE p.before < $max_bytes
 ORDER BY p.id

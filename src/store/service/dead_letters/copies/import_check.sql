@@ -1,6 +1,5 @@
 -- Compares exported dead letters with existing rows of the same id, ignoring columns that operators and recovery change
 -- over time.
--- $1 lines
 SELECT r.dead_letter_id, r.source_table, r.source_id, r.stream_id,
        r.recovered_at IS NULL AND r.recovery_status NOT IN (3, 4) AND r.operator_disposition <> 3 AS open,
        r.recovered_at IS NULL AND r.recovery_status IN (0, 1) AND r.operator_disposition NOT IN (2, 3) AS due,
@@ -8,7 +7,7 @@ SELECT r.dead_letter_id, r.source_table, r.source_id, r.stream_id,
        CASE WHEN r.perspective_name = '__collective__' THEN (r.envelope ->> 'event_id')::uuid END AS collective_event,
        d.dead_letter_id IS NOT NULL AS there,
        coalesce(to_jsonb(d) - k.changing = to_jsonb(r) - k.changing, false) AS same
-FROM unnest($1::text[]) WITH ORDINALITY AS l (line, ordinal)
+FROM unnest($lines::text[]) WITH ORDINALITY AS l (line, ordinal)
 CROSS JOIN LATERAL json_populate_record(NULL::wh_dead_letters, l.line::json) AS r
 CROSS JOIN (
     SELECT '{recovery_status,recovery_attempts,last_recovery_at,next_recovery_at,recovered_at,retried_on_generations,operator_disposition,operator_notes,operator_actor,error_fingerprint,error_fingerprint_version,stack_id}'::text[]

@@ -1,8 +1,7 @@
--- Counts dead letters by the attribute in $23. There are only two keys, a number and a text, because each extra key
+-- Counts dead letters by the attribute in $group_by. There are only two keys, a number and a text, because each extra key
 -- slows the grouping down.
--- $23 what to group by  $24 age bucket bounds  $25 group by error texts
--- $26 maximum groups, largest first (null: all)
-SELECT CASE WHEN NOT $25 THEN coalesce(g.number::text, g.word) END AS key, CASE WHEN $25 THEN g.word END AS error,
+SELECT CASE WHEN NOT $by_error THEN coalesce(g.number::text, g.word) END AS key, CASE
+    WHEN $by_error THEN g.word END AS error,
        g.count, g.needs_decision, g.oldest, g.newest,
        count(*) OVER () AS groups, (sum(g.count) OVER ())::bigint AS total
 FROM (
@@ -12,12 +11,12 @@ FROM (
     FROM (
         SELECT
             d.dead_lettered_at, d.needs_decision,
-            CASE $23
+            CASE $group_by
                 WHEN 'reason' THEN d.failure_reason
                 WHEN 'status' THEN d.recovery_status
-                WHEN 'age' THEN width_bucket(d.dead_lettered_at, $24::timestamptz[])
+                WHEN 'age' THEN width_bucket(d.dead_lettered_at, $age_bounds::timestamptz[])
             END AS number,
-            CASE $23
+            CASE $group_by
                 WHEN 'type' THEN CASE
                     WHEN is_wrapper_type(d.message_type)
                     THEN (SELECT unversioned_type(s.sent_type) FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id)
@@ -38,5 +37,5 @@ FROM (
     ) AS k
     GROUP BY k.number, k.word
 ) AS g
-ORDER BY CASE WHEN $26::bigint IS NOT NULL THEN g.count END DESC
-LIMIT $26
+ORDER BY CASE WHEN $max_groups::bigint IS NOT NULL THEN g.count END DESC
+LIMIT $max_groups

@@ -1,8 +1,6 @@
 -- Lists the dead letters that the service recovers automatically, soonest first. This is the condition of
 -- fetch_dead_letters_due (facts §3.1) without the time check. A dead letter with no retry time is due from its creation,
 -- or immediately if that is in the future.
--- $23 after this due time (null: from the start)  $24 .. this id  $25 inclusive  $26 limit
--- $27 status 1 means that the message is back in its queue (facts §6.31)
 SELECT due.at AS due_at,
        d.dead_letter_id, d.source_table, d.source_id, d.stream_id, d.message_type, d.destination, d.perspective_name,
        d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
@@ -14,10 +12,10 @@ CROSS JOIN LATERAL (
     SELECT coalesce(d.next_recovery_at, CASE WHEN d.dead_lettered_at > now() THEN '-infinity' ELSE d.dead_lettered_at END) AS at
 ) AS due
 WHERE d.recovered_at IS NULL
-  AND (d.recovery_status = 0 OR d.recovery_status = 1 AND NOT $27)
+  AND (d.recovery_status = 0 OR d.recovery_status = 1 AND NOT $due_follows_message)
   AND d.operator_disposition NOT IN (2, 3)
-  AND ($23::timestamptz IS NULL OR due.at >= $23)
-  AND ($23::timestamptz IS NULL OR (due.at, d.dead_letter_id) > ($23, $24::uuid)
-       OR ($25 AND d.dead_letter_id = $24))
+  AND ($after_time::timestamptz IS NULL OR due.at >= $after_time)
+  AND ($after_time::timestamptz IS NULL OR (due.at, d.dead_letter_id) > ($after_time, $after_id::uuid)
+       OR ($inclusive AND d.dead_letter_id = $after_id))
 ORDER BY due.at, d.dead_letter_id
-LIMIT $26
+LIMIT $limit

@@ -119,8 +119,8 @@ pub(super) async fn add_unfiltered_errors(
     index: &mut FirstAppearances,
 ) -> Result<Option<String>> {
     let query = filters::bind_empty_filter(FIRST_SEEN, tx)
-        .bind(index.type_patterns().map(Vec::from_iter))
-        .bind(index.last_first_appearance());
+        .param("patterns", index.type_patterns().map(Vec::from_iter))
+        .param("before", index.last_first_appearance());
 
     let mut signatures = SignatureCache::default();
     tx.for_each_row("read the errors", query, |row: FirstSeenRow| {

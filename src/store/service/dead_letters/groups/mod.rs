@@ -29,11 +29,10 @@ use crate::store::service::filters::verdict_filter::{self, VerdictCounting};
 use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
-    // $1 dead letters
     ERRORS = ["
         SELECT d.dead_letter_id AS id, error_start(d.error_text) AS error
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1)"],
+        WHERE d.dead_letter_id = ANY ($dead_letters)"],
         needs: ["wh_dead_letters"];
 }
 
@@ -221,7 +220,7 @@ pub async fn group_by_signature(
 /// Reads the error of each group's sample.
 async fn add_errors(tx: &mut ReadTx<'_>, groups: &mut [SignatureGroup]) -> Result<()> {
     let samples: Vec<Uuid> = groups.iter().map(|group| group.sample_id).collect();
-    let query = statement(ERRORS).bind(samples);
+    let query = statement(ERRORS).param("dead_letters", samples);
     let rows: Vec<ErrorRow> = tx.fetch_all("read the errors", query).await?;
 
     let mut errors: HashMap<_, _> = rows.into_iter().map(|row| (row.id, row.error)).collect();

@@ -1,8 +1,6 @@
 -- Reads the facts needed to judge a replay, one row per dead letter. `observation_count` is unqualified, so that it
 -- falls back to the null in "absent" where an era lacks it. OFFSET keeps the planner from choosing joins that scan whole
 -- tables for a few thousand rows.
--- $1 dead letters  $2 the operation of each before-image  $3 its ordinal  $4 the event of each projection item
--- $5 events are ordered by version rather than by id
 SELECT
     d.dead_letter_id,
     CASE
@@ -73,7 +71,8 @@ SELECT
         WHEN cursor.stream_id IS NULL THEN 'missing'
         WHEN cursor.last_event_id = asked.event_id THEN 'on'
         WHEN coalesce(
-            (SELECT e.version > event.version FROM event_rows AS e WHERE $5 AND e.event_id = cursor.last_event_id),
+            (SELECT e.version > event.version FROM event_rows AS e
+             WHERE $orders_by_version AND e.event_id = cursor.last_event_id),
             cursor.last_event_id > asked.event_id
         ) THEN 'past'
         ELSE 'before'
@@ -99,7 +98,8 @@ SELECT
         END
         LIMIT 1
     ) IS NOT NULL AS follower_ran
-FROM unnest($1::uuid[], $2::uuid[], $3::int[], $4::uuid[]) AS asked (dead_letter_id, operation_id, ordinal, event_id)
+FROM unnest($dead_letters::uuid[], $image_operations::uuid[], $image_ordinals::int[], $item_events::uuid[])
+    AS asked (dead_letter_id, operation_id, ordinal, event_id)
 CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = asked.dead_letter_id OFFSET 0) AS d
 CROSS JOIN LATERAL (
     SELECT coalesce(jsonb_typeof(d.envelope) = 'object' AND d.envelope ? 'event_data', false) AS there,

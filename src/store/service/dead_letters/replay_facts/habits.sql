@@ -1,18 +1,18 @@
 -- Checks whether inbox messages of these types are events, and which flags they have if all agree. Types are not
 -- indexed, so it samples the newest rows and events. Messages are left out if the service's own recovery made up these
 -- columns (facts §6.1), or if one of our replays had to do without them.
--- $1 message types without their versions  $2 size of each sample
 WITH sample AS (
     (
         SELECT unversioned_type(w.message_type) AS message_type, w.is_event, w.flags, w.message_id
-        FROM (SELECT * FROM inbox_rows AS w ORDER BY message_id DESC LIMIT $2) AS w
-        WHERE unversioned_type(w.message_type) = ANY ($1) AND w.handler_name NOT IN ('recovered', 'broker-recovered')
+        FROM (SELECT * FROM inbox_rows AS w ORDER BY message_id DESC LIMIT $sample_size) AS w
+        WHERE unversioned_type(w.message_type) = ANY ($types)
+          AND w.handler_name NOT IN ('recovered', 'broker-recovered')
     )
     UNION ALL
     (
         SELECT unversioned_type(e.event_type), true, e.flags, e.event_id
-        FROM (SELECT * FROM event_rows AS e ORDER BY event_id DESC LIMIT $2) AS e
-        WHERE unversioned_type(e.event_type) = ANY ($1)
+        FROM (SELECT * FROM event_rows AS e ORDER BY event_id DESC LIMIT $sample_size) AS e
+        WHERE unversioned_type(e.event_type) = ANY ($types)
     )
 )
 SELECT s.message_type, (array_agg(s.is_event ORDER BY s.message_id DESC))[1] AS is_event,

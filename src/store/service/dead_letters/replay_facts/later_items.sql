@@ -1,10 +1,10 @@
 -- For each dead projection item, checks whether a later item is waiting or being processed by a live instance.
--- $1 dead letters  $2 their events  $3 instances that are alive  $4 events are ordered by version rather than by id
 SELECT
     d.dead_letter_id,
-    coalesce(bool_or(w.instance_id = ANY ($3) AND coalesce(w.lease_expiry, 'infinity') >= now()), false) AS leased,
+    coalesce(bool_or(w.instance_id = ANY ($live_instances) AND coalesce(w.lease_expiry, 'infinity') >= now()), false)
+        AS leased,
     count(w.event_work_id) > 0 AS waits
-FROM unnest($1::uuid[], $2::uuid[]) AS asked (dead_letter_id, event_id)
+FROM unnest($dead_letters::uuid[], $events::uuid[]) AS asked (dead_letter_id, event_id)
 JOIN wh_dead_letters AS d ON d.dead_letter_id = asked.dead_letter_id
 LEFT JOIN LATERAL (
     SELECT * FROM perspective_rows AS w
@@ -13,7 +13,7 @@ LEFT JOIN LATERAL (
       AND coalesce(
           (
               SELECT later.version > own.version FROM event_rows AS later JOIN event_rows AS own ON own.event_id = asked.event_id
-              WHERE $4 AND later.event_id = w.event_id
+              WHERE $orders_by_version AND later.event_id = w.event_id
           ),
           w.event_id > asked.event_id
       )

@@ -2,34 +2,33 @@
 -- streams are read together, because each query scans the table if idx_outbox_stream_run is missing. Rows awaiting
 -- coalescing are not in that index, but they are scheduled, so idx_outbox_scheduled_for finds them. A UUID's version
 -- digit is its 15th character.
--- $1 dead letters  $2 instances that are alive  $3 scan instead of using the index  $4 their streams
 WITH dead AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_id, d.stream_id
     FROM wh_dead_letters AS d
-    WHERE d.dead_letter_id = ANY ($1) AND d.source_table = 'wh_outbox'
+    WHERE d.dead_letter_id = ANY ($dead_letters) AND d.source_table = 'wh_outbox'
 ), waiting AS MATERIALIZED (
     SELECT row.*,
            -- Use scalar subqueries here and below, because EXISTS may scan the whole table first.
            NOT row.is_event AND (SELECT e.event_id FROM wh_event_store AS e WHERE e.event_id = row.message_id) IS NULL AS no_event
     FROM (
         SELECT w.stream_id, w.message_id, w.created_at, w.is_event, w.instance_id, w.lease_expiry, w.emission_position
-        FROM unnest($4::uuid[]) AS stream (id)
+        FROM unnest($streams::uuid[]) AS stream (id)
         CROSS JOIN LATERAL (
             SELECT * FROM outbox_rows AS w
             WHERE w.stream_id = stream.id AND w.processed_at IS NULL AND w.published_at IS NULL AND w.coalesce_group IS NULL
             OFFSET 0
         ) AS w
-        WHERE NOT $3
+        WHERE NOT $full_scan
         UNION ALL
         -- The scan tests the stream first, because the other columns are stored late in the row.
         SELECT w.stream_id, w.message_id, w.created_at, w.is_event, w.instance_id, w.lease_expiry, w.emission_position
         FROM outbox_rows AS w
-        WHERE $3 AND w.stream_id = ANY ($4)
+        WHERE $full_scan AND w.stream_id = ANY ($streams)
           AND num_nonnulls(w.processed_at, w.published_at, w.coalesce_group, nullif(w.stream_id, w.stream_id)) = 0
         UNION ALL
         SELECT w.stream_id, w.message_id, w.created_at, w.is_event, w.instance_id, w.lease_expiry, w.emission_position
         FROM outbox_rows AS w
-        WHERE w.stream_id = ANY ($4)
+        WHERE w.stream_id = ANY ($streams)
           AND w.processed_at IS NULL AND w.scheduled_for IS NOT NULL AND w.coalesce_group IS NOT NULL
     ) AS row
 ), line AS (
@@ -43,7 +42,8 @@ WITH dead AS MATERIALIZED (
             UNION ALL
             SELECT d.stream_id, d.source_id, false
             FROM wh_dead_letters AS d
-            WHERE d.stream_id = ANY ($4) AND d.source_table = 'wh_outbox' AND d.recovered_at IS NULL AND NOT is_replaced(d)
+            WHERE d.stream_id = ANY ($streams) AND d.source_table = 'wh_outbox' AND d.recovered_at IS NULL
+              AND NOT is_replaced(d)
         ) AS member
         GROUP BY member.stream_id, member.id
     ) AS row
@@ -66,8 +66,8 @@ SELECT
         WHERE p.proname = 'claim_orphaned_outbox' AND pg_function_is_visible(p.oid) AND 'p_run_length' = ANY (p.proargnames)
     ) AS ties_by_id,
     coalesce(bool_or(substr(w.message_id::text, 15, 1) <> '7'), false) AS unordered,
-    coalesce(bool_or(w.instance_id = ANY ($2)) FILTER (WHERE later.leased), false) AS leased,
-    coalesce(bool_or(w.instance_id <> ALL ($2)) FILTER (WHERE later.leased), false) AS held,
+    coalesce(bool_or(w.instance_id = ANY ($live_instances)) FILTER (WHERE later.leased), false) AS leased,
+    coalesce(bool_or(w.instance_id <> ALL ($live_instances)) FILTER (WHERE later.leased), false) AS held,
     coalesce(bool_or(w.no_event), false) AS mixed,
     count(*) FILTER (WHERE w.message_id > d.source_id) > 0 AS waits,
     count(*) FILTER (WHERE w.message_id > d.source_id AND NOT later.leased) AS unclaimed_after,

@@ -1,8 +1,7 @@
 -- For received messages that are not in the event store, finds out whether later events of their streams are stored.
 -- An event is later by the sequence of the same origin, or else by its UUIDv7.
--- $1 dead letters  $2 when each was received, if known
 SELECT d.dead_letter_id, stored.any IS NOT NULL AS is_stored, requeued.any IS NOT NULL AS follows_requeued
-FROM unnest($1::uuid[], $2::timestamptz[]) AS asked (dead_letter_id, received_at)
+FROM unnest($dead_letters::uuid[], $arrival_times::timestamptz[]) AS asked (dead_letter_id, received_at)
 CROSS JOIN LATERAL (
     SELECT d.dead_letter_id, d.source_id, d.sent_stream_id, lower(d.envelope #>> '{event_data,sid}') AS origin,
            nullif(substring(d.envelope #>> '{event_data,sseq}' FROM '^\d{1,18}$')::bigint, 0) AS sequence,

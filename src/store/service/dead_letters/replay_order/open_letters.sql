@@ -2,12 +2,11 @@
 --
 -- The newest dead letter of a message stands for it. An import from a broker may have no stream of its own, so those
 -- without one have to be opened. A damaged neighbour must not fail the statement, and counts as open if in doubt.
--- $1 dead letters  $2 their streams  $3 some of them were received  $4 status 1 means that the message was requeued
 WITH member AS (
     -- Era B has no index for looking up the other dead letters of a message, but they are in the same stream.
     SELECT d.dead_letter_id, d.stream_id, d.queue, d.perspective_name, d.ordering_id, d.source_id, d.kind,
            (d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AND d.operator_disposition <> 3
-            AND NOT ($4 AND d.recovery_status = 1) AND NOT d.is_outdated
+            AND NOT ($follows_message AND d.recovery_status = 1) AND NOT d.is_outdated
             AND d.dead_lettered_at = max(d.dead_lettered_at) OVER (PARTITION BY d.queue, d.source_id)) IS NOT FALSE AS is_open
     FROM (
         SELECT d.dead_letter_id, d.stream_id, d.source_id, d.perspective_name, d.recovered_at, d.recovery_status,
@@ -17,14 +16,14 @@ WITH member AS (
                CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' ELSE d.source_id::text END
                    COLLATE "C" AS ordering_id
         FROM wh_dead_letters AS d
-        WHERE d.stream_id = ANY ($2)
+        WHERE d.stream_id = ANY ($streams)
         UNION ALL
         SELECT d.dead_letter_id, d.sent_stream_id, d.source_id, NULL, d.recovered_at, d.recovery_status,
                d.operator_disposition, is_replaced(d) OR is_detached(d), d.dead_lettered_at,
                ARRAY[hashtext(d.message_type COLLATE "C"), d.failure_reason, d.recovery_status, d.recovery_attempts],
                'wh_inbox', d.source_id::text
         FROM streamless_letters AS d
-        WHERE $3 AND d.recovered_at IS NULL AND d.sent_stream_id = ANY ($2)
+        WHERE $any_received AND d.recovered_at IS NULL AND d.sent_stream_id = ANY ($streams)
     ) AS d
 ), chosen AS (
     -- Any earlier dead letter is enough to refuse a message, so a few stand for a long queue: the first of each kind, and
@@ -35,7 +34,7 @@ WITH member AS (
                row_number() OVER (PARTITION BY m.stream_id, m.queue, m.perspective_name, m.kind, m.is_given ORDER BY m.version, m.ordering_id) AS place,
                lead(m.is_given) OVER (PARTITION BY m.stream_id, m.queue, m.perspective_name ORDER BY m.version, m.ordering_id) AS is_next_given
         FROM (
-            SELECT m.*, m.dead_letter_id = ANY ($1) AS is_given,
+            SELECT m.*, m.dead_letter_id = ANY ($dead_letters) AS is_given,
                    -- Only the event store has the order of ids that contain no time.
                    CASE WHEN substr(m.ordering_id, 15, 1) <> '7' THEN (SELECT e.version FROM event_rows AS e WHERE e.event_id = m.source_id) END AS version
             FROM member AS m
@@ -44,9 +43,10 @@ WITH member AS (
     ) AS other
     WHERE NOT other.is_given AND (other.place <= 100 OR other.is_next_given)
     UNION ALL
-    SELECT m.dead_letter_id, m.is_open FROM member AS m WHERE m.dead_letter_id = ANY ($1)
+    SELECT m.dead_letter_id, m.is_open FROM member AS m WHERE m.dead_letter_id = ANY ($dead_letters)
     UNION ALL
-    (SELECT asked.id, false FROM unnest($1::uuid[]) AS asked (id) EXCEPT SELECT m.dead_letter_id, false FROM member AS m)
+    (SELECT asked.id, false FROM unnest($dead_letters::uuid[]) AS asked (id) EXCEPT SELECT m.dead_letter_id, false
+     FROM member AS m)
 )
 SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id, coalesce(d.sent_type, '') AS message_type,
        coalesce(d.perspective_name, CASE WHEN kind.is_item THEN d.envelope ->> 'perspective_name' END) AS perspective_name,
@@ -96,4 +96,5 @@ LEFT JOIN LATERAL (
       AND i.before ->> 'handler_name' NOT IN ('recovered', 'broker-recovered')
     LIMIT 1
 ) AS promoted ON true
-WHERE (state.is_open OR d.dead_letter_id = ANY ($1)) AND d.source_table IS NOT NULL AND d.source_id IS NOT NULL
+WHERE (state.is_open OR d.dead_letter_id = ANY ($dead_letters)) AND d.source_table IS NOT NULL
+  AND d.source_id IS NOT NULL

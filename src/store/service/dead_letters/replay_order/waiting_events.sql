@@ -1,16 +1,15 @@
 -- Lists the received events of these streams that the service has yet to store, in the order of their arrival.
--- $1 streams  $2 maximum events of each
 SELECT stream.id AS stream_id, s.message_id, s.received_at, w.source_service_id::text AS origin,
        nullif(w.source_commit_sequence, 0) AS origin_sequence,
        (
            SELECT true FROM wh_dead_letters AS d WHERE d.source_table IN ('wh_inbox', 'broker') AND d.source_id = s.message_id LIMIT 1
        ) IS NOT NULL AS was_requeued
-FROM unnest($1::uuid[]) AS stream (id)
+FROM unnest($streams::uuid[]) AS stream (id)
 CROSS JOIN LATERAL (
     SELECT s.message_id, s.received_at
     FROM inbox_states AS s
     WHERE s.stream_id = stream.id AND s.processed_at IS NULL AND s.is_unstored
     ORDER BY s.received_at, s.message_id
-    LIMIT $2
+    LIMIT $max_per_stream
 ) AS s
 CROSS JOIN LATERAL (SELECT * FROM inbox_rows AS w WHERE w.message_id = s.message_id OFFSET 0) AS w

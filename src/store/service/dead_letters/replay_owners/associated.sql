@@ -1,8 +1,7 @@
 -- Which of these dead letters are of a type, or a perspective, that this service has registered.
--- $1 dead letters
 SELECT d.dead_letter_id AS id
 FROM dead_letters_as_sent AS d
-WHERE d.dead_letter_id = ANY ($1)
+WHERE d.dead_letter_id = ANY ($dead_letters)
   AND EXISTS (
       SELECT FROM wh_message_associations AS a
       WHERE a.service_name IN (

@@ -1,8 +1,7 @@
 -- Lists the other schemas that may know these messages, and what this role can read in each.
--- $1 the other services  $2 whether public may hold dead letters that are not this service's own
 SELECT
     n.nspname::text AS schema,
-    n.nspname = ANY ($1) AS service,
+    n.nspname = ANY ($other_services) AS service,
     coalesce(bool_or(c.relname = 'wh_dead_letters'), false) AS dead_letters,
     count(*) FILTER (
         WHERE c.relname IN ('wh_service_instances', 'wh_message_deduplication', 'wh_event_store')
@@ -14,6 +13,6 @@ LEFT JOIN pg_class AS c
    AND c.relname IN ('wh_dead_letters', 'wh_service_instances', 'wh_message_deduplication', 'wh_event_store')
    AND has_schema_privilege(n.oid, 'USAGE')
    AND has_table_privilege(c.oid, 'SELECT')
-WHERE n.nspname = ANY ($1) OR (n.nspname = 'public' AND $2)
+WHERE n.nspname = ANY ($other_services) OR (n.nspname = 'public' AND $include_public)
 GROUP BY n.nspname
 ORDER BY n.nspname

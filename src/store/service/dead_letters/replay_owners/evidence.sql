@@ -1,5 +1,4 @@
 -- Reads evidence of which service owns each dead letter (facts §0). A projection item's envelope names its event.
--- $1 dead letters
 SELECT
     d.dead_letter_id,
     promoted.service AS promoted_in,
@@ -39,4 +38,4 @@ LEFT JOIN LATERAL (
     ORDER BY i.operation_id DESC
     LIMIT 1
 ) AS promoted ON true
-WHERE d.dead_letter_id = ANY ($1)
+WHERE d.dead_letter_id = ANY ($dead_letters)

@@ -1,6 +1,5 @@
 -- Locks the rows that candidates.sql finds, and returns the streams of outbox messages. It never waits, so the order
 -- does not matter.
--- $2 there is an index on the source
 SELECT d.id, CASE d.source_table WHEN 'wh_outbox' THEN d.stream_id END AS stream_id
 FROM (
     SELECT d.*
@@ -11,7 +10,7 @@ FROM (
         WHERE d.source_table = asked.source_table AND d.source_id = asked.source_id
         FOR UPDATE SKIP LOCKED
     ) AS d
-    WHERE $2
+    WHERE $has_source_index
     UNION ALL
     SELECT d.*
     FROM (
@@ -20,5 +19,5 @@ FROM (
         JOIN wh_dead_letters AS d ON d.source_table = asked.source_table AND d.source_id = asked.source_id
         FOR UPDATE OF d SKIP LOCKED
     ) AS d
-    WHERE NOT $2
+    WHERE NOT $has_source_index
 ) AS d
