@@ -169,7 +169,7 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
 
     for (name, parameter) in [
         ("other_ids::MESSAGES", "1"),
-        ("rows::IN_SEVERAL_TABLES", "1"),
+        ("rows::IN_SEVERAL_TABLES", "ids"),
         ("dead_letters::BACK_IN_WORK", "dead_letters"),
     ] {
         let ids = || vec![(parameter, array(&[Uuid::max()]))];
@@ -248,7 +248,7 @@ async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     )
     .await;
 
-    let plan = explain_query(&db, find_query("BLOCKED_OUTBOX"), values!["1" => 51]).await;
+    let plan = explain_query(&db, find_query("BLOCKED_OUTBOX"), values!["limit" => 51]).await;
     assert!(!plan.contains("Seq Scan on wh_outbox"), "{plan}");
 
     // The rows are read once, however many results derive from them.

@@ -447,41 +447,54 @@ impl TableSearch<'_> {
         };
         let after = self.after.map(|(position, _)| position);
         let find = statement(sql)
-            .bind(i32::try_from(self.limit).unwrap_or(i32::MAX))
-            .bind(after.map(|position| position.since))
-            .bind(after.map(|position| position.table.clone()))
-            .bind(after.map(|position| position.stream))
-            .bind(after.map(|position| position.perspective.clone()))
-            .bind(after.map(|position| position.head))
-            .bind(self.after.is_some_and(|(_, included)| included))
-            .bind(self.filter.streams.clone())
-            .bind(mode == SearchMode::Thorough)
+            .param("limit", i32::try_from(self.limit).unwrap_or(i32::MAX))
+            .param("after_since", after.map(|position| position.since))
+            .param("after_table", after.map(|position| position.table.clone()))
+            .param("after_stream", after.map(|position| position.stream))
+            .param(
+                "after_projection",
+                after.map(|position| position.perspective.clone()),
+            )
+            .param("after_head", after.map(|position| position.head))
+            .param(
+                "inclusive",
+                self.after.is_some_and(|(_, included)| included),
+            )
+            .param("streams", self.filter.streams.clone())
+            .param("is_thorough", mode == SearchMode::Thorough)
             .with_scan_cutoff(self.cut);
 
         match self.table {
             WorkTable::Outbox => find
-                .bind(self.filter.stalled_only)
-                .bind(self.circumstances.grouped_rows_block),
+                .param("stalled_only", self.filter.stalled_only)
+                .param("grouped_rows_block", self.circumstances.grouped_rows_block),
             WorkTable::Inbox => {
                 let streamless_claim_limit = self.circumstances.streamless_claim_limit();
                 let rank = streamless_claim_limit
                     .flatten()
                     .and_then(|rank| i32::try_from(rank).ok());
-                find.bind(streamless_claim_limit.is_some())
-                    .bind(rank)
-                    .bind(self.circumstances.claimer_count())
-                    .bind(!self.circumstances.has_split_inbox)
-                    .bind(self.filter.stalled_only)
+                find.param("instances_own_streams", streamless_claim_limit.is_some())
+                    .param("only_owner_rank", rank)
+                    .param("instance_count", self.circumstances.claimer_count())
+                    .param("has_schedule_index", !self.circumstances.has_split_inbox)
+                    .param("stalled_only", self.filter.stalled_only)
             }
             WorkTable::Perspective => find
-                .bind(self.filter.stalled_only)
-                .bind(self.circumstances.instances_needing_no_operator())
-                .bind(self.filter.include_working)
-                .bind(
+                .param("stalled_only", self.filter.stalled_only)
+                .param(
+                    "healthy_instances",
+                    self.circumstances.instances_needing_no_operator(),
+                )
+                .param("include_working", self.filter.include_working)
+                .param(
+                    "stopped_owners_block",
                     self.circumstances.has_live_instance()
                         && !self.circumstances.ignores_lapsed_owners,
                 )
-                .bind(self.circumstances.has_projection_partitions),
+                .param(
+                    "has_partitions",
+                    self.circumstances.has_projection_partitions,
+                ),
         }
     }
 }
@@ -552,7 +565,7 @@ fn followers_query<'p>(
         WorkTable::Inbox => INBOX_FOLLOWERS,
         WorkTable::Perspective => PERSPECTIVE_FOLLOWERS,
     };
-    Some(statement(sql).bind(&heads))
+    Some(statement(sql).param("heads", &heads))
 }
 
 /// Counts the rows behind blocking heads. Outbox rows are counted only if an index covers them or

@@ -51,12 +51,11 @@ queries! {
 
     // Reads the hold deadline of outbox messages whose events have no commit sequence yet
     // (facts §4).
-    // $1 ids
     HELD = ["
         SELECT w.message_id AS id, w.sequence_hold_until AS until
         FROM outbox_rows AS w
         JOIN wh_event_store AS e ON e.event_id = w.message_id
-        WHERE w.message_id = ANY ($1) AND w.sequence_hold_until > now()
+        WHERE w.message_id = ANY ($ids) AND w.sequence_hold_until > now()
           AND e.commit_sequence IS NULL"],
         needs: ["wh_outbox.sequence_hold_until", "wh_event_store.commit_sequence"];
 
@@ -155,12 +154,12 @@ pub(super) fn add_claim_results(
 /// The query for how long outbox messages wait for their events' commit sequence. See
 /// [`add_to_rows`].
 pub(super) fn held_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
-    statement_if(has_commit_sequences(tx), HELD).bind(ids)
+    statement_if(has_commit_sequences(tx), HELD).param("ids", ids)
 }
 
 /// The query for the owners of these rows' partitions. See [`add_to_rows`].
 pub(super) fn owners_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
-    statement_if(has_partition_owners(tx), PARTITION_OWNERS).bind(ids)
+    statement_if(has_partition_owners(tx), PARTITION_OWNERS).param("ids", ids)
 }
 
 #[derive(FromRow)]

@@ -1,16 +1,16 @@
 -- Reads a stream's waiting inbox rows using idx_inbox_state_stream_order. An unstored event that can't be claimed blocks
 -- the unstored events behind it (facts §4). Rows without state are not indexed, so they are found by a scan if the table
 -- is small.
--- $1 stream  $2 maximum ids  $3 scan for them in a large table too
 WITH waiting AS (
     SELECT s.message_id, s.received_at, coalesce(s.scheduled_for > now(), false) AS troubled, s.is_unstored,
            s.is_unstored AND (coalesce(s.scheduled_for > now(), false) OR s.instance_id IS NOT NULL AND s.lease_expiry IS NULL) AS blocks
     FROM inbox_states AS s
-    WHERE s.stream_id = $1 AND s.processed_at IS NULL
+    WHERE s.stream_id = $stream AND s.processed_at IS NULL
     UNION ALL
     SELECT w.message_id, w.received_at, true, false, false
     FROM inbox_rows AS w
-    WHERE ($3 OR pg_relation_size('wh_inbox') <= 2000 * current_setting('block_size')::bigint) AND w.stream_id = $1
+    WHERE ($full_scan OR pg_relation_size('wh_inbox') <= 2000 * current_setting('block_size')::bigint)
+      AND w.stream_id = $stream
       AND w.state_missing
 ), placed AS (
     SELECT w.*, CASE WHEN w.is_unstored THEN count(*) FILTER (WHERE w.blocks) OVER earlier ELSE 0 END AS blockers_ahead
@@ -23,8 +23,9 @@ SELECT
     count(*) FILTER (WHERE w.blockers_ahead > 0) AS followers,
     count(*) FILTER (WHERE w.blockers_ahead = 1 AND NOT w.blocks) AS freed,
     min(w.received_at) FILTER (WHERE w.blockers_ahead > 0) AS oldest_follower_at, NULL::bigint AS ahead,
-    coalesce((array_agg(w.message_id ORDER BY w.received_at, w.message_id) FILTER (WHERE w.blocks))[:$2], '{}')
-        || coalesce((array_agg(w.message_id ORDER BY w.received_at, w.message_id) FILTER (WHERE w.troubled))[:$2], '{}')
-        || (array_agg(w.message_id ORDER BY w.received_at, w.message_id))[:$2] AS ids
+    coalesce((array_agg(w.message_id ORDER BY w.received_at, w.message_id) FILTER (WHERE w.blocks))[:$max_ids], '{}')
+        || coalesce((array_agg(w.message_id ORDER BY w.received_at, w.message_id) FILTER (WHERE w.troubled))[:$max_ids],
+                    '{}')
+        || (array_agg(w.message_id ORDER BY w.received_at, w.message_id))[:$max_ids] AS ids
 FROM placed AS w
 HAVING count(*) > 0

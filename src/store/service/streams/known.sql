@@ -1,7 +1,6 @@
 -- What is known of a stream apart from its rows; sent together with its lanes.
--- $1 stream
 SELECT
-    EXISTS (SELECT FROM wh_active_streams AS a WHERE a.stream_id = $1)
+    EXISTS (SELECT FROM wh_active_streams AS a WHERE a.stream_id = $stream)
         OR dead.count > 0 AS is_stream,
     dead.unrecovered AS dead_letters,
     EXISTS (SELECT FROM any_dead_letters AS d WHERE d.generation <> 'whizbang/event-store-copy') AS any_dead_letter,
@@ -9,5 +8,5 @@ SELECT
 FROM (
     SELECT count(*) AS count, count(*) FILTER (WHERE d.recovered_at IS NULL AND NOT is_replaced(d)) AS unrecovered
     FROM any_dead_letters AS d
-    WHERE d.stream_id = $1
+    WHERE d.stream_id = $stream
 ) AS dead

@@ -212,23 +212,23 @@ fn first_batch_queries(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
     let full_scan = false;
     let grouped_rows_block = capabilities.grouped_rows_block();
     let outbox = if capabilities.has_outbox_stream_index() {
-        stream_query(OUTBOX_LANE, stream)
-            .bind(full_scan)
-            .bind(grouped_rows_block)
+        lane_query(OUTBOX_LANE, stream)
+            .param("full_scan", full_scan)
+            .param("grouped_rows_block", grouped_rows_block)
     } else {
-        stream_query(OUTBOX_SCHEDULED, stream).bind(grouped_rows_block)
+        lane_query(OUTBOX_SCHEDULED, stream).param("grouped_rows_block", grouped_rows_block)
     };
     let inbox = if capabilities.has_split_inbox() {
-        INBOX_LANE
+        lane_query(INBOX_LANE, stream).param("full_scan", full_scan)
     } else {
-        INBOX_SCHEDULED
+        lane_query(INBOX_SCHEDULED, stream)
     };
 
     [
-        stream_query(SUMMARY, stream).bind(full_scan),
+        statement(SUMMARY).param("stream", stream),
         outbox,
-        stream_query(inbox, stream).bind(full_scan),
-        stream_query(PERSPECTIVE_LANES, stream).bind(full_scan),
+        inbox,
+        lane_query(PERSPECTIVE_LANES, stream),
     ]
 }
 
@@ -393,15 +393,15 @@ async fn examine_stream(
     let full_scan = true;
     let mut scans = Vec::new();
     if !capabilities.has_outbox_stream_index() {
-        let scan = stream_query(OUTBOX_LANE, stream)
-            .bind(full_scan)
-            .bind(capabilities.grouped_rows_block());
+        let scan = lane_query(OUTBOX_LANE, stream)
+            .param("full_scan", full_scan)
+            .param("grouped_rows_block", capabilities.grouped_rows_block());
         scans.push((WorkTable::Outbox, scan));
     }
 
     let is_large_inbox = first_batch.summary.large_inbox;
     if !capabilities.has_split_inbox() || (is_large_inbox && limit.is_explicit) {
-        let scan = stream_query(INBOX_LANE, stream).bind(full_scan);
+        let scan = lane_query(INBOX_LANE, stream).param("full_scan", full_scan);
         scans.push((WorkTable::Inbox, scan));
     } else if is_large_inbox {
         stream_facts.gaps.push(
@@ -463,8 +463,10 @@ fn note_timeout(stream_facts: &mut StreamFacts, table: WorkTable) {
     }
 }
 
-fn stream_query(sql: Query, stream: Uuid) -> Statement {
-    statement(sql).bind(stream).bind(ROWS_PER_KIND)
+fn lane_query(sql: Query, stream: Uuid) -> Statement {
+    statement(sql)
+        .param("stream", stream)
+        .param("max_ids", ROWS_PER_KIND)
 }
 
 /// Turns a timeout into `None`.

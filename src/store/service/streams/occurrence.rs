@@ -53,8 +53,8 @@ pub(super) async fn add_schedule_details(
     };
 
     let find = statement(OCCURRENCE)
-        .bind(facts.row.at_most_once_schedule.clone())
-        .bind(facts.row.message_id);
+        .param("schedule", facts.row.at_most_once_schedule.clone())
+        .param("occurrence", facts.row.message_id);
     let details: ScheduleDetailsRow = tx.fetch_one("read the schedule", find).await?;
     facts.occurrence = Some(ScheduleOccurrence {
         schedule_key: details.schedule_key,
@@ -84,9 +84,9 @@ pub(super) async fn count_later(
     };
 
     let count = statement(LATER_OCCURRENCES)
-        .bind(stream)
-        .bind(facts.row.at_most_once_schedule.clone())
-        .bind(facts.row.created_at);
+        .param("stream", stream)
+        .param("schedule", facts.row.at_most_once_schedule.clone())
+        .param("head_created_at", facts.row.created_at);
     let result = tx
         .fetch_one::<LaterCount>("count the later occurrences", count)
         .await;

@@ -36,8 +36,10 @@ pub async fn find_oldest(
 
             let query = match table {
                 WorkTable::Outbox => statement(OLDEST_OUTBOX),
-                WorkTable::Inbox => statement(OLDEST_INBOX).bind(include_idle),
-                WorkTable::Perspective => statement(OLDEST_PERSPECTIVE).bind(include_idle),
+                WorkTable::Inbox => statement(OLDEST_INBOX).param("include_idle", include_idle),
+                WorkTable::Perspective => {
+                    statement(OLDEST_PERSPECTIVE).param("include_idle", include_idle)
+                }
             };
             let rows: Vec<OldestWaiting> = tx
                 .fetch_all("find the oldest waiting message", query)

@@ -1,20 +1,20 @@
 -- Reads a stream's waiting outbox rows. A row waits for blocking rows that are strictly earlier (facts §4).
 -- idx_outbox_scheduled_for finds the blockers, and idx_outbox_stream_run finds the rest. Without that index this is a
--- scan and needs a timeout. Rows waiting to be grouped are never followers. They block if $4 is set, and otherwise
+-- scan and needs a timeout. Rows waiting to be grouped are never followers. They block if $grouped_rows_block is set, and otherwise
 -- one of them is returned as an example.
--- $1 stream  $2 maximum ids of each kind  $3 scan instead of using the index  $4 rows that wait to be grouped block (facts §6.16)
 SELECT
     'wh_outbox' AS source_table, NULL::text AS perspective_name, w.waiting, b.blockers, w.followers, w.freed,
-    w.oldest_follower_at, w.ahead, coalesce(b.ids[:$2], '{}') || coalesce(w.ids[:$2], '{}') || coalesce(b.coalescing[:1], '{}') AS ids
+    w.oldest_follower_at, w.ahead, coalesce(b.ids[:$max_ids], '{}') || coalesce(w.ids[:$max_ids], '{}')
+        || coalesce(b.coalescing[:1], '{}') AS ids
 FROM (
     SELECT count(*) FILTER (WHERE row.blocks) AS blockers,
            array_agg(row.message_id ORDER BY row.created_at, row.message_id) FILTER (WHERE row.blocks) AS ids,
            array_agg(row.created_at ORDER BY row.created_at, row.message_id) FILTER (WHERE row.blocks) AS times,
            array_agg(row.message_id) FILTER (WHERE NOT row.blocks) AS coalescing
     FROM (
-        SELECT e.message_id, e.created_at, e.coalesce_group IS NULL OR $4 AS blocks
+        SELECT e.message_id, e.created_at, e.coalesce_group IS NULL OR $grouped_rows_block AS blocks
         FROM outbox_rows AS e
-        WHERE e.stream_id = $1 AND e.scheduled_for > now() AND e.processed_at IS NULL
+        WHERE e.stream_id = $stream AND e.scheduled_for > now() AND e.processed_at IS NULL
     ) AS row
 ) AS b
 CROSS JOIN LATERAL (
@@ -31,11 +31,11 @@ CROSS JOIN LATERAL (
                coalesce(o.scheduled_for > now(), false) AS blocks,
                coalesce(o.scheduled_for <= now(), true) AND (o.instance_id IS NULL OR o.lease_expiry < now()) AS free
         FROM outbox_rows AS o
-        WHERE o.stream_id = $1
+        WHERE o.stream_id = $stream
           -- The first form matches the index. In a scan it would unpack every row up to its last columns, so the second
           -- form makes the planner test the stream first.
-          AND ($3 OR (o.processed_at IS NULL AND o.published_at IS NULL AND o.coalesce_group IS NULL))
-          AND (NOT $3 OR num_nonnulls(o.processed_at, o.published_at, o.coalesce_group) = 0)
+          AND ($full_scan OR (o.processed_at IS NULL AND o.published_at IS NULL AND o.coalesce_group IS NULL))
+          AND (NOT $full_scan OR num_nonnulls(o.processed_at, o.published_at, o.coalesce_group) = 0)
     ) AS row
 ) AS w
 WHERE b.blockers > 0 OR w.waiting > 0 OR b.coalescing IS NOT NULL

@@ -1,12 +1,11 @@
 -- Reads a stream's items for each perspective, in event order (facts §4). "before" counts the earlier blocking items.
 -- An item with a valid lease or a future schedule blocks, even if it is finished.
--- $1 stream  $2 maximum ids of each kind
 WITH item AS (
     SELECT w.perspective_name::text, w.event_work_id, w.event_id, w.created_at, w.processed_at IS NULL AS open,
            coalesce(w.scheduled_for > now(), false)
                OR (w.instance_id IS NOT NULL AND coalesce(w.lease_expiry > now(), false)) AS blocks
     FROM perspective_rows AS w
-    WHERE w.stream_id = $1
+    WHERE w.stream_id = $stream
 ), placed AS (
     SELECT item.*,
            count(*) FILTER (WHERE blocks) OVER (PARTITION BY perspective_name ORDER BY event_id)
@@ -21,8 +20,8 @@ SELECT
     count(*) FILTER (WHERE open AND before = 1 AND NOT blocks) AS freed,
     min(created_at) FILTER (WHERE open AND before > 0) AS oldest_follower_at,
     count(*) FILTER (WHERE open AND before = 0 AND NOT blocks) AS ahead,
-    (array_agg(event_work_id ORDER BY event_id) FILTER (WHERE blocks))[:$2]
-        || (array_agg(event_work_id ORDER BY event_id) FILTER (WHERE open))[:$2] AS ids
+    (array_agg(event_work_id ORDER BY event_id) FILTER (WHERE blocks))[:$max_ids]
+        || (array_agg(event_work_id ORDER BY event_id) FILTER (WHERE open))[:$max_ids] AS ids
 FROM placed
 GROUP BY perspective_name
 HAVING bool_or(open) OR bool_or(blocks)

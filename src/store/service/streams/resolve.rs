@@ -48,12 +48,12 @@ struct DeadSourceRow {
 pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<ResolvedStream> {
     let error_context = "find the stream";
     let mut resolved: ResolvedStream = tx
-        .fetch_one(error_context, statement(RESOLVE).bind(id))
+        .fetch_one(error_context, statement(RESOLVE).param("id", id))
         .await?;
 
     if tx.capabilities().has_dead_letters() && !resolved.is_found() {
         let dead_letter: Option<DeadSourceRow> = tx
-            .fetch_optional(error_context, statement(BY_SOURCE).bind(id))
+            .fetch_optional(error_context, statement(BY_SOURCE).param("message", id))
             .await?;
         if let Some(dead_letter) = dead_letter {
             resolved.source_table = Some(dead_letter.source_table);

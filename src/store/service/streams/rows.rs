@@ -24,10 +24,9 @@ queries! {
 
     // Which of these ids are in more than one work table: a command about such a row has to name
     // its table.
-    // $1 ids
     IN_SEVERAL_TABLES = ["
         SELECT asked.id
-        FROM unnest($1::uuid[]) AS asked (id)
+        FROM unnest($ids::uuid[]) AS asked (id)
         WHERE (EXISTS (SELECT FROM outbox_rows AS o WHERE o.message_id = asked.id))::int
             + (EXISTS (SELECT FROM inbox_rows AS i WHERE i.message_id = asked.id))::int
             + (EXISTS (SELECT FROM perspective_rows AS p
@@ -106,8 +105,8 @@ pub(super) fn rows_with_context_queries(
     };
 
     [
-        statement(sql).bind(ids),
-        statement(IN_SEVERAL_TABLES).bind(ids),
+        statement(sql).param("ids", ids),
+        statement(IN_SEVERAL_TABLES).param("ids", ids),
         parks::changed_query(tx, ids),
         delays::held_query(tx, ids),
         delays::owners_query(tx, ids),

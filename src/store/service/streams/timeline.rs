@@ -33,12 +33,11 @@ queries! {
     MATCHING_EVENTS = [include_str!("timeline/matching_events.sql")];
 
     // The messages of dead letters, with their streams.
-    // $23 limit
     MATCHING_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, "
         SELECT d.source_id AS message_id, d.stream_id
         FROM passing AS d
         WHERE d.stream_id IS NOT NULL
-        LIMIT $23"],
+        LIMIT $limit"],
         needs: ["wh_dead_letters"];
 }
 
@@ -127,16 +126,22 @@ pub async fn fetch_timeline(
 ) -> Result<Vec<StreamTimelineEntry>> {
     let query = |sql: Query| -> Statement {
         statement(sql)
-            .bind(streams.to_vec())
-            .bind(messages.map(<[Uuid]>::to_vec))
-            .bind(limit)
-            .bind(after.map(|(key, _)| key.stream_id))
-            .bind(after.map(|(key, _)| key.table_number))
-            .bind(after.map(|(key, _)| key.perspective.clone()))
-            .bind(after.map(|(key, _)| key.at))
-            .bind(after.map(|(key, _)| key.tiebreaker))
-            .bind(after.map(|(key, _)| key.dead_letter_id))
-            .bind(after.is_some_and(|(_, inclusive)| inclusive))
+            .param("streams", streams.to_vec())
+            .param("only_messages", messages.map(<[Uuid]>::to_vec))
+            .param("limit", limit)
+            .param("after_stream", after.map(|(key, _)| key.stream_id))
+            .param("after_place", after.map(|(key, _)| key.table_number))
+            .param(
+                "after_projection",
+                after.map(|(key, _)| key.perspective.clone()),
+            )
+            .param("after_time", after.map(|(key, _)| key.at))
+            .param("after_tie", after.map(|(key, _)| key.tiebreaker))
+            .param(
+                "after_dead_letter",
+                after.map(|(key, _)| key.dead_letter_id),
+            )
+            .param("inclusive", after.is_some_and(|(_, inclusive)| inclusive))
     };
 
     let only_indexed = tx.capabilities().has_outbox_stream_index()
@@ -149,7 +154,7 @@ pub async fn fetch_timeline(
     }
 
     let mut statements = vec![
-        query(TIMELINE_OUTBOX).bind(only_indexed),
+        query(TIMELINE_OUTBOX).param("only_indexed", only_indexed),
         query(TIMELINE_INBOX),
         query(TIMELINE_PERSPECTIVE),
     ];
@@ -260,9 +265,9 @@ pub async fn find_matching(
     // Fetch one extra row to learn whether there are more.
     let search = |sql| {
         statement(sql)
-            .bind(filters::where_clauses_to_json(clauses))
-            .bind(limit + 1)
-            .bind(stream)
+            .param("wanted_values", filters::where_clauses_to_json(clauses))
+            .param("limit", limit + 1)
+            .param("stream", stream)
     };
     let mut searches = vec![search(MATCHING_MESSAGES)];
     if tx.capabilities().has_table("wh_event_store") {
@@ -286,7 +291,7 @@ pub async fn find_matching(
             &AdmittedRows::ANY,
             context,
         )
-        .bind(limit + 1);
+        .param("limit", limit + 1);
         searches.push(search);
     }
 

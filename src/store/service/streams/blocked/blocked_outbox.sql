@@ -1,29 +1,28 @@
 -- Lists blocked or stalled outbox streams, longest waiting first, with totals and the first stream ids. The head is the
 -- earliest row scheduled for later (facts §4), or else the earliest that is stalled. A row without a
--- stream blocks nothing and is listed on its own. Without $9, idx_outbox_scheduled_for covers the search.
+-- stream blocks nothing and is listed on its own. Without $is_thorough, idx_outbox_scheduled_for covers the search.
 --
 -- It also counts rows for which the coalesce worker is late: 5 minutes past their scheduled time, or past their
 -- creation if they have none. That is the longest pause between two tries, so until then they are on their way (facts
 -- §1.1).
--- $1 limit  $2 after: since  $3 after: table  $4 after: stream  $5 after: perspective  $6 after: message
--- $7 inclusive  $8 streams  $9 also rows leased without an expiry, or late to be grouped, which no index finds
--- $10 only stalled lanes  $11 rows that wait to be grouped block, too (facts §6.16)
 WITH waiting AS MATERIALIZED (
     -- Keeps the head of each stream, and every row that is in no line.
     SELECT DISTINCT ON (row.stream_id, CASE WHEN NOT in_line THEN row.message_id END) row.*, in_line
     FROM (
         SELECT w.stream_id, w.message_id, w.created_at, w.coalesce_group IS NOT NULL AS grouped,
-               $9 AND coalesce(w.scheduled_for, w.created_at) < now() - interval '5 minutes' AS overdue,
+               $is_thorough AND coalesce(w.scheduled_for, w.created_at) < now() - interval '5 minutes' AS overdue,
                coalesce(w.scheduled_for > now(), false) AS later, coalesce(w.scheduled_for = 'infinity', false) AS parked
         FROM outbox_part AS w
         WHERE (w.scheduled_for > now()
-               OR ($9 AND (w.instance_id IS NOT NULL AND w.lease_expiry IS NULL OR w.coalesce_group IS NOT NULL)))
+               OR ($is_thorough AND (w.instance_id IS NOT NULL AND w.lease_expiry IS NULL
+                                     OR w.coalesce_group IS NOT NULL)))
           -- A saga's watchdog always has a tick waiting (facts §1.15).
           AND (w.scheduled_for = 'infinity' OR w.attempts > 0 OR w.instance_id IS NOT NULL
                OR strpos(w.message_type COLLATE "C", 'SagaCompletionWatchdogTickEvent') = 0)
-          AND w.processed_at IS NULL AND ($8::uuid[] IS NULL OR w.stream_id = ANY ($8))
+          AND w.processed_at IS NULL AND ($streams::uuid[] IS NULL OR w.stream_id = ANY ($streams))
     ) AS row
-    CROSS JOIN LATERAL (SELECT row.stream_id IS NOT NULL AND (NOT row.grouped OR $11 AND row.later)) AS lane (in_line)
+    CROSS JOIN LATERAL (SELECT row.stream_id IS NOT NULL AND (NOT row.grouped OR $grouped_rows_block AND row.later))
+        AS lane (in_line)
     ORDER BY row.stream_id, CASE WHEN NOT in_line THEN row.message_id END, row.later DESC, row.created_at, row.message_id
 ), found AS NOT MATERIALIZED (
     SELECT w.stream_id, w.message_id, w.created_at AS since, w.in_line AND w.later AS blocks,
@@ -33,12 +32,15 @@ WITH waiting AS MATERIALIZED (
 ), page AS (
     SELECT found.stream_id, NULL::text AS perspective_name, found.message_id, found.since
     FROM found
-    WHERE (found.stalled OR NOT $10)
-      AND ($2::timestamptz IS NULL
-           OR (since, 'wh_outbox' COLLATE "C", coalesce(stream_id, '00000000-0000-0000-0000-000000000000'), '' COLLATE "C", message_id) > ($2, $3, $4, $5, $6)
-           OR ($7 AND (since, 'wh_outbox', coalesce(stream_id, '00000000-0000-0000-0000-000000000000'), '' COLLATE "C", message_id) = ($2, $3, $4, $5, $6)))
+    WHERE (found.stalled OR NOT $stalled_only)
+      AND ($after_since::timestamptz IS NULL
+           OR (since, 'wh_outbox' COLLATE "C", coalesce(stream_id, '00000000-0000-0000-0000-000000000000'),
+               '' COLLATE "C", message_id) > ($after_since, $after_table, $after_stream, $after_projection, $after_head)
+           OR ($inclusive AND (since, 'wh_outbox', coalesce(stream_id, '00000000-0000-0000-0000-000000000000'),
+               '' COLLATE "C", message_id)
+                   = ($after_since, $after_table, $after_stream, $after_projection, $after_head)))
     ORDER BY since, stream_id NULLS FIRST, message_id
-    LIMIT $1
+    LIMIT $limit
 )
 SELECT tally.*, held_back.*, page.*,
        -- Return the ids on the first row only, because there may be many.

@@ -4,11 +4,6 @@
 --
 -- An item is skipped if a live instance is processing it, or if its instance stopped and the service will free it.
 -- Items behind it are skipped too, unless they also block.
--- $1 limit  $2 after: since  $3 after: table  $4 after: stream  $5 after: perspective  $6 after: message
--- $7 inclusive  $8 streams  $9 also what only a join finds: events, cursors and owners
--- $10 only stalled lanes  $11 instances that are alive, or stopped and awaiting cleanup by the service
--- $12 include the items they are processing  $13 a stopped owner keeps a live instance from its streams
--- $14 the schema has partitions for projections
 WITH item AS NOT MATERIALIZED (
     SELECT row.*, row.open AND row.placeless AND NOT EXISTS (
                SELECT FROM wh_active_streams AS a
@@ -17,11 +12,11 @@ WITH item AS NOT MATERIALIZED (
     FROM (
         SELECT w.stream_id, w.perspective_name::text COLLATE "C" AS perspective_name, w.event_work_id, w.event_id,
                w.created_at, w.scheduled_for, w.instance_id, w.lease_expiry, w.attempts, w.processed_at IS NULL AS open,
-               $14 AND w.partition_number IS NULL AS placeless,
+               $has_partitions AND w.partition_number IS NULL AS placeless,
                coalesce(w.scheduled_for > now(), false) AS later,
                w.instance_id IS NOT NULL AND coalesce(w.lease_expiry > now(), false) AS leased
         FROM perspective_rows AS w
-        WHERE $8::uuid[] IS NULL OR w.stream_id = ANY ($8)
+        WHERE $streams::uuid[] IS NULL OR w.stream_id = ANY ($streams)
     ) AS row
 ), held AS NOT MATERIALIZED (
     SELECT c.stream_id, c.perspective_name,
@@ -33,7 +28,7 @@ WITH item AS NOT MATERIALIZED (
     -- The item's own columns show the problem.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.later OR i.leased AS blocks,
            CASE WHEN i.later THEN i.scheduled_for = 'infinity' ELSE i.no_partition OR NOT i.leased END AS stalled,
-           NOT i.later AND i.leased AND NOT i.no_partition AND i.instance_id = ANY ($11) AS working
+           NOT i.later AND i.leased AND NOT i.no_partition AND i.instance_id = ANY ($healthy_instances) AS working
     FROM item AS i
     WHERE i.later OR i.leased OR i.no_partition
        OR (i.open AND i.instance_id IS NOT NULL AND i.lease_expiry IS NULL AND NOT EXISTS (
@@ -46,7 +41,7 @@ WITH item AS NOT MATERIALIZED (
     CROSS JOIN LATERAL (
         SELECT i.*
         FROM item AS i
-        WHERE $9 AND i.open AND NOT i.later AND i.perspective_name <> '__collective__' AND NOT EXISTS (
+        WHERE $is_thorough AND i.open AND NOT i.later AND i.perspective_name <> '__collective__' AND NOT EXISTS (
             SELECT FROM wh_event_store AS e
             WHERE e.event_id = i.event_id
               AND (commit_sequence IS NOT NULL OR greatest(i.created_at, i.scheduled_for) >= now() - interval '60 seconds')
@@ -56,29 +51,30 @@ WITH item AS NOT MATERIALIZED (
     -- The item is leased repeatedly, because its event has no body (facts §6.37).
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.leased, true, false
     FROM item AS i
-    WHERE $9 AND i.attempts > 1 AND i.open AND NOT i.later AND i.perspective_name <> '__collective__'
+    WHERE $is_thorough AND i.attempts > 1 AND i.open AND NOT i.later AND i.perspective_name <> '__collective__'
       AND (SELECT e.event_data IS NULL FROM events AS e WHERE e.event_id = i.event_id)
     UNION ALL
     -- The item's cursor is locked or must rewind.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.leased, held.overdue, false
     FROM held
     JOIN item AS i ON i.stream_id = held.stream_id AND i.perspective_name = held.perspective_name
-    WHERE $9 AND i.open AND NOT i.later
+    WHERE $is_thorough AND i.open AND NOT i.later
     UNION ALL
     -- Only the stream's owner may claim the item. The owner has stopped, but has stayed registered or connected for too
     -- long.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, false, true, false
     FROM wh_active_streams AS a
     JOIN item AS i ON i.stream_id = a.stream_id
-    WHERE $9 AND $13 AND a.assigned_instance_id <> ALL ($11) AND i.open AND NOT i.later
-      AND (i.instance_id IS NULL OR (i.lease_expiry <= now() AND i.instance_id <> ALL ($11)))
+    WHERE $is_thorough AND $stopped_owners_block AND a.assigned_instance_id <> ALL ($healthy_instances) AND i.open
+      AND NOT i.later
+      AND (i.instance_id IS NULL OR (i.lease_expiry <= now() AND i.instance_id <> ALL ($healthy_instances)))
       AND (EXISTS (SELECT FROM wh_service_instances AS s WHERE s.instance_id = a.assigned_instance_id)
            OR EXISTS (SELECT FROM pg_stat_get_activity(NULL) AS session
                       WHERE session.application_name = left('whizbang-' || a.assigned_instance_id, 63)))
       AND NOT EXISTS (
           SELECT FROM held WHERE held.stream_id = i.stream_id AND held.perspective_name = i.perspective_name)
 ), ranked AS (
-    SELECT c.*, CASE WHEN NOT c.blocks THEN 3 WHEN c.working AND NOT $12 THEN 2 ELSE 1 END AS rank
+    SELECT c.*, CASE WHEN NOT c.blocks THEN 3 WHEN c.working AND NOT $include_working THEN 2 ELSE 1 END AS rank
     FROM candidate AS c
 ), lane AS (
     SELECT DISTINCT ON (r.stream_id, r.perspective_name) r.*
@@ -92,12 +88,14 @@ WITH item AS NOT MATERIALIZED (
 ), page AS (
     SELECT found.stream_id, found.perspective_name, found.message_id, found.since
     FROM found
-    WHERE (found.stalled OR NOT $10)
-      AND ($2::timestamptz IS NULL
-           OR (since, 'wh_perspective_events' COLLATE "C", stream_id, perspective_name, message_id) > ($2, $3, $4, $5, $6)
-           OR ($7 AND (since, 'wh_perspective_events', stream_id, perspective_name, message_id) = ($2, $3, $4, $5, $6)))
+    WHERE (found.stalled OR NOT $stalled_only)
+      AND ($after_since::timestamptz IS NULL
+           OR (since, 'wh_perspective_events' COLLATE "C", stream_id, perspective_name, message_id)
+               > ($after_since, $after_table, $after_stream, $after_projection, $after_head)
+           OR ($inclusive AND (since, 'wh_perspective_events', stream_id, perspective_name, message_id)
+               = ($after_since, $after_table, $after_stream, $after_projection, $after_head)))
     ORDER BY since, stream_id, perspective_name, message_id
-    LIMIT $1
+    LIMIT $limit
 )
 SELECT tally.*, page.*,
        -- Return the ids on the first row only, because there may be many.

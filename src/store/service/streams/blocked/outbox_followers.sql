@@ -1,9 +1,8 @@
 -- Counts the waiting rows behind outbox heads. Heads without followers are omitted.
--- $1 heads
 SELECT h.message_id, count(*) AS followers, min(w.created_at) AS oldest_follower_at
 FROM outbox_rows AS h
 JOIN outbox_rows AS w
     ON w.stream_id = h.stream_id AND w.processed_at IS NULL AND w.published_at IS NULL AND w.coalesce_group IS NULL
    AND w.created_at > h.created_at
-WHERE h.message_id = ANY ($1)
+WHERE h.message_id = ANY ($heads)
 GROUP BY h.message_id

@@ -1,6 +1,5 @@
 -- Reads inbox rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
 -- combined. Sessions come from the function behind pg_stat_activity, because the view has joins that we do not need.
--- $1 ids
 SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_expiry,
        EXISTS (
            SELECT FROM pg_stat_get_activity(NULL) AS session
@@ -20,6 +19,6 @@ FROM (
         w.partition_number, NULL::text AS coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, w.state_missing, w.is_unstored, NULL::timestamptz AS claimed_at,
         w.is_event AND w.instance_id IS NULL AND is_idle_work(w.priority, w.received_at) AS is_idle
     FROM inbox_rows AS w
-    WHERE w.message_id = ANY ($1)
+    WHERE w.message_id = ANY ($ids)
 ) AS row
 LEFT JOIN wh_active_streams AS a ON a.stream_id = row.stream_id

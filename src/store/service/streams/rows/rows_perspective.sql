@@ -1,7 +1,6 @@
 -- Reads projection rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
 -- combined. Sessions come from the function behind pg_stat_activity, because the view has joins that we do not need.
 -- A schema without commit sequences waits for none, so "absent" counts its events as stamped.
--- $1 ids
 SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_expiry,
        EXISTS (
            SELECT FROM pg_stat_get_activity(NULL) AS session
@@ -25,7 +24,7 @@ CROSS JOIN LATERAL (
         NULL::text AS coalesce_group, NULL::jsonb AS schedule,
         false AS state_missing, false AS is_unstored, w.claimed_at, is_idle_work(w.priority, w.created_at) AS is_idle
     FROM perspective_rows AS w
-    WHERE w.event_work_id = ANY ($1)
+    WHERE w.event_work_id = ANY ($ids)
 ) AS row
 LEFT JOIN wh_active_streams AS a ON a.stream_id = row.stream_id
 LEFT JOIN wh_perspective_cursors AS c ON c.stream_id = row.stream_id AND c.perspective_name = row.perspective_name

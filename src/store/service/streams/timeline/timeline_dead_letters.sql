@@ -1,7 +1,5 @@
 -- Places dead letters in their streams' timelines. A projection's is placed by its event. Others use the timestamp in a
 -- time-ordered message id, which approximates the row's creation, or else the time of dead-lettering.
--- $1 streams  $2 message ids to show (null: all)  $3 limit  $4.. after: $4 stream  $5 place  $6 perspective  $7 time
--- $8 id  $9 dead letter  $10 inclusive
 SELECT placed.*, NULL::bigint AS position, 0::bigint AS before
 FROM (
     SELECT coalesce(d.stream_id, d.sent_stream_id) AS stream_id,
@@ -20,14 +18,16 @@ FROM (
            END AS tie,
            d.source_id AS message_id, d.dead_letter_id
     FROM (
-        SELECT * FROM dead_letters_as_sent AS d WHERE d.stream_id = ANY ($1)
+        SELECT * FROM dead_letters_as_sent AS d WHERE d.stream_id = ANY ($streams)
         UNION ALL
-        SELECT * FROM streamless_letters AS d WHERE d.sent_stream_id = ANY ($1)
+        SELECT * FROM streamless_letters AS d WHERE d.sent_stream_id = ANY ($streams)
     ) AS d
 ) AS placed
-WHERE ($2::uuid[] IS NULL OR message_id = ANY ($2))
-  AND ($4::uuid IS NULL
-       OR (stream_id, place, perspective, at, tie, dead_letter_id) > ($4, $5, $6, $7, $8, $9)
-       OR ($10 AND (stream_id, place, perspective, at, tie, dead_letter_id) = ($4, $5, $6, $7, $8, $9)))
+WHERE ($only_messages::uuid[] IS NULL OR message_id = ANY ($only_messages))
+  AND ($after_stream::uuid IS NULL
+       OR (stream_id, place, perspective, at, tie, dead_letter_id)
+           > ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)
+       OR ($inclusive AND (stream_id, place, perspective, at, tie, dead_letter_id)
+           = ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)))
 ORDER BY stream_id, place, perspective, at, tie, dead_letter_id
-LIMIT $3
+LIMIT $limit

@@ -1,6 +1,4 @@
 -- The inbox rows of streams in order. Only unstored events wait for each other (facts §4).
--- $1 streams  $2 ids to show (null: all)  $3 limit  $4.. after: $4 stream  $5 place  $6 perspective  $7 time  $8 id
--- $9 dead letter  $10 inclusive
 SELECT placed.stream_id, 2 AS place, '' AS perspective, placed.at, placed.tie, placed.message_id,
        '00000000-0000-0000-0000-000000000000'::uuid AS dead_letter_id, placed.position, placed.before
 FROM (
@@ -14,12 +12,14 @@ FROM (
                w.processed_at IS NULL AND w.is_unstored AS in_line,
                w.scheduled_for > now() OR w.instance_id IS NOT NULL AND w.lease_expiry IS NULL AS blocks
         FROM inbox_rows AS w
-        WHERE w.stream_id = ANY ($1)
+        WHERE w.stream_id = ANY ($streams)
     ) AS item
 ) AS placed
-WHERE ($2::uuid[] IS NULL OR message_id = ANY ($2))
-  AND ($4::uuid IS NULL
-       OR (stream_id, 2, '', at, tie, '00000000-0000-0000-0000-000000000000'::uuid) > ($4, $5, $6, $7, $8, $9)
-       OR ($10 AND (stream_id, 2, '', at, tie, '00000000-0000-0000-0000-000000000000'::uuid) = ($4, $5, $6, $7, $8, $9)))
+WHERE ($only_messages::uuid[] IS NULL OR message_id = ANY ($only_messages))
+  AND ($after_stream::uuid IS NULL
+       OR (stream_id, 2, '', at, tie, '00000000-0000-0000-0000-000000000000'::uuid)
+           > ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)
+       OR ($inclusive AND (stream_id, 2, '', at, tie, '00000000-0000-0000-0000-000000000000'::uuid)
+           = ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)))
 ORDER BY stream_id, at, tie
-LIMIT $3
+LIMIT $limit

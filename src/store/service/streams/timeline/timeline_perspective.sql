@@ -1,6 +1,4 @@
 -- The projection items of streams in the order of their events; "before" as in perspective_lanes.sql.
--- $1 streams  $2 ids to show (null: all)  $3 limit  $4.. after: $4 stream  $5 place  $6 perspective  $7 time  $8 id
--- $9 dead letter  $10 inclusive
 SELECT placed.stream_id, 3 AS place, placed.perspective, placed.at, placed.tie, placed.message_id,
        '00000000-0000-0000-0000-000000000000'::uuid AS dead_letter_id, placed.position, placed.before
 FROM (
@@ -13,13 +11,15 @@ FROM (
                coalesce(w.scheduled_for > now(), false)
                    OR (w.instance_id IS NOT NULL AND coalesce(w.lease_expiry > now(), false)) AS blocks
         FROM perspective_rows AS w
-        WHERE w.stream_id = ANY ($1)
+        WHERE w.stream_id = ANY ($streams)
     ) AS item
     WINDOW in_order AS (PARTITION BY stream_id, perspective ORDER BY tie)
 ) AS placed
-WHERE ($2::uuid[] IS NULL OR message_id = ANY ($2))
-  AND ($4::uuid IS NULL
-       OR (stream_id, 3, perspective, at, tie, '00000000-0000-0000-0000-000000000000'::uuid) > ($4, $5, $6, $7, $8, $9)
-       OR ($10 AND (stream_id, 3, perspective, at, tie, '00000000-0000-0000-0000-000000000000'::uuid) = ($4, $5, $6, $7, $8, $9)))
+WHERE ($only_messages::uuid[] IS NULL OR message_id = ANY ($only_messages))
+  AND ($after_stream::uuid IS NULL
+       OR (stream_id, 3, perspective, at, tie, '00000000-0000-0000-0000-000000000000'::uuid)
+           > ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)
+       OR ($inclusive AND (stream_id, 3, perspective, at, tie, '00000000-0000-0000-0000-000000000000'::uuid)
+           = ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)))
 ORDER BY stream_id, perspective, tie
-LIMIT $3
+LIMIT $limit
