@@ -118,8 +118,8 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         } else {
             "poison::LIST_BY_TIME"
         });
-        let mut values = values!["8" => 10, "24" => 51];
-        values.extend(newest.map(|newest| ("25", newest.to_string())));
+        let mut values = values!["8" => 10, "limit" => 51];
+        values.extend(newest.map(|newest| ("newest_first", newest.to_string())));
 
         let plan = explain_query(&db, list, values).await;
         assert!(
@@ -233,7 +233,7 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
 
 async fn failed_rows_are_counted_by_the_index_of_failed_rows(db: TestDatabase) {
     insert_work_rows(&db).await;
-    let values = values!["21" => "reason"];
+    let values = values!["group_by" => "reason"];
     let plan = explain_query(&db, find_query("poison::HISTOGRAM"), values).await;
 
     assert!(plan.contains("idx_outbox_failure_reason"), "{plan}");

@@ -56,8 +56,8 @@ pub async fn count_scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<ScheduledGroup>>
 
     let scheduled = statement(SCHEDULED)
         .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::Scheduled))
-        .bind(delays)
-        .bind(future_bounds(tx.now()));
+        .param("delay_seconds", delays)
+        .param("bucket_bounds", future_bounds(tx.now()));
     tx.fetch_all("count the scheduled rows", scheduled).await
 }
 

@@ -38,8 +38,8 @@ pub(in crate::store) async fn admit(
     tx.capabilities().forbid_hidden_audit_log()?;
 
     let query = bind_work_filter(ROWS, filter, admitted, tx.now())
-        .bind(i64::from(min_failures))
-        .bind(MAX_DELAY.as_secs().cast_signed());
+        .param("min_failures", i64::from(min_failures))
+        .param("max_delay_seconds", MAX_DELAY.as_secs().cast_signed());
     let rows: Vec<FailingRow> = tx.fetch_all("find the failing types", query).await?;
     Ok(rows.into_iter().map(|row| row.0).collect())
 }

@@ -35,12 +35,16 @@ pub async fn fetch_queued_rows(
         WorkTable::Outbox => {
             let grouped_rows_block = tx.capabilities().grouped_rows_block();
             statement(OUTBOX)
-                .bind(streams.to_vec())
-                .bind(MAX_ROWS)
-                .bind(grouped_rows_block)
+                .param("streams", streams.to_vec())
+                .param("limit", MAX_ROWS)
+                .param("grouped_rows_block", grouped_rows_block)
         }
-        WorkTable::Perspective => statement(PERSPECTIVE).bind(streams.to_vec()).bind(MAX_ROWS),
-        WorkTable::Inbox => statement(INBOX).bind(streams.to_vec()).bind(MAX_ROWS),
+        WorkTable::Perspective => statement(PERSPECTIVE)
+            .param("streams", streams.to_vec())
+            .param("limit", MAX_ROWS),
+        WorkTable::Inbox => statement(INBOX)
+            .param("streams", streams.to_vec())
+            .param("limit", MAX_ROWS),
     };
 
     let rows: Option<Vec<QueuedRow>> = tx

@@ -63,7 +63,7 @@ pub(super) const FIND_CONTEXT: &str = "find the work rows";
 
 /// The query behind [`fetch_by_id`], for batching.
 pub fn by_id_query(ids: &[Uuid]) -> Statement {
-    statement(BY_ID).bind(ids)
+    statement(BY_ID).param("ids", ids)
 }
 
 /// Locks rows of one table in stream order and returns the locked ids. With `wait`, it waits up to

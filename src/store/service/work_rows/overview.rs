@@ -128,6 +128,8 @@ pub fn count_queries(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 3] {
             WorkTable::Inbox => (COUNT_INBOX, None),
             WorkTable::Perspective => (COUNT_PERSPECTIVE, None),
         };
-        statement(query).bind(min_attempts).with_scan_cutoff(cut)
+        statement(query)
+            .param("poison_tries", min_attempts)
+            .with_scan_cutoff(cut)
     })
 }

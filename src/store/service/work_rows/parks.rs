@@ -6,17 +6,16 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::query::{NOTHING, Query};
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::{Statement, statement};
+use crate::store::postgres::statement::{Statement, statement_if};
 
 queries! {
     LATEST = [include_str!("parks/latest.sql")];
 
     // Returns a row if any of our operations involved one of these messages.
-    // $1 message ids
     CHANGED = ["
-        SELECT true FROM whizbang_operator.items AS i WHERE i.message_id = ANY ($1) LIMIT 1"];
+        SELECT true FROM whizbang_operator.items AS i WHERE i.message_id = ANY ($messages)
+        LIMIT 1"];
 }
 
 /// A park that, according to the audit log, was the last change to the row's schedule.
@@ -64,18 +63,13 @@ const ERROR_CONTEXT: &str = "look up who parked the rows";
 
 /// The query behind [`fetch_latest`], for batching.
 pub(super) fn latest_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
-    audit_log_query(tx, LATEST, message_ids)
+    statement_if(tx.capabilities().operations_readable, LATEST)
+        .param("messages", message_ids)
+        .param("service", tx.service())
 }
 
 /// A cheap check before [`fetch_latest`], for batching. It returns a row if we ever changed one of
 /// these messages.
 pub(in crate::store) fn changed_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
-    audit_log_query(tx, CHANGED, message_ids)
-}
-
-fn audit_log_query(tx: &ReadTx<'_>, sql: Query, message_ids: &[Uuid]) -> Statement {
-    if !tx.capabilities().operations_readable {
-        return statement(NOTHING);
-    }
-    statement(sql).bind(message_ids).bind(tx.service())
+    statement_if(tx.capabilities().operations_readable, CHANGED).param("messages", message_ids)
 }

@@ -90,14 +90,14 @@ pub async fn list(
             .collect()
     });
     let mut query = filters::bind_work_filter_with_cutoff(sql, filter, &admitted, tx.now(), cut)
-        .bind(after.map(|after| after.created_at))
-        .bind(after.map(|after| after.message_id))
-        .bind(inclusive)
-        .bind(limit);
+        .param("after_time", after.map(|after| after.created_at))
+        .param("after_id", after.map(|after| after.message_id))
+        .param("inclusive_tables", inclusive)
+        .param("limit", limit);
     query = if by_attempts {
-        query.bind(after.and_then(|after| after.tries))
+        query.param("after_tries", after.and_then(|after| after.tries))
     } else {
-        query.bind(order == CandidateOrder::Newest)
+        query.param("newest_first", order == CandidateOrder::Newest)
     };
 
     tx.fetch_keyed("list the poison candidates", "message_id", query)
@@ -195,9 +195,9 @@ pub async fn count(
     let cut = narrow(tx, filter, TablePart::Failed, TimeOrder::Oldest).await;
     let admitted = verdict_filter::admitted_work_rows(tx, filter).await?;
     let count = filters::bind_work_filter_with_cutoff(HISTOGRAM, filter, &admitted, tx.now(), cut)
-        .bind(<&'static str>::from(by))
-        .bind(age_bounds(tx.now()))
-        .bind(by == FailedRowCountBy::Error);
+        .param("group_by", <&'static str>::from(by))
+        .param("age_bounds", age_bounds(tx.now()))
+        .param("by_error", by == FailedRowCountBy::Error);
 
     tx.for_each_row("count the failed rows", count, &mut on_group)
         .await

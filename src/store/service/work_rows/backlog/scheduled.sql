@@ -1,9 +1,8 @@
 -- Counts unprocessed rows scheduled for later, by table, reason and time left. A wait counts as back-off if the row
 -- failed and the back-off rule puts that failure in the past (facts §3.2).
--- $1 delay in seconds after each number of tries, from 0 on; the last entry applies to all higher counts
--- $2 time bucket bounds
-SELECT row.source_table, row.waits, least(row.tries, cardinality($1::bigint[]) - 1) AS tries,
-       CASE WHEN row.scheduled_for = 'infinity' THEN NULL ELSE width_bucket(row.scheduled_for, $2::timestamptz[]) END
+SELECT row.source_table, row.waits, least(row.tries, cardinality($delay_seconds::bigint[]) - 1) AS tries,
+       CASE WHEN row.scheduled_for = 'infinity' THEN NULL
+           ELSE width_bucket(row.scheduled_for, $bucket_bounds::timestamptz[]) END
            AS bucket,
        count(*) AS count, min(row.scheduled_for) AS next, max(row.scheduled_for) AS latest
 FROM (
@@ -14,7 +13,8 @@ FROM (
             WHEN s.scheduled_for = 'infinity' THEN 'parked'
             WHEN (s.status & 32768) = 32768
                 AND s.scheduled_for <= now()
-                    + interval '1 second' * ($1::bigint[])[least(greatest(s.tries, 0) + 1, cardinality($1))]
+                    + interval '1 second' * ($delay_seconds::bigint[])[least(greatest(s.tries, 0) + 1,
+                        cardinality($delay_seconds))]
                 THEN 'back-off'
             ELSE 'planned'
         END AS waits

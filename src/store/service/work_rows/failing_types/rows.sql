@@ -2,19 +2,18 @@
 --
 -- No column has the time of a failure. A row has just failed if it still waits for the service's own retry. One whose
 -- schedule an operator has set doesn't count, so that a parked row has to fail again before it is parked again.
--- $21 the least number of failures  $22 the longest delay of a retry, in seconds
 , just_failed AS MATERIALIZED (
     SELECT p.message_id, coalesce(p.message_type, p.perspective_name) AS type
     FROM passing AS p
     WHERE (p.status & 32768) = 32768
-      AND p.scheduled_for > now() AND p.scheduled_for <= now() + ($22::bigint + 5) * interval '1 second'
+      AND p.scheduled_for > now() AND p.scheduled_for <= now() + ($max_delay_seconds::bigint + 5) * interval '1 second'
       AND (
           SELECT true FROM recorded_items AS i
           WHERE i.message_id = p.message_id AND (i.after ->> 'scheduled_for')::timestamptz = p.scheduled_for
           LIMIT 1
       ) IS NULL
 ), failing AS MATERIALIZED (
-    SELECT f.type FROM just_failed AS f GROUP BY f.type HAVING count(*) >= $21::bigint
+    SELECT f.type FROM just_failed AS f GROUP BY f.type HAVING count(*) >= $min_failures::bigint
 )
 SELECT p.source_table, p.message_id
 FROM passing AS p

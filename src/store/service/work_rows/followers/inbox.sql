@@ -1,6 +1,5 @@
 -- Like outbox.sql, for the events of these streams that are not stored yet (facts §4). One that an instance holds while
 -- it waits for an earlier event (reason 30) runs as soon as that one is out of the way.
--- $1 streams  $2 row limit
 SELECT line.message_id, line.stream_id, NULL::text AS perspective_name,
        rank() OVER (PARTITION BY line.stream_id ORDER BY line.received_at, line.message_id) AS place,
        true AS waiting, line.blocks, line.scheduled_for AS until, NOT line.blocks AND NOT line.runs AS due
@@ -9,6 +8,6 @@ FROM (
            coalesce(w.scheduled_for > now(), false) OR w.instance_id IS NOT NULL AND w.lease_expiry IS NULL AS blocks,
            w.instance_id IS NOT NULL AND coalesce(w.lease_expiry >= now(), true) AND w.failure_reason <> 30 AS runs
     FROM inbox_states AS w
-    WHERE w.stream_id = ANY ($1) AND w.processed_at IS NULL AND w.is_unstored
-    LIMIT $2
+    WHERE w.stream_id = ANY ($streams) AND w.processed_at IS NULL AND w.is_unstored
+    LIMIT $limit
 ) AS line

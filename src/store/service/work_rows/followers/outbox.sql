@@ -1,7 +1,6 @@
 -- Lists the waiting rows of these streams in order, matching idx_outbox_stream_run if it exists. Rows waiting to be
--- grouped never wait for another row, and block only if $3 is set (facts §6.16). "blocks" means that later rows cannot
+-- grouped never wait for another row, and block only if $grouped_rows_block is set (facts §6.16). "blocks" means that later rows cannot
 -- be claimed before "until". "due" means that the row's own schedule and lease allow a claim (facts §4).
--- $1 streams  $2 row limit  $3 rows that wait to be grouped block
 SELECT line.message_id, line.stream_id, NULL::text AS perspective_name,
        -- Rows created at the same instant do not wait for each other.
        rank() OVER (PARTITION BY line.stream_id ORDER BY line.created_at) AS place,
@@ -10,10 +9,12 @@ FROM (
     SELECT w.message_id, w.stream_id, w.created_at, w.scheduled_for, coalesce(w.scheduled_for > now(), false) AS later,
            w.instance_id IS NOT NULL AND coalesce(w.lease_expiry >= now(), true) AS leased, false AS grouped
     FROM outbox_rows AS w
-    WHERE w.stream_id = ANY ($1) AND w.processed_at IS NULL AND w.published_at IS NULL AND w.coalesce_group IS NULL
+    WHERE w.stream_id = ANY ($streams) AND w.processed_at IS NULL AND w.published_at IS NULL
+      AND w.coalesce_group IS NULL
     UNION ALL
     SELECT w.message_id, w.stream_id, w.created_at, w.scheduled_for, true, true, true
     FROM outbox_rows AS w
-    WHERE $3 AND w.stream_id = ANY ($1) AND w.scheduled_for > now() AND w.processed_at IS NULL AND w.coalesce_group IS NOT NULL
-    LIMIT $2
+    WHERE $grouped_rows_block AND w.stream_id = ANY ($streams) AND w.scheduled_for > now() AND w.processed_at IS NULL
+      AND w.coalesce_group IS NOT NULL
+    LIMIT $limit
 ) AS line

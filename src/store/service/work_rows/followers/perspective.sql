@@ -1,6 +1,5 @@
 -- Rows of these streams in the order of each perspective. Finished rows block too, where debug mode
 -- keeps them (facts §4).
--- $1 streams  $2 row limit
 SELECT line.message_id, line.stream_id, line.perspective_name,
        rank() OVER (PARTITION BY line.stream_id, line.perspective_name ORDER BY line.event_id) AS place,
        line.waiting, line.leased OR line.later AS blocks,
@@ -11,6 +10,6 @@ FROM (
            coalesce(w.scheduled_for > now(), false) AS later,
            coalesce(w.instance_id IS NOT NULL AND w.lease_expiry > now(), false) AS leased
     FROM perspective_rows AS w
-    WHERE w.stream_id = ANY ($1)
-    LIMIT $2
+    WHERE w.stream_id = ANY ($streams)
+    LIMIT $limit
 ) AS line

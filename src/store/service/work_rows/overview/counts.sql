@@ -1,6 +1,5 @@
 -- Counts the unprocessed rows of one work table by the states of `WorkRow::state`.
 -- Most rows have neither an instance nor a time, so each condition tests for null first. That is faster than grouping by state.
--- $1 tries that make a poison candidate
 SELECT count(*) AS total,
        count(w.coalesce_group) AS coalescing,
        count(*) FILTER (WHERE held AND w.coalesce_group IS NULL) AS leased,
@@ -8,7 +7,7 @@ SELECT count(*) AS total,
        count(*) FILTER (WHERE delayed AND w.scheduled_for = 'infinity') AS parked,
        count(*) FILTER (WHERE delayed AND w.scheduled_for <> 'infinity' AND failed) AS retrying,
        count(*) FILTER (WHERE failed) AS failed,
-       count(*) FILTER (WHERE w.tries >= $1) AS poison,
+       count(*) FILTER (WHERE w.tries >= $poison_tries) AS poison,
        count(*) FILTER (WHERE w.is_damaged) AS damaged,
        count(*) FILTER (
            WHERE w.instance_id IS NOT NULL AND w.lease_expiry IS NULL

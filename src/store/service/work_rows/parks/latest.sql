@@ -1,7 +1,6 @@
 -- Finds each message's park, if the audit log shows it as the last change to the schedule. Any operation that sets the
 -- schedule, or moves the row away or back, ends an earlier park. Undone operations are ignored. Broker dead letters
 -- return to the inbox.
--- $1 message ids  $2 service
 SELECT latest.message_id, latest.source_table, latest.operation_id, park.ran_by AS actor, park.reason, park.ran_at AS started_at,
     (latest.before ->> 'scheduled_for')::timestamptz AS scheduled_before,
     (latest.before ->> 'attempts')::int AS attempts_before,
@@ -14,7 +13,7 @@ FROM (
     CROSS JOIN LATERAL (
         SELECT CASE i.source_table WHEN 'broker' THEN 'inbox' ELSE i.source_table END AS source_table
     ) AS place
-    WHERE i.message_id = ANY ($1) AND i.result = 'done' AND o.service = $2
+    WHERE i.message_id = ANY ($messages) AND i.result = 'done' AND o.service = $service
       AND o.action IN ('park', 'unpark', 'retry', 'promote', 'replay')
       AND (
           SELECT true
