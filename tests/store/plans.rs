@@ -168,7 +168,7 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
     insert_work_rows(&db).await;
 
     for (name, parameter) in [
-        ("other_ids::MESSAGES", "1"),
+        ("other_ids::MESSAGES", "ids"),
         ("rows::IN_SEVERAL_TABLES", "ids"),
         ("dead_letters::BACK_IN_WORK", "dead_letters"),
     ] {

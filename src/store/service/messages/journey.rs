@@ -25,21 +25,19 @@ queries! {
     EVENTS = [include_str!("journey/events.sql")];
 
     // When each of these messages first arrived at the service.
-    // $1 messages
     RECEIPTS = ["
         SELECT d.message_id, d.first_seen_at FROM wh_message_deduplication AS d
-        WHERE d.message_id = ANY ($1)"],
+        WHERE d.message_id = ANY ($messages)"],
         needs: ["wh_message_deduplication"];
 
     // Finds the projection items of these events that became dead letters, using the stream index.
-    // $1 events
     DEAD_PROJECTIONS = ["
         SELECT DISTINCT d.source_id AS id
         FROM wh_dead_letters AS d
         WHERE d.stream_id = ANY (ARRAY(SELECT e.stream_id FROM wh_event_store AS e
-                                       WHERE e.event_id = ANY ($1::uuid[])))
+                                       WHERE e.event_id = ANY ($messages::uuid[])))
           AND d.source_table = 'wh_perspective_events'
-          AND d.envelope ->> 'event_id' = ANY ($1::uuid[]::text[])"],
+          AND d.envelope ->> 'event_id' = ANY ($messages::uuid[]::text[])"],
         needs: ["wh_dead_letters"];
 }
 
@@ -79,10 +77,10 @@ fn headers_query(source: CorrelationSource, [first, last]: [Uuid; 2], text: &str
     let quoted = Value::from(text).to_string();
 
     statement(sql)
-        .bind(first)
-        .bind(last)
-        .bind(quoted[1..quoted.len() - 1].to_owned())
-        .bind(MAX_ROWS as i64)
+        .param("first_id", first)
+        .param("last_id", last)
+        .param("escaped_text", quoted[1..quoted.len() - 1].to_owned())
+        .param("limit", MAX_ROWS as i64)
 }
 
 /// Reads the correlations of a message. A projection item has those of its event.
@@ -185,7 +183,7 @@ fn first_id_at(millis: i64) -> Uuid {
 /// Reads the rows of these messages and of their projections.
 pub async fn fetch_evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<JourneyEvidence> {
     let error_context = "follow the messages";
-    let query = |sql: Query| statement(sql).bind(messages.to_vec());
+    let query = |sql: Query| statement(sql).param("messages", messages.to_vec());
     let events: Vec<JourneyEvent> = tx.fetch_all(error_context, query(EVENTS)).await?;
     let mut receipts: Option<Vec<(Uuid, Instant)>> = None;
     if tx.capabilities().has_table("wh_message_deduplication") {

@@ -28,53 +28,49 @@ use crate::store::postgres::statement::statement;
 
 queries! {
     // Finds the message id of a dead letter.
-    // $1 dead letter
-    RESOLVE = ["SELECT d.source_id AS id FROM wh_dead_letters AS d WHERE d.dead_letter_id = $1"],
+    RESOLVE = ["
+        SELECT d.source_id AS id FROM wh_dead_letters AS d WHERE d.dead_letter_id = $dead_letter"],
         needs: ["wh_dead_letters"];
 
     // Finds the projection work rows of an event.
-    // $1 stream  $2 event
     PROJECTIONS = ["
         SELECT w.event_work_id AS id FROM perspective_rows AS w
-        WHERE w.stream_id = $1 AND w.event_id = $2"];
+        WHERE w.stream_id = $stream AND w.event_id = $event"];
 
     // Finds the projection dead letters of an event, using the stream index.
-    // $1 stream  $2 event
     PROJECTION_DEAD_LETTERS = ["
         SELECT DISTINCT d.source_id AS id
         FROM wh_dead_letters AS d
-        WHERE d.stream_id = $1 AND d.source_table = 'wh_perspective_events'
-          AND d.envelope ->> 'event_id' = $2::uuid::text"],
+        WHERE d.stream_id = $stream AND d.source_table = 'wh_perspective_events'
+          AND d.envelope ->> 'event_id' = $event::uuid::text"],
         needs: ["wh_dead_letters"];
 
     // Reads the progress of a stream's projections. Status bit 32 means flagged to rewind
     // (facts §1.5).
-    // $1 stream  $2 projections (null: all)
     CURSORS = ["
         SELECT c.perspective_name::text, c.last_event_id, c.processed_at, c.error,
                (c.status & 32) <> 0 AS rewinding
         FROM wh_perspective_cursors AS c
-        WHERE c.stream_id = $1 AND ($2::text[] IS NULL OR c.perspective_name = ANY ($2))
+        WHERE c.stream_id = $stream
+          AND ($projections::text[] IS NULL OR c.perspective_name = ANY ($projections))
         ORDER BY c.perspective_name"];
 
     // Reads a schedule by id.
-    // $1 schedule
     SCHEDULE = ["
         SELECT s.schedule_id, s.schedule_key::text, s.next_fire_at, s.delivery_guarantee::int,
                s.status::int
         FROM wh_schedules AS s
-        WHERE s.schedule_id = $1"],
+        WHERE s.schedule_id = $schedule"],
         needs: ["wh_schedules"];
 
     // Finds messages in the audit log by operation or by dead letter, even if the dead letter has
     // since been deleted.
-    // $1 operation or dead letter  $2 limit
     MESSAGES_OF = ["
         SELECT i.message_id AS id
         FROM whizbang_operator.items AS i
-        WHERE (i.operation_id = $1 OR i.dead_letter_id = $1) AND i.message_id IS NOT NULL
+        WHERE (i.operation_id = $id OR i.dead_letter_id = $id) AND i.message_id IS NOT NULL
         ORDER BY i.operation_id, i.ordinal
-        LIMIT $2"];
+        LIMIT $limit"];
 }
 
 /// Collects everything that the service has on an id, which may be that of a message, a
@@ -101,7 +97,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
 
     // The id is almost always a message id, in which case one batch fetches everything.
     let [event, deduplication, receptors, runs, unsearched] =
-        other_tables::search_queries(tx, &[id, id]);
+        other_tables::search_queries(tx, id, id);
     let queries = [
         incarnations::incarnations_query(tx, &[id]),
         work_rows::by_id_query(&[id]),
@@ -140,8 +136,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     if !projections.is_empty() {
         load_work_rows(tx, &mut trace, &projections).await?;
         load_dead_letters(tx, &mut trace, &projections).await?;
-        let ids = [vec![message_id], projections].concat();
-        other_tables::load_operations(tx, &mut trace, ids).await?;
+        other_tables::load_operations(tx, &mut trace, projections).await?;
     }
 
     load_cursors(tx, &mut trace).await?;
@@ -172,7 +167,7 @@ async fn resolve_message_id(
         return Ok(id);
     }
 
-    let find = statement(RESOLVE).bind(id);
+    let find = statement(RESOLVE).param("dead_letter", id);
     let message: Vec<Uuid> = tx.fetch_ids("find the dead letter", find).await?;
     Ok(message.first().copied().unwrap_or(id))
 }
@@ -232,10 +227,14 @@ async fn find_projection_ids(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Resul
     let error_context = "find the event's projections";
     let stream = event.stream_id;
     let id = event.event_id;
-    let find = statement(PROJECTIONS).bind(stream).bind(id);
+    let find = statement(PROJECTIONS)
+        .param("stream", stream)
+        .param("event", id);
     let mut ids: BTreeSet<Uuid> = tx.fetch_ids(error_context, find).await?;
     if tx.capabilities().has_dead_letters() {
-        let find = statement(PROJECTION_DEAD_LETTERS).bind(stream).bind(id);
+        let find = statement(PROJECTION_DEAD_LETTERS)
+            .param("stream", stream)
+            .param("event", id);
         ids.extend(tx.fetch_ids::<Vec<_>>(error_context, find).await?);
     }
 
@@ -268,7 +267,9 @@ async fn load_cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<(
         Some(work.chain(dead).collect())
     };
 
-    let find = statement(CURSORS).bind(stream).bind(perspectives);
+    let find = statement(CURSORS)
+        .param("stream", stream)
+        .param("projections", perspectives);
     trace.cursors = tx.fetch_all("find the projections' cursors", find).await?;
     Ok(())
 }
@@ -278,7 +279,10 @@ async fn load_schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<
         && let Some(id) = schedule_id(trace)
     {
         trace.schedule = tx
-            .fetch_optional("find the schedule", statement(SCHEDULE).bind(id))
+            .fetch_optional(
+                "find the schedule",
+                statement(SCHEDULE).param("schedule", id),
+            )
             .await?;
     }
     Ok(())
@@ -307,7 +311,7 @@ pub async fn find_ids_in_audit_log(tx: &mut ReadTx<'_>, id: Uuid, limit: i64) ->
     if !tx.capabilities().operations_readable {
         return Ok(Vec::new());
     }
-    let find = statement(MESSAGES_OF).bind(id).bind(limit);
+    let find = statement(MESSAGES_OF).param("id", id).param("limit", limit);
     tx.fetch_ids("find the operation's messages", find).await
 }
 

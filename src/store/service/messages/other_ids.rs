@@ -9,54 +9,48 @@ use crate::domain::diagnosis::InstanceFacts;
 use crate::domain::other_id::OtherId;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::{Statement, statement};
+use crate::store::postgres::statement::{Statement, statement, statement_if};
 use crate::store::service::health::instances;
 
 queries! {
     // Finds which ids are work rows, and in which table.
-    // $1 ids
     MESSAGES = ["
         SELECT o.message_id AS id, NULL::uuid AS related, 'wh_outbox' AS name
-        FROM outbox_rows AS o WHERE o.message_id = ANY ($1)
+        FROM outbox_rows AS o WHERE o.message_id = ANY ($ids)
         UNION ALL
-        SELECT i.message_id, NULL, 'wh_inbox' FROM inbox_rows AS i WHERE i.message_id = ANY ($1)
+        SELECT i.message_id, NULL, 'wh_inbox' FROM inbox_rows AS i WHERE i.message_id = ANY ($ids)
         UNION ALL
         SELECT p.event_work_id, NULL, 'wh_perspective_events' FROM perspective_rows AS p
-        WHERE p.event_work_id = ANY ($1)"];
+        WHERE p.event_work_id = ANY ($ids)"];
 
     // Finds which ids are events, with the projection work rows of each.
-    // $1 ids
     EVENTS = ["
         SELECT e.event_id AS id, w.event_work_id AS related, w.perspective_name::text AS name
         FROM wh_event_store AS e
         LEFT JOIN perspective_rows AS w ON w.stream_id = e.stream_id AND w.event_id = e.event_id
-        WHERE e.event_id = ANY ($1)
+        WHERE e.event_id = ANY ($ids)
         ORDER BY e.event_id, w.perspective_name, w.event_work_id"];
 
     STREAMS = [include_str!("other_ids/streams.sql")];
 
     // Finds which ids are streams with dead letters, using the stream index.
-    // $1 ids
     DEAD_LETTER_STREAMS = ["
         SELECT named.id, NULL::uuid AS related, NULL::text AS name
-        FROM unnest($1::uuid[]) AS named (id)
+        FROM unnest($ids::uuid[]) AS named (id)
         WHERE EXISTS (SELECT FROM wh_dead_letters AS d WHERE d.stream_id = named.id)"],
         needs: ["wh_dead_letters"];
 
     // Finds which ids are operations.
-    // $1 ids
     OPERATIONS = ["
         SELECT o.operation_id AS id, NULL::uuid AS related, NULL::text AS name
         FROM whizbang_operator.operations AS o
-        WHERE o.operation_id = ANY ($1)"];
+        WHERE o.operation_id = ANY ($ids)"];
 
     // Finds which ids are schedules, with the stream of their occurrences.
-    // $1 ids
     SCHEDULES = ["
         SELECT s.schedule_id AS id, s.stream_id AS related, NULL::text AS name
-        FROM wh_schedules AS s WHERE s.schedule_id = ANY ($1)"],
+        FROM wh_schedules AS s WHERE s.schedule_id = ANY ($ids)"],
         needs: ["wh_schedules"];
 
     RECORDED = [include_str!("other_ids/recorded.sql")];
@@ -148,22 +142,16 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
 
 fn lookup_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 8] {
     let capabilities = tx.capabilities();
-    let query_if = |is_available: bool, sql| {
-        if is_available {
-            statement(sql).bind(ids)
-        } else {
-            statement(NOTHING)
-        }
-    };
+    let query_if = |is_available, sql| statement_if(is_available, sql).param("ids", ids);
 
     [
-        statement(MESSAGES).bind(ids),
-        statement(EVENTS).bind(ids),
-        statement(STREAMS).bind(ids),
+        statement(MESSAGES).param("ids", ids),
+        statement(EVENTS).param("ids", ids),
+        statement(STREAMS).param("ids", ids),
         query_if(capabilities.has_dead_letters(), DEAD_LETTER_STREAMS),
         query_if(capabilities.operations_readable, OPERATIONS),
         query_if(capabilities.has_table("wh_schedules"), SCHEDULES),
         instances::list_query(tx),
-        query_if(capabilities.operations_readable, RECORDED).bind(tx.service()),
+        query_if(capabilities.operations_readable, RECORDED).param("service", tx.service()),
     ]
 }

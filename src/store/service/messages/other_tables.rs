@@ -23,13 +23,12 @@ queries! {
     UNSEARCHED = [include_str!("other_tables/unsearched.sql")];
 
     // Returns a row if OPERATIONS has anything to find for a message without dead letters.
-    // $1 message
     CHANGED = ["
         SELECT true FROM whizbang_operator.items AS i
-        WHERE i.message_id = $1 OR (i.named = ($1)::text AND i.message_id IS NULL)
+        WHERE i.message_id = $message OR (i.named = ($message)::text AND i.message_id IS NULL)
         UNION ALL
         SELECT true FROM whizbang_operator.operations AS o
-        WHERE o.action = 'edit' AND o.parameters ->> 'message_id' = ($1)::text
+        WHERE o.action = 'edit' AND o.parameters ->> 'message_id' = ($message)::text
         LIMIT 1"];
 
     OPERATIONS = [include_str!("other_tables/operations.sql")];
@@ -58,19 +57,15 @@ struct TraceRow {
     words: Option<Vec<Option<String>>>,
 }
 
-/// The queries behind [`search`], for batching. `ids` holds the event id, the message id, then any
-/// others.
-pub(super) fn search_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
-    let query_on = |table, sql| {
-        let has_table = tx.capabilities().has_table(table);
-        statement_if(has_table, sql).bind(ids)
-    };
+/// The queries behind [`search`], for batching.
+pub(super) fn search_queries(tx: &ReadTx<'_>, event: Uuid, message: Uuid) -> [Statement; 5] {
+    let query_on = |table, sql| statement_if(tx.capabilities().has_table(table), sql);
 
     [
-        query_on("wh_event_store", EVENT),
-        query_on("wh_message_deduplication", DEDUPLICATION),
-        query_on("wh_receptor_processing", RECEPTORS),
-        query_on("wh_schedule_runs", SCHEDULE_RUNS),
+        query_on("wh_event_store", EVENT).param("event", event),
+        query_on("wh_message_deduplication", DEDUPLICATION).param("message", message),
+        query_on("wh_receptor_processing", RECEPTORS).param("event", event),
+        query_on("wh_schedule_runs", SCHEDULE_RUNS).param("message", message),
         statement(UNSEARCHED),
     ]
 }
@@ -78,7 +73,7 @@ pub(super) fn search_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
 /// A query that returns a row if any of our operations involved the message.
 pub(super) fn changed_query(tx: &ReadTx<'_>, id: Uuid) -> Statement {
     let can_read_operations = tx.capabilities().operations_readable;
-    statement_if(can_read_operations, CHANGED).bind(id)
+    statement_if(can_read_operations, CHANGED).param("message", id)
 }
 
 /// Adds the results of [`search_queries`] and [`changed_query`] for a message without dead letters.
@@ -90,9 +85,7 @@ pub(super) async fn add_results(
 ) -> Result<()> {
     add_rows(trace, results)?;
     if !changed.is_empty() {
-        // The message id also fills the place of the event id.
-        let ids = vec![trace.message_id; 2];
-        load_operations(tx, trace, ids).await?;
+        load_operations(tx, trace, vec![trace.message_id]).await?;
     }
     finish(tx, trace);
     Ok(())
@@ -101,14 +94,11 @@ pub(super) async fn add_results(
 /// Adds the event, deduplication, receptors, schedule runs, and our operations on the message and
 /// its dead letters. `id` is the id that was looked up.
 pub(super) async fn search(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id: Uuid) -> Result<()> {
-    let ids = vec![
-        trace.event_id().unwrap_or(trace.message_id),
-        trace.message_id,
-        id,
-    ];
-    let results = tx.batch(ERROR_CONTEXT, search_queries(tx, &ids)).await?;
+    let message = trace.message_id;
+    let queries = search_queries(tx, trace.event_id().unwrap_or(message), message);
+    let results = tx.batch(ERROR_CONTEXT, queries).await?;
     add_rows(trace, &results)?;
-    load_operations(tx, trace, ids).await?;
+    load_operations(tx, trace, vec![message, id]).await?;
     finish(tx, trace);
     Ok(())
 }
@@ -137,11 +127,11 @@ fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
 }
 
 /// Adds our operations on these messages and on the trace's dead letters, if this role may read
-/// them. The first id is the event's and is skipped.
+/// them.
 pub(super) async fn load_operations(
     tx: &mut ReadTx<'_>,
     trace: &mut MessageTrace,
-    ids: Vec<Uuid>,
+    messages: Vec<Uuid>,
 ) -> Result<()> {
     if !tx.capabilities().operations_readable {
         return Ok(());
@@ -153,9 +143,9 @@ pub(super) async fn load_operations(
         .map(|row| row.letter.dead_letter_id)
         .collect();
     let find = statement(OPERATIONS)
-        .bind(ids)
-        .bind(dead)
-        .bind(tx.service());
+        .param("messages", messages)
+        .param("dead_letters", dead)
+        .param("service", tx.service());
     for row in tx.fetch_all(ERROR_CONTEXT, find).await? {
         add_row(trace, row);
     }

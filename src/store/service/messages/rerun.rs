@@ -18,23 +18,21 @@ use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
     // The messages for EVIDENCE: dead letters.
-    // $1 their ids
     OF_DEAD_LETTERS = ["
         WITH message AS (
             SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id,
                    d.sent_type AS message_type, d.perspective_name, d.metadata, d.envelope,
                    d.failure_reason, d.attempts_when_dlq, d.last_recovery_at
-            FROM unnest($1::uuid[]) AS asked (id)
+            FROM unnest($ids::uuid[]) AS asked (id)
             CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d
                                 WHERE d.dead_letter_id = asked.id OFFSET 0) AS d
         )", EVIDENCE],
         needs: ["wh_dead_letters"];
 
     // The messages for EVIDENCE: dead letters that are about to be imported.
-    // $1 lines
     OF_EXPORTED = ["
         WITH message AS (
-            SELECT d.* FROM unnest($1::text[]) AS l (line)
+            SELECT d.* FROM unnest($lines::text[]) AS l (line)
             CROSS JOIN LATERAL json_populate_record(NULL::wh_dead_letters, l.line::json) AS d
         )", EVIDENCE],
         needs: ["wh_dead_letters"];
@@ -43,10 +41,9 @@ queries! {
 
     // When these streams were purged. A marker for one projection is not a purge of the stream
     // (facts §1.17).
-    // $1 streams
     PURGED = ["
         SELECT p.stream_id, p.purged_at FROM purge_markers AS p
-        WHERE p.stream_id = ANY ($1) AND p.perspective_name = '*'"];
+        WHERE p.stream_id = ANY ($streams) AND p.perspective_name = '*'"];
 }
 
 /// The evidence for each message, by the id of its dead letter or work row.
@@ -64,12 +61,12 @@ pub async fn fetch_for_dead_letters(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Resu
 
 /// The query behind [`fetch_for_dead_letters`], for prefetching.
 pub fn dead_letters_query(ids: &[Uuid]) -> Statement {
-    statement(OF_DEAD_LETTERS).bind(ids)
+    statement(OF_DEAD_LETTERS).param("ids", ids)
 }
 
 /// Reads the evidence for exported dead letters. Each line must be JSON that the table can store.
 pub async fn fetch_for_exported(tx: &mut ReadTx<'_>, lines: Vec<String>) -> Result<EvidenceById> {
-    read_evidence(tx, statement(OF_EXPORTED).bind(lines)).await
+    read_evidence(tx, statement(OF_EXPORTED).param("lines", lines)).await
 }
 
 pub async fn fetch_for_work_rows(
@@ -84,7 +81,13 @@ pub async fn fetch_for_work_rows(
         .iter()
         .map(|(table, id)| (table.wh_name(), *id))
         .unzip();
-    read_evidence(tx, statement(OF_WORK_ROWS).bind(tables).bind(ids)).await
+    read_evidence(
+        tx,
+        statement(OF_WORK_ROWS)
+            .param("tables", tables)
+            .param("ids", ids),
+    )
+    .await
 }
 
 /// Reads when each of these streams was purged, omitting those that were not.
@@ -96,7 +99,7 @@ pub async fn fetch_purge_times(
         return Ok(BTreeMap::new());
     }
 
-    let query = statement(PURGED).bind(streams);
+    let query = statement(PURGED).param("streams", streams);
     let rows: Vec<(Uuid, Instant)> = tx.fetch_all("look for purged streams", query).await?;
     Ok(rows.into_iter().collect())
 }

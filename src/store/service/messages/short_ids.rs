@@ -16,17 +16,15 @@ queries! {
     DEAD_LETTERS = [include_str!("short_ids/dead_letters.sql")];
     MESSAGES = [include_str!("short_ids/messages.sql")];
 
-    // $1 patterns (LIKE)  $2 limit
     OPERATIONS = ["
         SELECT o.operation_id AS id, 'operation: ' || o.action AS kind
         FROM whizbang_operator.operations AS o
-        WHERE o.operation_id::text LIKE ANY ($1) ORDER BY 1 LIMIT $2"];
+        WHERE o.operation_id::text LIKE ANY ($patterns) ORDER BY 1 LIMIT $limit"];
 
-    // $1 patterns (LIKE)  $2 limit
     FINDINGS = ["
         SELECT f.finding_id AS id, 'finding: ' || f.invariant AS kind
         FROM whizbang_operator.findings AS f
-        WHERE f.finding_id::text LIKE ANY ($1) ORDER BY 1 LIMIT $2"];
+        WHERE f.finding_id::text LIKE ANY ($patterns) ORDER BY 1 LIMIT $limit"];
 }
 
 /// The maximum number of candidates that one search returns.
@@ -58,8 +56,8 @@ pub async fn find_candidates(
     };
 
     let search = statement(query)
-        .bind(short.like_patterns().to_vec())
-        .bind(MAX_CANDIDATES as i64);
+        .param("patterns", short.like_patterns().to_vec())
+        .param("limit", MAX_CANDIDATES as i64);
     tx.fetch_with_timeout(Some(timeout), "search for the short id", search)
         .await
 }

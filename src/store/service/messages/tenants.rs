@@ -18,25 +18,23 @@ use crate::store::service::partial_reads;
 queries! {
     // Counts dead letters by tenant, or returns the tenant of each given one. A message without a
     // scope has no tenant.
-    // $23 ids to return individually (null: count all)
     TENANTS = [FILTERED_DEAD_LETTERS, SCOPED, "
-        SELECT CASE WHEN $23::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id,
+        SELECT CASE WHEN $only_ids::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id,
                d.scope ->> 't' AS tenant, count(*) AS count,
                min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
         FROM scoped AS d
-        WHERE $23::uuid[] IS NULL OR d.dead_letter_id = ANY ($23)
+        WHERE $only_ids::uuid[] IS NULL OR d.dead_letter_id = ANY ($only_ids)
         GROUP BY 1, 2"],
         needs: ["wh_dead_letters"];
 
-    // $1 message
     OF_WORK_ROW = ["
-        SELECT w.scope ->> 't' FROM outbox_rows AS w WHERE w.message_id = $1
+        SELECT w.scope ->> 't' FROM outbox_rows AS w WHERE w.message_id = $message
         UNION ALL
-        SELECT w.scope ->> 't' FROM inbox_rows AS w WHERE w.message_id = $1
+        SELECT w.scope ->> 't' FROM inbox_rows AS w WHERE w.message_id = $message
         UNION ALL
         SELECT e.scope ->> 't'
         FROM perspective_rows AS w JOIN event_rows AS e ON e.event_id = w.event_id
-        WHERE w.event_work_id = $1"];
+        WHERE w.event_work_id = $message"];
 }
 
 #[derive(FromRow)]
@@ -59,7 +57,7 @@ pub async fn count(
     let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
     let count =
         filters::bind_dead_letter_filter(TENANTS, filter, &admitted, FilterContext::from_tx(tx))
-            .bind(None::<Vec<Uuid>>);
+            .param("only_ids", None::<Vec<Uuid>>);
 
     tx.for_each_row(
         "count the dead letters by tenant",
@@ -88,7 +86,7 @@ pub async fn fetch_by_dead_letter(
 
     let query = filters::bind_empty_filter(TENANTS, tx)
         .with_scan_cutoff(None)
-        .bind(letters);
+        .param("only_ids", letters);
     let rows: Vec<TenantRow> = tx.fetch_all("look for the tenants", query).await?;
     Ok(rows
         .into_iter()
@@ -99,7 +97,10 @@ pub async fn fetch_by_dead_letter(
 /// Reads the tenant of a work row. A projection item has the tenant of its event.
 pub async fn fetch_for_work_row(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<String>> {
     let rows: Vec<(Option<String>,)> = tx
-        .fetch_all("look for the tenant", statement(OF_WORK_ROW).bind(id))
+        .fetch_all(
+            "look for the tenant",
+            statement(OF_WORK_ROW).param("message", id),
+        )
         .await?;
     Ok(rows.into_iter().find_map(|(tenant,)| tenant))
 }

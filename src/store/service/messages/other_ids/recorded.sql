@@ -1,8 +1,7 @@
 -- Finds which ids appear as dead letters or messages in this service's operations, with the message of each. The
 -- service deletes both once they are finished (facts §6.11).
--- $1 ids  $2 service
 SELECT named.id, i.message_id AS related, NULL::text AS name
-FROM unnest($1::uuid[]) AS named (id)
+FROM unnest($ids::uuid[]) AS named (id)
 CROSS JOIN LATERAL (
     -- OFFSET keeps the planner from beginning with the operations, whose items may be very many.
     SELECT i.operation_id, i.message_id
@@ -11,4 +10,4 @@ CROSS JOIN LATERAL (
     OFFSET 0
 ) AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
-WHERE o.service = $2
+WHERE o.service = $service

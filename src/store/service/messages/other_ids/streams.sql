@@ -1,7 +1,6 @@
 -- Finds which ids are streams, using only stream indexes.
--- $1 ids
 SELECT named.id, NULL::uuid AS related, NULL::text AS name
-FROM unnest($1::uuid[]) AS named (id)
+FROM unnest($ids::uuid[]) AS named (id)
 WHERE EXISTS (SELECT FROM wh_active_streams AS a WHERE a.stream_id = named.id)
     OR EXISTS (SELECT FROM perspective_rows AS p WHERE p.stream_id = named.id)
     OR EXISTS (SELECT FROM wh_event_store AS e WHERE e.stream_id = named.id)

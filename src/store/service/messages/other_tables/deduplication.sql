@@ -1,5 +1,4 @@
 -- Whether the service saw the message arrive, and how often if the schema counts that. See other_tables.rs.
--- $1 ids: the event, the message, then any others
 SELECT 'deduplication' AS source, NULL::uuid AS id, NULL::uuid AS stream_id, NULL::text AS name,
        row.first_seen_at AS started_at, NULL::timestamptz AS ended_at, NULL::bigint AS number,
        NULL::int AS version, NULL::int AS flags, NULL::boolean AS has_body, NULL::int AS status,
@@ -7,5 +6,5 @@ SELECT 'deduplication' AS source, NULL::uuid AS id, NULL::uuid AS stream_id, NUL
 FROM (SELECT NULL::int AS observation_count) AS absent
 CROSS JOIN LATERAL (
     SELECT d.first_seen_at, observation_count FROM wh_message_deduplication AS d
-    WHERE d.message_id = ($1::uuid[])[2]
+    WHERE d.message_id = $message
 ) AS row

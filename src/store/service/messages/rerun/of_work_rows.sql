@@ -1,9 +1,8 @@
 -- The messages for evidence.sql: work rows, with the columns that their dead letters would have.
--- $1 their tables  $2 their ids
 WITH message AS (
     SELECT asked.id AS dead_letter_id, asked.source_table, asked.id AS source_id, w.*,
            NULL::int AS failure_reason, NULL::int AS attempts_when_dlq, NULL::timestamptz AS last_recovery_at
-    FROM unnest($1::text[], $2::uuid[]) AS asked (source_table, id)
+    FROM unnest($tables::text[], $ids::uuid[]) AS asked (source_table, id)
     CROSS JOIN LATERAL (
         SELECT w.stream_id, w.message_type::text, NULL::text AS perspective_name, w.metadata,
                jsonb_build_object('is_event', w.is_event) AS envelope

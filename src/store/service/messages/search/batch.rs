@@ -95,16 +95,16 @@ impl Batch {
         let word_patterns: Vec<String> = search.words.iter().map(plain_parts_pattern).collect();
 
         let query = statement(sql)
-            .bind(self.before)
-            .bind(self.size)
-            .bind(first_word.pattern())
-            .bind(first_word.pattern_in_json())
-            .bind(word_patterns)
-            .bind(self.depth == SearchDepth::Whole)
-            .bind(MAX_CANDIDATES)
-            .bind(tenant.as_ref().map(plain_parts_pattern));
+            .param("before_id", self.before)
+            .param("batch_size", self.size)
+            .param("first_word_regex", first_word.pattern())
+            .param("first_word_json_regex", first_word.pattern_in_json())
+            .param("word_patterns", word_patterns)
+            .param("whole_messages", self.depth == SearchDepth::Whole)
+            .param("max_candidates", MAX_CANDIDATES)
+            .param("tenant_pattern", tenant.as_ref().map(plain_parts_pattern));
         match is_scheduled {
-            Some(is_scheduled) => query.bind(is_scheduled),
+            Some(is_scheduled) => query.param("is_scheduled", is_scheduled),
             None => query,
         }
     }

@@ -1,6 +1,5 @@
 -- Finds the dead letters, queued messages and streams whose ids match a pattern. The event store is left out, because
 -- it is too large to scan.
--- $1 patterns (LIKE)  $2 limit
 SELECT found.id, min(found.kind) AS kind
 FROM (
     SELECT k.id, k.kind
@@ -15,7 +14,7 @@ FROM (
     FROM perspective_rows AS w
     CROSS JOIN LATERAL (VALUES (w.event_work_id, 'message'), (w.stream_id, 'stream')) AS k (id, kind)
 ) AS found
-WHERE found.id::text LIKE ANY ($1)
+WHERE found.id::text LIKE ANY ($patterns)
 GROUP BY found.id
 ORDER BY found.id
-LIMIT $2
+LIMIT $limit
