@@ -274,7 +274,9 @@ async fn find_handled_by_receptors(
     };
 
     let ids: Vec<Uuid> = untraced_items.iter().map(|item| item.message_id).collect();
-    let query = statement(RECEPTORS).bind(ids).bind(since);
+    let query = statement(RECEPTORS)
+        .param("messages", ids)
+        .param("since", since);
     tx.fetch_ids("check what receptors have handled", query)
         .await
 }

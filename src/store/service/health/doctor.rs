@@ -121,9 +121,9 @@ pub async fn fetch_functions(tx: &mut ReadTx<'_>) -> Result<Vec<ServiceFunction>
     let service = tx.capabilities().service.clone();
     let dead_letters_are_shared = tx.capabilities().dead_letters_in_public;
     let functions = statement(FUNCTIONS)
-        .bind(CALLED_FUNCTIONS.map(str::to_owned).to_vec())
-        .bind(service)
-        .bind(dead_letters_are_shared);
+        .param("names", CALLED_FUNCTIONS.map(str::to_owned).to_vec())
+        .param("service", service)
+        .param("shares_public", dead_letters_are_shared);
     tx.fetch_all("read the service's functions", functions)
         .await
 }
@@ -167,7 +167,10 @@ pub async fn check_indexes(tx: &mut ReadTx<'_>) -> Result<IndexReport> {
     let tables: BTreeSet<&str> = wanted.iter().map(|wanted| wanted.table).collect();
     let tables: Vec<String> = tables.into_iter().map(str::to_owned).collect();
     let rows: Vec<IndexRow> = tx
-        .fetch_all("read the indexes", statement(INDEXES).bind(tables))
+        .fetch_all(
+            "read the indexes",
+            statement(INDEXES).param("tables", tables),
+        )
         .await?;
 
     let mut missing = Vec::new();

@@ -73,9 +73,9 @@ pub async fn count_dead_letters(
 ) -> Result<DeadLetterSeries> {
     tx.capabilities().require_dead_letters()?;
     let count = statement(DEAD_LETTERS_BY_PERIOD)
-        .bind(window.since)
-        .bind(window.until)
-        .bind(period_edges(window));
+        .param("since", window.since)
+        .param("until", window.until)
+        .param("period_edges", period_edges(window));
     let rows: Vec<IncidentPeriodRow> = tx.fetch_all("count the dead letters", count).await?;
 
     Ok(DeadLetterSeries {
@@ -99,7 +99,7 @@ pub async fn count_backlog(
     let rows: Vec<IncidentPeriodRow> = tx
         .fetch_all(
             "count the backlog",
-            statement(query).bind(period_edges(window)),
+            statement(query).param("period_edges", period_edges(window)),
         )
         .await?;
     Ok(to_period_counts(window, &rows, |row| row.count))
@@ -113,9 +113,9 @@ pub async fn list_affected_customers(
 ) -> Result<Vec<AffectedCustomer>> {
     tx.capabilities().require_dead_letters()?;
     let count = filters::bind_empty_filter(AFFECTED, tx)
-        .bind(window.since)
-        .bind(window.until)
-        .bind(limit);
+        .param("since", window.since)
+        .param("until", window.until)
+        .param("limit", limit);
     tx.fetch_all("count the dead letters by customer", count)
         .await
 }
@@ -134,7 +134,7 @@ pub async fn count_held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, 
         &AdmittedRows::ANY,
         FilterContext::from_tx(tx),
     );
-    tx.fetch_all("count the held dead letters", count.bind(limit))
+    tx.fetch_all("count the held dead letters", count.param("limit", limit))
         .await
 }
 
@@ -147,10 +147,10 @@ pub async fn sum_amounts(
 ) -> Result<Vec<BodySum>> {
     tx.capabilities().require_dead_letters()?;
     let sum = statement(AMOUNTS)
-        .bind(window.since)
-        .bind(window.until)
-        .bind(amount_path)
-        .bind(currency_path);
+        .param("since", window.since)
+        .param("until", window.until)
+        .param("amount_path", amount_path)
+        .param("currency_path", currency_path);
     tx.fetch_all("sum the amounts", sum).await
 }
 

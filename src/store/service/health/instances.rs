@@ -66,7 +66,7 @@ struct OthersWorkRow {
 /// Whether other programs may have used this server within the last `period`. Sessions of other
 /// roles count as active if we cannot inspect them.
 pub async fn others_are_active(tx: &mut ReadTx<'_>, period: Duration) -> Result<bool> {
-    let query = statement(OTHERS_WORK).bind(period.as_secs_f64() * 1000.0);
+    let query = statement(OTHERS_WORK).param("period_millis", period.as_secs_f64() * 1000.0);
     let row: OthersWorkRow = tx
         .fetch_one("check whether other instances are working", query)
         .await?;

@@ -26,23 +26,21 @@ use crate::store::service::{service_settings, streams};
 queries! {
     // The messages among these that a receptor has handled since a time. No index serves this, so
     // it is read only while the table is small (see UNSEARCHED in `messages::other_tables`).
-    // $1 messages  $2 since
     pub(in crate::store) RECEPTORS = ["
         SELECT DISTINCT r.event_id AS id
         FROM wh_receptor_processing AS r
-        WHERE r.event_id = ANY ($1) AND r.completed_at >= $2
+        WHERE r.event_id = ANY ($messages) AND r.completed_at >= $since
           AND pg_relation_size('wh_receptor_processing') <= 64 * 1024 * 1024"],
         needs: ["wh_receptor_processing.event_id"];
 
     // Finds inbox rows that are never claimed because their state row is missing (facts §1.3).
-    // $1 limit
     INBOX_WITHOUT_STATE = ["
         SELECT i.message_id::text AS key,
                jsonb_build_object('message_type', i.message_type, 'stream_id', i.stream_id,
                                   'received_at', i.received_at) AS details
         FROM stateless_inbox AS i
         ORDER BY i.received_at, i.message_id
-        LIMIT $1"],
+        LIMIT $limit"],
         needs: ["wh_inbox_state"];
 
     IN_TWO_PLACES = [include_str!("invariants/in_two_places.sql")],
@@ -56,15 +54,14 @@ queries! {
 
     // Work rows that were claimed more often than the cap allows and never reported an error
     // (facts §3.3).
-    // $1 limit  $2 the cap
     PAST_CAP = ["
         SELECT w.id::text AS key,
                jsonb_build_object('table', w.name, 'stream_id', w.stream_id,
                                   'attempts', w.attempts) AS details
         FROM work AS w
-        WHERE w.processed_at IS NULL AND w.attempts > $2 AND (w.status & 32768) = 0
+        WHERE w.processed_at IS NULL AND w.attempts > $max_attempts AND (w.status & 32768) = 0
           AND w.error IS NULL
-        LIMIT $1"];
+        LIMIT $limit"];
 
     DELETION = [include_str!("invariants/deletion.sql")];
     BLOCKED_FOR_EVER = [include_str!("invariants/blocked_indefinitely.sql")];
@@ -201,7 +198,7 @@ struct ViolationScan {
 }
 
 async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltInInvariant) -> Result<ViolationScan> {
-    let limited = |sql: Query| statement(sql).bind(MAX_ROWS);
+    let limited = |sql: Query| statement(sql).param("limit", MAX_ROWS);
     match built_in {
         BuiltInInvariant::InboxWithoutState => scan(tx, limited(INBOX_WITHOUT_STATE)).await,
         BuiltInInvariant::RecoveredButNowhere => scan_recovered_but_lost(tx).await,
@@ -210,18 +207,26 @@ async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltInInvariant) -> Resul
             let excused_instances = streams::fetch_circumstances(tx)
                 .await?
                 .instances_needing_no_operator();
-            scan(tx, limited(LEASES).bind(excused_instances)).await
+            scan(
+                tx,
+                limited(LEASES).param("excused_instances", excused_instances),
+            )
+            .await
         }
         BuiltInInvariant::PerspectiveEventWithoutEvent => {
             scan(tx, limited(PERSPECTIVE_EVENT_WITHOUT_EVENT)).await
         }
         BuiltInInvariant::ParkedPastUntil => {
             let service = tx.capabilities().service.clone();
-            scan(tx, limited(PARKED).bind(service)).await
+            scan(tx, limited(PARKED).param("service", service)).await
         }
         BuiltInInvariant::TwoUnrecoveredIncarnations => scan(tx, limited(TWO_INCARNATIONS)).await,
         BuiltInInvariant::PastCapWithoutError => {
-            scan(tx, limited(PAST_CAP).bind(DEFAULT_MAX_ATTEMPTS)).await
+            scan(
+                tx,
+                limited(PAST_CAP).param("max_attempts", DEFAULT_MAX_ATTEMPTS),
+            )
+            .await
         }
         BuiltInInvariant::StreamBlockedForEver => scan_blocked_indefinitely(tx).await,
         BuiltInInvariant::InboxAboutToBeDeleted => {
@@ -230,7 +235,9 @@ async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltInInvariant) -> Resul
             let before = tx.now().saturating_sub(retention.saturating_sub(margin));
             scan(
                 tx,
-                limited(DELETION).bind(before).bind(retention.as_secs_f64()),
+                limited(DELETION)
+                    .param("received_before", before)
+                    .param("retention_seconds", retention.as_secs_f64()),
             )
             .await
         }
@@ -257,8 +264,8 @@ struct ParkedViolationRow {
 async fn scan_blocked_indefinitely(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let grouped_rows_block = tx.capabilities().grouped_rows_block();
     let find = statement(BLOCKED_FOR_EVER)
-        .bind(MAX_ROWS)
-        .bind(grouped_rows_block);
+        .param("limit", MAX_ROWS)
+        .param("grouped_rows_block", grouped_rows_block);
     let parked: Vec<ParkedViolationRow> = tx.fetch_all(ERROR_CONTEXT, find).await?;
     let row_count = parked.len();
     let violations = parked
@@ -297,7 +304,7 @@ async fn scan_recovered_but_lost(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
 
     let mut lost = ViolationScan::default();
     if capabilities.has_table("wh_perspective_cursors") {
-        lost = scan(tx, statement(RECOVERED_PROJECTION).bind(MAX_ROWS)).await?;
+        lost = scan(tx, statement(RECOVERED_PROJECTION).param("limit", MAX_ROWS)).await?;
     }
     if !has_associations {
         return Ok(lost);
@@ -311,14 +318,18 @@ async fn scan_recovered_but_lost(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
         return Ok(lost);
     }
 
-    let find = statement(RECOVERED_INBOX).bind(MAX_ROWS).bind(handled);
+    let find = statement(RECOVERED_INBOX)
+        .param("limit", MAX_ROWS)
+        .param("handled_types", handled);
     let missing: Vec<RecoveredViolationRow> = tx.fetch_all(ERROR_CONTEXT, find).await?;
     lost.row_count = lost.row_count.max(missing.len());
 
     let mut handled_ids = BTreeSet::<Uuid>::new();
     if has_receptors && let Some(since) = missing.iter().map(|row| row.recovered_at).min() {
         let ids: Vec<Uuid> = missing.iter().map(|row| row.message_id).collect();
-        let find = statement(RECEPTORS).bind(ids).bind(since);
+        let find = statement(RECEPTORS)
+            .param("messages", ids)
+            .param("since", since);
         handled_ids = tx.fetch_ids(ERROR_CONTEXT, find).await?;
     }
 

@@ -67,7 +67,11 @@ pub fn symptoms_query(
         CheckupExtent::Whole => (None, None),
         CheckupExtent::Stream(stream) => (Some(stream), None),
     };
-    let bind_extent = |query| statement(query).bind(stream).bind(limit);
+    let bind_extent = |query| {
+        statement(query)
+            .param("stream", stream)
+            .param("max_rows", limit)
+    };
 
     match topic {
         // The partition map is read with the circumstances, because it also explains single rows.
@@ -77,7 +81,9 @@ pub fn symptoms_query(
                 && can_check(&["wh_role_assignments", "wh_instance_evictions"]);
             is_available.then(|| statement(ROLES))
         }
-        HealthTopic::Schedules => can_check(&["wh_schedules"]).then(|| bind_extent(SCHEDULES)),
+        HealthTopic::Schedules => {
+            can_check(&["wh_schedules"]).then(|| statement(SCHEDULES).param("stream", stream))
+        }
         HealthTopic::EventBodies => {
             can_check(&["wh_event_body", "wh_event_store", "wh_perspective_events"])
                 .then(|| bind_extent(EVENT_BODIES))

@@ -1,16 +1,16 @@
 -- Counts the rewinds that have been pending for an hour (facts §1.5), and returns the oldest. No index finds them.
--- $1 stream (null: all)  $2 maximum number of cursors to read (null: all)
 WITH overdue AS (
     SELECT c.stream_id, c.perspective_name, least(c.rewind_first_flagged_at, c.rewind_flagged_at) AS since
     FROM (
         SELECT c.stream_id, c.perspective_name, c.status, c.rewind_first_flagged_at, c.rewind_flagged_at
         FROM wh_perspective_cursors AS c
-        WHERE $1::uuid IS NULL OR c.stream_id = $1
-        LIMIT $2::int
+        WHERE $stream::uuid IS NULL OR c.stream_id = $stream
+        LIMIT $max_rows::int
     ) AS c
     WHERE c.status & 32 = 32 AND least(c.rewind_first_flagged_at, c.rewind_flagged_at) < now() - interval '1 hour'
 )
-SELECT total.count, $2 IS NOT NULL AND EXISTS (SELECT FROM wh_perspective_cursors AS c OFFSET $2) AS partial,
+SELECT total.count, $max_rows IS NOT NULL
+    AND EXISTS (SELECT FROM wh_perspective_cursors AS c OFFSET $max_rows) AS partial,
        oldest.perspective_name::text AS name, oldest.since, oldest.stream_id, NULL::uuid AS message_id,
        NULL::int AS attempts
 FROM (SELECT count(*) FROM overdue) AS total

@@ -22,6 +22,8 @@ pub struct TableCounter {
 pub async fn fetch_counters(tx: &mut ReadTx<'_>) -> Result<Vec<TableCounter>> {
     let service = tx.capabilities().service.clone();
     let home = tx.capabilities().dead_letter_schema().to_owned();
-    let count = statement(COUNTERS).bind(service).bind(home);
+    let count = statement(COUNTERS)
+        .param("service", service)
+        .param("dead_letter_schema", home);
     tx.fetch_all("read the server's counters", count).await
 }

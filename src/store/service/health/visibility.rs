@@ -14,11 +14,11 @@ queries! {
     STANDBY = [include_str!("visibility/standby.sql")];
 
     // The policy on `items` is our own, and hides only other services.
-    // $1 service  $2 its dead letters are in public
     FILTERED_TABLES = ["
         SELECT n.nspname || '.' || c.relname AS name
         FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
-        WHERE (n.nspname IN ($1::text, 'whizbang_operator') OR $2::boolean AND n.nspname = 'public')
+        WHERE (n.nspname IN ($service::text, 'whizbang_operator')
+               OR $shares_public::boolean AND n.nspname = 'public')
           AND c.relrowsecurity AND row_security_active(c.oid)
           AND (n.nspname, c.relname) <> ('whizbang_operator', 'items')
         ORDER BY 1"];
@@ -55,8 +55,8 @@ pub async fn fetch_standby_lag(tx: &mut ReadTx<'_>) -> Result<Option<StandbyLag>
 /// Lists the tables in which row-level security applies to this role.
 pub async fn list_row_secured_tables(tx: &mut ReadTx<'_>) -> Result<Vec<String>> {
     let query = statement(FILTERED_TABLES)
-        .bind(tx.service())
-        .bind(tx.capabilities().dead_letters_in_public);
+        .param("service", tx.service())
+        .param("shares_public", tx.capabilities().dead_letters_in_public);
     let tables: Vec<(String,)> = tx.fetch_all("look for row-level security", query).await?;
     Ok(tables.into_iter().map(|(name,)| name).collect())
 }

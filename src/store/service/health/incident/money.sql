@@ -1,14 +1,15 @@
 -- Sums the amounts in the bodies of dead letters by currency: of all messages, and of those that were not recovered. A
 -- message counts once, with the amount of its last dead letter. Only what looks like the code of a currency leaves the
 -- database, so that a wrong path does not copy texts from the bodies.
--- $1 since  $2 until  $3 path of the amount, starting with payload or body  $4 path of the currency (null: none)
 WITH messages AS (
     SELECT DISTINCT ON (d.source_id)
-           CASE ($3::text[])[1] WHEN 'payload' THEN payload_of(m.body) ELSE m.body END #>> ($3::text[])[2:] AS amount,
-           CASE ($4::text[])[1] WHEN 'payload' THEN payload_of(m.body) ELSE m.body END #>> ($4::text[])[2:] AS currency,
+           CASE ($amount_path::text[])[1] WHEN 'payload' THEN payload_of(m.body)
+               ELSE m.body END #>> ($amount_path::text[])[2:] AS amount,
+           CASE ($currency_path::text[])[1] WHEN 'payload' THEN payload_of(m.body)
+               ELSE m.body END #>> ($currency_path::text[])[2:] AS currency,
            bool_and(was_recovered(d)) OVER (PARTITION BY d.source_id) AS recovered
     FROM wh_dead_letters AS d, LATERAL (SELECT d.envelope -> 'event_data' AS body) AS m
-    WHERE d.dead_lettered_at >= $1 AND d.dead_lettered_at < $2
+    WHERE d.dead_lettered_at >= $since AND d.dead_lettered_at < $until
     ORDER BY d.source_id, d.dead_lettered_at DESC, d.dead_letter_id DESC
 ), amounts AS MATERIALIZED (
     SELECT CASE WHEN length(m.amount) <= 40 AND m.amount ~ '^[-+]?[0-9]+([.][0-9]+)?$' THEN m.amount::numeric END AS amount,

@@ -1,10 +1,10 @@
 -- Finds schedule occurrences that are parked forever in the outbox. The caller checks their metadata for an
 -- at-most-once guarantee.
--- $1 limit  $2 rows that wait to be grouped block, too (facts §6.16)
 SELECT w.message_id::text AS key,
        jsonb_build_object('stream_id', w.stream_id, 'message_type', w.message_type, 'created_at', w.created_at) AS details,
        w.metadata
 FROM outbox_rows AS w
-WHERE w.processed_at IS NULL AND w.scheduled_for = 'infinity' AND w.stream_id IS NOT NULL AND (w.coalesce_group IS NULL OR $2)
+WHERE w.processed_at IS NULL AND w.scheduled_for = 'infinity' AND w.stream_id IS NOT NULL
+  AND (w.coalesce_group IS NULL OR $grouped_rows_block)
   AND w.metadata::text ILIKE '%scheduleid%'
-LIMIT $1
+LIMIT $limit

@@ -1,5 +1,4 @@
 -- Dead letters of the service that are in public as well, unless both are recovered (facts §0, migration 105).
--- $1 limit
 SELECT d.dead_letter_id::text AS key,
        jsonb_build_object(
            'message_id', d.source_id, 'message_type', d.message_type,
@@ -9,4 +8,4 @@ FROM wh_dead_letters AS d
 JOIN public.wh_dead_letters AS twin USING (dead_letter_id)
 WHERE d.recovered_at IS NULL OR twin.recovered_at IS NULL
 ORDER BY d.dead_letter_id
-LIMIT $1
+LIMIT $limit

@@ -1,6 +1,5 @@
 -- Finds work rows still parked after the end of our park. Their schedule and attempts show that nothing has touched them
 -- since.
--- $1 limit  $2 service
 SELECT DISTINCT ON (w.name, w.id)
        w.id::text AS key,
        jsonb_build_object(
@@ -10,9 +9,9 @@ SELECT DISTINCT ON (w.name, w.id)
 FROM whizbang_operator.operations AS o
 JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
 JOIN work AS w ON w.id = i.message_id AND w.name = i.source_table
-WHERE o.action = 'park' AND o.service = $2 AND i.result = 'done'
+WHERE o.action = 'park' AND o.service = $service AND i.result = 'done'
   AND w.processed_at IS NULL AND w.instance_id IS NULL AND w.scheduled_for < now() - interval '5 minutes'
   AND w.scheduled_for = (i.after ->> 'scheduled_for')::timestamptz
   AND w.attempts = (i.before ->> 'attempts')::int
 ORDER BY w.name, w.id, o.started_at DESC
-LIMIT $1
+LIMIT $limit

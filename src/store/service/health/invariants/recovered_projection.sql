@@ -1,6 +1,5 @@
 -- Finds recovered projection dead letters with no work row, no later dead letter and no cursor activity that could account
 -- for them. Those recovered in the last 5 minutes may still be in flight. The sink for collective events has no cursor.
--- $1 limit
 SELECT d.source_id::text AS key,
        jsonb_build_object(
            'dead_letter_id', d.dead_letter_id, 'stream_id', d.stream_id, 'perspective_name', d.perspective_name,
@@ -32,4 +31,4 @@ WHERE d.recovered_at < now() - interval '5 minutes' AND d.source_table = 'wh_per
         AND ((c.status & 32) <> 0
              OR c.processed_at >= d.recovered_at
                 AND (e.event_id IS NULL OR last.event_id IS NULL OR last.version >= e.version)))
-LIMIT $1
+LIMIT $limit

@@ -1,7 +1,6 @@
 -- Finds messages that the service could still run from more than one dead letter. Dead letters that are held
 -- indefinitely do not count: they run only through a replay, which warns about the others. Since October 2026 the
 -- service itself holds older dead letters that way (facts §1.9).
--- $1 limit
 SELECT d.source_id::text AS key,
        jsonb_build_object(
            'source_table', d.source_table, 'dead_letter_ids', jsonb_agg(d.dead_letter_id ORDER BY d.dead_letter_id)
@@ -10,4 +9,4 @@ FROM wh_dead_letters AS d
 WHERE d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AND d.operator_disposition NOT IN (2, 3)
 GROUP BY d.source_table, d.source_id
 HAVING count(*) > 1
-LIMIT $1
+LIMIT $limit
