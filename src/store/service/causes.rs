@@ -72,7 +72,7 @@ pub async fn find(
     let mut signatures = SignatureCache::default();
     tx.for_each_row(
         "find the causes",
-        query.bind(with_tenants),
+        query.param("by_tenant", with_tenants),
         |row: CauseRow| {
             let key = ErrorGroupKey(signatures.get(row.error.as_deref()));
             let cause = causes.entry(key).or_insert_with(|| row.new_cause(key));

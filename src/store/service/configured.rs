@@ -30,8 +30,7 @@ queries! {
                    FROM jsonb_each_text(to_jsonb(q))), '{}') AS columns
           FROM (SELECT NULL) AS q"];
 
-    // $1 `on` or `off`
-    SET_ROW_SECURITY = ["SELECT set_config('row_security', $1, true) AS setting"];
+    SET_ROW_SECURITY = ["SELECT set_config('row_security', $setting, true) AS setting"];
 }
 
 /// A row as text values by column name. Numbers keep all their digits, times are formatted as in
@@ -96,7 +95,7 @@ pub async fn for_each_row(
 /// from which a policy hides a payment must fail, and not say that there is none.
 async fn set_row_security(tx: &mut ReadTx<'_>, setting: &'static str) -> Result<()> {
     if tx.capabilities().filters_only_audit_log() {
-        let set = statement(SET_ROW_SECURITY).bind(setting);
+        let set = statement(SET_ROW_SECURITY).param("setting", setting);
         tx.batch("set row-level security", [set]).await?;
     }
     Ok(())

@@ -20,27 +20,25 @@ queries! {
     OUTBOX = [include_str!("partial_reads/outbox.sql")];
 
     // Finds the stream in which the first scheduled outbox rows end, by idx_outbox_scheduled_for.
-    // $1 rows before it
     SCHEDULED = ["
         SELECT w.stream_id
         FROM outbox_rows AS w
         WHERE w.scheduled_for > now() AND w.stream_id IS NOT NULL
         ORDER BY w.stream_id
-        OFFSET $1::int LIMIT 1"];
+        OFFSET $rows_to_skip::int LIMIT 1"];
 
     // Finds the first dead letter beyond the newest or oldest ones that pass the filter. Only one
     // branch runs. Nearly all random ids sort after today's UUIDv7 (facts §1.9). They are not
     // counted, so that they can't displace new ones.
-    // $23 dead letters before it  $24 the newest
     DEAD_LETTERS = [FILTERED_DEAD_LETTERS, "
         (SELECT d.dead_letter_id FROM passing AS d
-         WHERE $24 AND d.dead_letter_id <
+         WHERE $newest_first AND d.dead_letter_id <
                rpad(lpad(to_hex((extract(epoch FROM now() + '1 day') * 1000)::bigint), 12, '0'),
                     32, '0')::uuid
-         ORDER BY d.dead_letter_id DESC OFFSET $23::int LIMIT 1)
+         ORDER BY d.dead_letter_id DESC OFFSET $rows_to_skip::int LIMIT 1)
         UNION ALL
-        (SELECT d.dead_letter_id FROM passing AS d WHERE NOT $24
-         ORDER BY d.dead_letter_id OFFSET $23::int LIMIT 1)"],
+        (SELECT d.dead_letter_id FROM passing AS d WHERE NOT $newest_first
+         ORDER BY d.dead_letter_id OFFSET $rows_to_skip::int LIMIT 1)"],
         needs: ["wh_dead_letters"];
 }
 
@@ -114,18 +112,18 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: TablePart, end: TimeO
     let is_newest_first = end == TimeOrder::Newest;
     let query = match part {
         TablePart::Outbox => statement(OUTBOX)
-            .bind(bound)
-            .bind(is_newest_first)
-            .bind(None::<i32>),
+            .param("rows_to_skip", bound)
+            .param("newest_first", is_newest_first)
+            .param("only_if_failed_over", None::<i32>),
         TablePart::Failed => statement(OUTBOX)
-            .bind(bound)
-            .bind(is_newest_first)
-            .bind(costly_row_limit),
-        TablePart::Scheduled => statement(SCHEDULED).bind(costly_row_limit),
+            .param("rows_to_skip", bound)
+            .param("newest_first", is_newest_first)
+            .param("only_if_failed_over", costly_row_limit),
+        TablePart::Scheduled => statement(SCHEDULED).param("rows_to_skip", costly_row_limit),
         TablePart::DeadLetters => filters::bind_empty_filter(DEAD_LETTERS, tx)
             .with_scan_cutoff(None)
-            .bind(dead_letter_limit)
-            .bind(is_newest_first),
+            .param("rows_to_skip", dead_letter_limit)
+            .param("newest_first", is_newest_first),
     };
 
     // Prefetching keeps a failure from aborting the transaction.
@@ -211,8 +209,8 @@ async fn stop_after(
         &AdmittedRows::ANY,
         FilterContext::from_tx(tx),
     )
-    .bind(row_limit)
-    .bind(end == TimeOrder::Newest);
+    .param("rows_to_skip", row_limit)
+    .param("newest_first", end == TimeOrder::Newest);
     let mut edges: Vec<Uuid> = tx.fetch_ids(ERROR_CONTEXT, query).await?;
     let Some(edge) = edges.pop() else {
         return Ok(None);

@@ -10,8 +10,7 @@ use crate::store::postgres::statement::{Statement, statement_if};
 
 queries! {
     // Reads one of the service's settings.
-    // $1 key
-    VALUE = ["SELECT s.setting_value AS value FROM wh_settings AS s WHERE s.setting_key = $1"],
+    VALUE = ["SELECT s.setting_value AS value FROM wh_settings AS s WHERE s.setting_key = $key"],
         needs: ["wh_settings"];
 }
 
@@ -49,5 +48,5 @@ pub async fn fetch_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
 
 /// The query behind [`fetch_inbox_retention`], for prefetching.
 pub fn inbox_retention_query(tx: &ReadTx<'_>) -> Statement {
-    statement_if(tx.capabilities().has_table("wh_settings"), VALUE).bind(INBOX_RETENTION)
+    statement_if(tx.capabilities().has_table("wh_settings"), VALUE).param("key", INBOX_RETENTION)
 }

@@ -1,7 +1,6 @@
 -- Counts the filtered dead letters by error and message type.
--- $23 count by tenant as well, which has to read the envelopes
 SELECT error_start(d.error_text) AS error, coalesce(d.perspective_name, d.message_type) AS message_type,
-       CASE WHEN $23 THEN left(d.scope ->> 't', 200) END AS tenant,
+       CASE WHEN $by_tenant THEN left(d.scope ->> 't', 200) END AS tenant,
        count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
 FROM scoped AS d
 GROUP BY 1, 2, 3

@@ -21,24 +21,22 @@ use crate::store::service::dead_letters::replay_facts::FORMER_DEATHS;
 queries! {
     // Reads the dead letters of some messages. The source tables are listed because the index
     // starts with that column.
-    // $1 messages
     PAST_FAILURES = ["
         SELECT d.source_table, d.source_id AS message_id, d.dead_letter_id,
                error_start(d.error_text) AS error_text,
                d.attempts_when_dlq AS attempts
         FROM wh_dead_letters AS d
-        WHERE d.source_id = ANY ($1)
+        WHERE d.source_id = ANY ($messages)
           AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')"],
         needs: ["wh_dead_letters"];
 
     // Finds which of these dead letters belong to a schedule. The caller checks their metadata for
     // an at-most-once guarantee.
-    // $1 ids
     SCHEDULES = ["
         SELECT d.dead_letter_id AS id,
                jsonb_build_array(d.metadata, d.envelope -> 'metadata') AS metadata
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1)
+        WHERE d.dead_letter_id = ANY ($ids)
           AND (may_be_occurrence(d.metadata) OR may_be_occurrence(d.envelope -> 'metadata'))"],
         needs: ["wh_dead_letters"];
 }
@@ -113,7 +111,7 @@ pub async fn fetch_past_failures(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Resu
     }
 
     let error_context = "check for earlier dead letters";
-    let existing = statement(PAST_FAILURES).bind(messages);
+    let existing = statement(PAST_FAILURES).param("messages", messages);
     let deleted = if tx.capabilities().operations_readable {
         statement(FORMER_DEATHS)
             .param("messages", messages)
@@ -217,7 +215,7 @@ pub async fn mark_at_most_once(
         return Ok(());
     }
 
-    let query = statement(SCHEDULES).bind(ids);
+    let query = statement(SCHEDULES).param("ids", ids);
     let occurrences: Vec<OccurrenceRow> = tx
         .fetch_all("check for messages that must run only once", query)
         .await?;

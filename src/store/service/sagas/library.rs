@@ -106,7 +106,7 @@ pub struct OwningSaga {
 
 /// The query behind [`list_read_models`], for prefetching.
 pub fn read_models_query(tx: &ReadTx<'_>) -> Statement {
-    statement(TABLES).bind(tx.service())
+    statement(TABLES).param("service", tx.service())
 }
 
 pub async fn list_read_models(tx: &mut ReadTx<'_>) -> Result<Vec<ReadModel>> {
@@ -282,8 +282,8 @@ impl SagaTables {
     ) -> Result<Vec<LibrarySagaItem>> {
         let query = self
             .build_statement(tx, ITEMS)
-            .bind(saga_id.to_owned())
-            .bind(limit);
+            .param("saga_id", saga_id.to_owned())
+            .param("max_per_state", limit);
         tx.fetch_all("read the saga's items", query).await
     }
 
@@ -298,9 +298,9 @@ impl SagaTables {
     ) -> Result<Vec<Uuid>> {
         let find = self
             .build_statement(tx, STREAMS)
-            .bind(saga_id.to_owned())
-            .bind(limit)
-            .bind(only_in_trouble);
+            .param("saga_id", saga_id.to_owned())
+            .param("limit", limit)
+            .param("only_in_trouble", only_in_trouble);
         tx.fetch_ids("find messages for the saga's items", find)
             .await
     }
@@ -311,7 +311,7 @@ impl SagaTables {
         tx: &mut ReadTx<'_>,
         streams: Vec<Uuid>,
     ) -> Result<Vec<OwningSaga>> {
-        let query = self.build_statement(tx, OWNERS).bind(streams);
+        let query = self.build_statement(tx, OWNERS).param("streams", streams);
         tx.fetch_all("find the messages' sagas", query).await
     }
 }

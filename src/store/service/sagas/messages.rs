@@ -15,26 +15,24 @@ use crate::store::service::streams::{self, StreamTimelineEntry};
 
 queries! {
     // The newest events of streams.
-    // $1 streams  $2 limit
     EVENTS = ["
         SELECT e.event_id, e.stream_id, e.event_type::text AS event_type,
                e.version::bigint AS version, e.created_at
           FROM wh_event_store AS e
-         WHERE e.stream_id = ANY ($1)
+         WHERE e.stream_id = ANY ($streams)
          ORDER BY e.created_at DESC, e.event_id DESC
-         LIMIT $2"];
+         LIMIT $limit"];
 
     // The newest events of these streams that have a given value at a path.
-    // $1 streams  $2 limit  $3 path, starting with payload or metadata  $4 value
     EVENTS_WITH = ["
         SELECT e.event_id, e.stream_id, e.event_type::text AS event_type,
                e.version::bigint AS version, e.created_at
           FROM events AS e
-         WHERE e.stream_id = ANY ($1)
-           AND CASE ($3::text[])[1] WHEN 'payload' THEN e.event_data ELSE e.metadata END
-               #>> ($3::text[])[2:] = $4
+         WHERE e.stream_id = ANY ($streams)
+           AND CASE ($path::text[])[1] WHEN 'payload' THEN e.event_data ELSE e.metadata END
+               #>> ($path::text[])[2:] = $value
          ORDER BY e.created_at DESC, e.event_id DESC
-         LIMIT $2"];
+         LIMIT $limit"];
 }
 
 /// The maximum number of messages, and of events, shown per saga.
@@ -207,13 +205,13 @@ async fn find_item_streams(
 
 fn events_query(streams: Vec<Uuid>, messages: &SagaMessageMatch, saga: &Saga) -> Statement {
     match messages {
-        SagaMessageMatch::Stream | SagaMessageMatch::Items => {
-            statement(EVENTS).bind(streams).bind(MAX_ROWS + 1)
-        }
+        SagaMessageMatch::Stream | SagaMessageMatch::Items => statement(EVENTS)
+            .param("streams", streams)
+            .param("limit", MAX_ROWS + 1),
         SagaMessageMatch::Path(path) => statement(EVENTS_WITH)
-            .bind(streams)
-            .bind(MAX_ROWS + 1)
-            .bind(path.clone())
-            .bind(saga.saga_id.clone()),
+            .param("streams", streams)
+            .param("limit", MAX_ROWS + 1)
+            .param("path", path.clone())
+            .param("value", saga.saga_id.clone()),
     }
 }

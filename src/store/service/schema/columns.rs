@@ -296,5 +296,7 @@ pub(in crate::store) async fn fetch_image_columns(
 
 /// The query behind [`fetch_image_columns`], for prefetching.
 pub(in crate::store) fn image_columns_query(operation: Uuid, ordinals: &[i32]) -> Statement {
-    statement(IMAGE_COLUMNS).bind(operation).bind(ordinals)
+    statement(IMAGE_COLUMNS)
+        .param("operation", operation)
+        .param("ordinals", ordinals)
 }

@@ -40,7 +40,9 @@ impl CommonStacks {
             return Ok(Self::default());
         };
 
-        let query = statement(SAMPLE).bind(SAMPLE_ROWS).bind(table_rows);
+        let query = statement(SAMPLE)
+            .param("sample_rows", SAMPLE_ROWS)
+            .param("table_rows", table_rows);
         let rows: Vec<StackRow> = tx.fetch_all("read the errors", query).await?;
 
         let split = |stack: &str| stack.split(PLACEHOLDER).map(str::to_owned).collect();

@@ -164,8 +164,8 @@ pub(in crate::store) async fn judge_dead_letters(
     let stacks = CommonStacks::fetch(tx).await?;
     let context = FilterContext::from_tx(tx);
     let query = filters::bind_dead_letter_filter(DEAD_LETTERS, filter, &AdmittedRows::ANY, context)
-        .bind(stacks.hashes())
-        .bind(options.needs_verdicts());
+        .param("common_stacks", stacks.hashes())
+        .param("needs_verdicts", options.needs_verdicts());
 
     let mut tally = VerdictTally::new(&options, tx.now());
     tx.for_each_row("read the errors", query, |mut letter: DeadLetterFailure| {

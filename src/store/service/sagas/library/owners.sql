@@ -1,10 +1,9 @@
 -- The sagas that streams belong to, directly or through an item. It uses only primary keys.
--- $1 streams
 SELECT owned.stream_id, s.id::text AS saga_id, coalesce(s.name, '') AS name, s.state
 FROM (
-    SELECT stream_id, stream_id AS saga_id FROM unnest($1::uuid[]) AS stream_id
+    SELECT stream_id, stream_id AS saga_id FROM unnest($streams::uuid[]) AS stream_id
     UNION ALL
     SELECT i.id, substring(i.saga_id FROM '^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$')::uuid FROM item AS i
-    WHERE i.has_stream AND i.id = ANY ($1)
+    WHERE i.has_stream AND i.id = ANY ($streams)
 ) AS owned
 JOIN saga AS s ON s.id = owned.saga_id

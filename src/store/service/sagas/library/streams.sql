@@ -1,6 +1,5 @@
 -- The streams of a saga's items that have unprocessed messages or unrecovered dead letters. Those with dead letters
 -- come first.
--- $1 saga  $2 limit  $3 only streams with a message that has failed or is parked
 SELECT w.stream_id AS id
 FROM (
     SELECT d.stream_id, 0 AS rank FROM any_dead_letters AS d WHERE d.recovered_at IS NULL AND d.recovery_status <> 3 AND NOT is_replaced(d)
@@ -9,9 +8,10 @@ FROM (
     FROM (SELECT stream_id, status, scheduled_for, processed_at FROM outbox_rows AS t
           UNION ALL SELECT stream_id, status, scheduled_for, processed_at FROM inbox_rows AS t
           UNION ALL SELECT stream_id, status, scheduled_for, processed_at FROM perspective_rows AS t) AS w
-    WHERE w.processed_at IS NULL AND (NOT $3 OR (w.status & 32768) = 32768 OR w.scheduled_for = 'infinity')
+    WHERE w.processed_at IS NULL
+      AND (NOT $only_in_trouble OR (w.status & 32768) = 32768 OR w.scheduled_for = 'infinity')
 ) AS w
-WHERE w.stream_id IN (SELECT i.id FROM item AS i WHERE i.has_stream AND i.saga_id = $1)
+WHERE w.stream_id IN (SELECT i.id FROM item AS i WHERE i.has_stream AND i.saga_id = $saga_id)
 GROUP BY w.stream_id
 ORDER BY min(w.rank), w.stream_id
-LIMIT $2
+LIMIT $limit

@@ -1,10 +1,10 @@
 -- Lists the privileges that configured SQL needs, in the columns of needed.sql. It finds the objects by their names in
 -- the text, because a role that lacks the privileges can't have the server analyze the statements.
--- $1 schema of the service  $2 verbs  $3 their SQL
 WITH RECURSIVE object AS (
     SELECT o.*, n.nspname::text AS schema,
            -- The service's schema is on the search path, so its objects need no qualifier.
-           '("?' || regexp_replace(n.nspname, '\W', '.', 'g') || '"?\.)' || CASE WHEN n.nspname = $1 THEN '?' ELSE '' END
+           '("?' || regexp_replace(n.nspname, '\W', '.', 'g') || '"?\.)' || CASE WHEN n.nspname = $service THEN '?'
+               ELSE '' END
                || '"?' || regexp_replace(o.name, '\W', '.', 'g') || '\M"?' AS pattern
     FROM (
         SELECT c.oid, c.relnamespace AS namespace, c.relname::text AS name, NULL AS source,
@@ -17,7 +17,8 @@ WITH RECURSIVE object AS (
     JOIN pg_namespace AS n ON n.oid = o.namespace
     WHERE n.nspname NOT LIKE 'pg\_%' AND n.nspname <> 'information_schema'
 ), code AS (
-    SELECT given.verb, NULL::oid AS function, given.source COLLATE "C" FROM unnest($2::text[], $3::text[]) AS given (verb, source)
+    SELECT given.verb, NULL::oid AS function, given.source COLLATE "C"
+    FROM unnest($verbs::text[], $statements::text[]) AS given (verb, source)
     UNION
     -- A function runs with the caller's rights.
     SELECT code.verb, f.oid, f.source COLLATE "C"

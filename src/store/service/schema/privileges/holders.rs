@@ -60,7 +60,7 @@ pub struct WriteAccess {
 
 /// Lists the login roles that have each ability, by name. This needs no privileges.
 pub async fn list_holders(tx: &mut ReadTx<'_>, service: &str) -> Result<Vec<AbilityHolder>> {
-    let holders = statement(LOGIN_ROLES).bind(service.to_owned());
+    let holders = statement(LOGIN_ROLES).param("service", service.to_owned());
     tx.fetch_all("list the roles and their privileges", holders)
         .await
 }
@@ -68,7 +68,7 @@ pub async fn list_holders(tx: &mut ReadTx<'_>, service: &str) -> Result<Vec<Abil
 /// Lists the ways in which the session's role can write to the service's tables, the most powerful
 /// first.
 pub async fn list_own_write_access(tx: &mut ReadTx<'_>) -> Result<Vec<WriteAccess>> {
-    let access = statement(OWN_WRITES).bind(tx.capabilities().service.clone());
+    let access = statement(OWN_WRITES).param("service", tx.capabilities().service.clone());
     tx.fetch_all("read the write privileges", access).await
 }
 
@@ -84,7 +84,7 @@ pub async fn list_event_store_updaters(
     tx: &mut ReadTx<'_>,
     service: &str,
 ) -> Result<Vec<EventStoreUpdater>> {
-    let updaters = statement(EVENT_STORE_UPDATERS).bind(service.to_owned());
+    let updaters = statement(EVENT_STORE_UPDATERS).param("service", service.to_owned());
     tx.fetch_all("look for grants on the event store", updaters)
         .await
 }

@@ -469,12 +469,12 @@ pub async fn fetch_required(
 
     let required = RequiredPrivileges::for_schema(tx.capabilities());
     let needed = statement(NEEDED)
-        .bind(service.clone())
-        .bind(tx.capabilities().dead_letters_in_public)
-        .bind(required.column(|row| row.verb))
-        .bind(required.column(|row| row.kind))
-        .bind(required.column(|row| row.name))
-        .bind(required.column(|row| row.privilege));
+        .param("service", service.clone())
+        .param("shares_public", tx.capabilities().dead_letters_in_public)
+        .param("verbs", required.column(|row| row.verb))
+        .param("kinds", required.column(|row| row.kind))
+        .param("names", required.column(|row| row.name))
+        .param("privileges", required.column(|row| row.privilege));
     let mut privileges: Vec<Privilege> = tx.fetch_all(error_context, needed).await?;
     privileges.extend(models);
 
@@ -483,7 +483,10 @@ pub async fn fetch_required(
             .iter()
             .map(|&(verb, sql)| (verb.to_owned(), sql.to_owned()))
             .unzip();
-        let needed = statement(CONFIGURED).bind(service).bind(verbs).bind(sql);
+        let needed = statement(CONFIGURED)
+            .param("service", service)
+            .param("verbs", verbs)
+            .param("statements", sql);
         privileges.extend(tx.fetch_all::<Privilege>(error_context, needed).await?);
     }
 

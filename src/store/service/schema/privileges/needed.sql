@@ -1,14 +1,13 @@
 -- Lists the privileges that each verb needs and whether the session's role has them, using only the catalog. Missing
 -- objects, such as tables of another era, are omitted. The service's functions run with the caller's rights and change
 -- with every release, so we read their source to see what they touch.
--- $1 schema of the service  $2 whether it shares the tables of public (era B)
--- $3 verbs  $4 kinds (table, function)  $5 names  $6 privileges: one entry each
 WITH RECURSIVE need AS (
-    SELECT * FROM unnest($3::text[], $4::text[], $5::text[], $6::text[]) AS n (verb, kind, name, privilege)
+    SELECT * FROM unnest($verbs::text[], $kinds::text[], $names::text[], $privileges::text[])
+        AS n (verb, kind, name, privilege)
 ), home AS (
-    SELECT n.oid, n.nspname, n.nspname = $1 AS own
+    SELECT n.oid, n.nspname, n.nspname = $service AS own
     FROM pg_namespace AS n
-    WHERE n.nspname IN ($1, 'whizbang_operator') OR (n.nspname = 'public' AND $2)
+    WHERE n.nspname IN ($service, 'whizbang_operator') OR (n.nspname = 'public' AND $shares_public)
 ), relation AS (
     SELECT DISTINCT ON (home.nspname = 'whizbang_operator', c.relname)
            c.oid, c.relname::text AS name, home.nspname::text AS schema, home.nspname = 'whizbang_operator' AS ours,
@@ -25,8 +24,9 @@ WITH RECURSIVE need AS (
            CASE WHEN p.prosecdef THEN '' ELSE p.prosrc END AS source
     FROM home
     JOIN pg_proc AS p ON p.pronamespace = home.oid
-    WHERE home.nspname <> 'public' OR $1 = 'public'
-       OR NOT EXISTS (SELECT FROM pg_proc AS q WHERE q.proname = p.proname AND q.pronamespace = to_regnamespace(quote_ident($1)))
+    WHERE home.nspname <> 'public' OR $service = 'public'
+       OR NOT EXISTS (SELECT FROM pg_proc AS q
+                      WHERE q.proname = p.proname AND q.pronamespace = to_regnamespace(quote_ident($service)))
 ), root AS (
     SELECT need.verb, f.oid
     FROM need JOIN routine AS f ON need.kind = 'function' AND f.name = need.name

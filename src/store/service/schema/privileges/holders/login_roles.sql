@@ -11,7 +11,7 @@ WHERE CASE
     -- A request is accepted only from a role that can read the service's tables.
     WHEN s.ability = 'request' THEN (
         SELECT has_table_privilege(h.grantee, o.oid, 'SELECT') OR has_table_privilege(h.member, o.oid, 'SELECT')
-        FROM relation AS o WHERE o.schema = $1 AND o.name = 'wh_outbox'
+        FROM relation AS o WHERE o.schema = $service AND o.name = 'wh_outbox'
     )
     ELSE true
 END

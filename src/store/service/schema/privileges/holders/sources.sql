@@ -1,18 +1,17 @@
 -- Finds who can write to a service's tables, approve, request and act as a runner, using only the catalog. It starts
 -- from the few roles that the objects name and descends to their members, which stays cheap with thousands of roles.
--- $1 schema of the service
 WITH RECURSIVE relation AS (
     SELECT c.oid, c.relname::text AS name, c.relowner, c.relacl, n.nspname::text AS schema, n.nspowner
     FROM pg_class AS c
     JOIN pg_namespace AS n ON n.oid = c.relnamespace
-    WHERE c.relkind IN ('r', 'p', 'v') AND n.nspname IN ($1, 'public', 'whizbang_operator')
+    WHERE c.relkind IN ('r', 'p', 'v') AND n.nspname IN ($service, 'public', 'whizbang_operator')
 ), guarded AS (
     SELECT 'write' AS ability, r.*, '{INSERT,UPDATE,DELETE,TRUNCATE}'::text[] AS privileges
     FROM relation AS r
-    WHERE r.schema = $1 AND starts_with(r.name, 'wh_')
+    WHERE r.schema = $service AND starts_with(r.name, 'wh_')
        -- In era B, the services share the dead letters in public.
        OR r.schema = 'public' AND r.name = 'wh_dead_letters'
-          AND NOT EXISTS (SELECT FROM relation AS own WHERE own.schema = $1 AND own.name = r.name)
+          AND NOT EXISTS (SELECT FROM relation AS own WHERE own.schema = $service AND own.name = r.name)
     UNION ALL
     SELECT 'run', r.*, '{INSERT}'::text[]
     FROM relation AS r
