@@ -329,15 +329,15 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Va
         (
             sql("CLAIM"),
             values![
-                "1" => operation, "2" => 10_000, "3" => 500,
-                "4" => i32::MAX,
+                "operation" => operation, "from_ordinal" => 10_000, "ordinal_count" => 500,
+                "below_ordinal" => i32::MAX,
             ],
         ),
         (
             sql("REMOVE_MEMBERS"),
             values![
-                "1" => operation, "2" => array(&ordinals),
-                "3" => 10_000, "4" => 10_499,
+                "operation" => operation, "ordinals" => array(&ordinals),
+                "first_ordinal" => 10_000, "last_ordinal" => 10_499,
             ],
         ),
         (

@@ -205,7 +205,7 @@ impl Store {
         let decide = async |tx: &mut AuditedTx<'_>| {
             tx.fetch_xid().await?;
             if decision == ApprovalDecision::Rejected {
-                let stop = statement(STOP).bind(tx.operation_id());
+                let stop = statement(STOP).param("operation", tx.operation_id());
                 tx.execute("wait for chunks in progress", stop).await?;
             }
 

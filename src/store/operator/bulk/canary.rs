@@ -18,60 +18,57 @@ queries! {
     CANARY_CANDIDATES = [include_str!("canary/canary_candidates.sql")], needs: ["wh_dead_letters"];
 
     // Like `CANARY_CANDIDATES`, for members that aren't stored.
-    // $1 ordinals  $2 ids
     LISTED_CANDIDATES = ["
         SELECT m.ordinal, error_start(d.error_text) AS text
-        FROM unnest($1::int[], $2::uuid[]) AS m (ordinal, id)
+        FROM unnest($ordinals::int[], $ids::uuid[]) AS m (ordinal, id)
         LEFT JOIN wh_dead_letters AS d ON d.dead_letter_id = m.id
         ORDER BY m.ordinal"],
         needs: ["wh_dead_letters"];
 
     // Moves members to the front by giving them negative ordinals, below any that were moved there
     // earlier.
-    // $1 operation  $2 ordinals
     MOVE_TO_FRONT = ["
         UPDATE whizbang_operator.members AS m
-        SET ordinal = chosen.place - cardinality($2::int[]) - 1
+        SET ordinal = chosen.place - cardinality($ordinals::int[]) - 1
             + (SELECT least(min(i.ordinal), 0)
-               FROM whizbang_operator.items AS i WHERE i.operation_id = $1)
-        FROM unnest($2::int[]) WITH ORDINALITY AS chosen (ordinal, place)
-        WHERE m.operation_id = $1 AND m.ordinal = chosen.ordinal"];
+               FROM whizbang_operator.items AS i WHERE i.operation_id = $operation)
+        FROM unnest($ordinals::int[]) WITH ORDINALITY AS chosen (ordinal, place)
+        WHERE m.operation_id = $operation AND m.ordinal = chosen.ordinal"];
 
     // The progress of a canary: its remaining members, its done items, whether later members were
     // started, and the lowest item ordinal, below which a further canary goes.
-    // $1 operation  $2 the canary is below this ordinal
     CANARY_PROGRESS = ["
         SELECT (SELECT count(*) FROM whizbang_operator.members AS m
-                WHERE m.operation_id = $1 AND m.ordinal < $2) AS left_to_do,
+                WHERE m.operation_id = $operation AND m.ordinal < $below_ordinal) AS left_to_do,
                (SELECT count(*) FROM whizbang_operator.items AS i
-                WHERE i.operation_id = $1 AND i.ordinal < $2 AND i.result = 'done') AS done,
+                WHERE i.operation_id = $operation AND i.ordinal < $below_ordinal
+                  AND i.result = 'done') AS done,
                EXISTS (SELECT FROM whizbang_operator.items AS i
-                       WHERE i.operation_id = $1 AND i.ordinal >= 0) AS passed,
+                       WHERE i.operation_id = $operation AND i.ordinal >= 0) AS passed,
                (SELECT least(min(i.ordinal), 0) FROM whizbang_operator.items AS i
-                WHERE i.operation_id = $1) AS first"];
+                WHERE i.operation_id = $operation) AS first"];
 
     // The largest number of due rows in any one work table, capped at a limit.
-    // $1 limit
     COUNT_BACKLOG = ["
         SELECT greatest(
             (SELECT count(*) FROM (SELECT FROM outbox_rows AS w
                 WHERE w.processed_at IS NULL
                   AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
-                LIMIT $1) AS waiting),
+                LIMIT $limit) AS waiting),
             (SELECT count(*) FROM (SELECT FROM inbox_states AS w
                 WHERE w.processed_at IS NULL
                   AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
-                LIMIT $1) AS waiting),
+                LIMIT $limit) AS waiting),
             (SELECT count(*) FROM (SELECT FROM perspective_rows AS w
                 WHERE w.processed_at IS NULL
                   AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
-                LIMIT $1) AS waiting)
+                LIMIT $limit) AS waiting)
         ) AS waiting"];
 
     // Records how many members a plan judged, and how many of those were ready.
-    // $1 operation  $2 judged  $3 ready
     SAVE_JUDGED_COUNTS = ["
-        UPDATE whizbang_operator.operations SET judged = $2, ready = $3 WHERE operation_id = $1"];
+        UPDATE whizbang_operator.operations SET judged = $judged, ready = $ready
+        WHERE operation_id = $operation"];
 }
 
 #[derive(FromRow)]
@@ -94,13 +91,13 @@ pub struct CanaryProgress {
 
 /// Moves the members of a canary to the front, and returns how many it moved.
 pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> {
-    let candidates = statement(CANARY_CANDIDATES).bind(tx.operation_id());
+    let candidates = statement(CANARY_CANDIDATES).param("operation", tx.operation_id());
     let chosen = pick_canary(tx, candidates, count).await?;
 
     let moved_count = chosen.len();
     let to_front = statement(MOVE_TO_FRONT)
-        .bind(tx.operation_id())
-        .bind(chosen);
+        .param("operation", tx.operation_id())
+        .param("ordinals", chosen);
     tx.execute("move the canary to the front", to_front).await?;
     Ok(moved_count)
 }
@@ -113,8 +110,8 @@ pub async fn predict_canary(
 ) -> Result<Vec<i32>> {
     let heads = members.stream_heads.clone();
     let candidates = statement(LISTED_CANDIDATES)
-        .bind(heads.ordinals)
-        .bind(heads.ids);
+        .param("ordinals", heads.ordinals)
+        .param("ids", heads.ids);
     pick_canary(tx, candidates, count).await
 }
 
@@ -155,7 +152,9 @@ pub async fn fetch_canary_progress(
     operation: Uuid,
     below: i32,
 ) -> Result<CanaryProgress> {
-    let query = statement(CANARY_PROGRESS).bind(operation).bind(below);
+    let query = statement(CANARY_PROGRESS)
+        .param("operation", operation)
+        .param("below_ordinal", below);
     tx.fetch_one("read the canary", query).await
 }
 
@@ -175,7 +174,7 @@ struct WaitingCount {
 
 /// Counts the due rows in the work table that has the most, up to `limit`.
 pub async fn count_backlog(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
-    let query = statement(COUNT_BACKLOG).bind(limit);
+    let query = statement(COUNT_BACKLOG).param("limit", limit);
     let row: WaitingCount = tx.fetch_one("count the waiting items", query).await?;
     Ok(row.waiting)
 }
@@ -183,9 +182,9 @@ pub async fn count_backlog(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
 /// Records how many members the plan judged, and how many of those were ready.
 pub async fn save_judged_counts(tx: &mut AuditedTx<'_>, judged: i64, ready: i64) -> Result<()> {
     let update = statement(SAVE_JUDGED_COUNTS)
-        .bind(tx.operation_id())
-        .bind(judged)
-        .bind(ready);
+        .param("operation", tx.operation_id())
+        .param("judged", judged)
+        .param("ready", ready);
     tx.execute("save the plan's item counts", update)
         .await
         .map(drop)

@@ -15,14 +15,13 @@ use crate::store::postgres::statement::statement;
 
 queries! {
     // Ends an operation and marks its remaining members as cancelled.
-    // $1 operation
     CANCEL = ["
-        SELECT whizbang_operator.leave_undone($1, 'cancelled',
+        SELECT whizbang_operator.leave_undone($operation, 'cancelled',
             'the operation was cancelled before it came to this')"];
 
     // Does the same with its owner's privileges, and writes the audit record.
-    // $1 operation  $2 who cancels it, and why
-    CANCEL_AS_REQUESTER = ["SELECT whizbang_operator.cancel_operation($1, $2) AS sequence"];
+    CANCEL_AS_REQUESTER = ["
+        SELECT whizbang_operator.cancel_operation($operation, $attribution) AS sequence"];
 }
 
 impl Store {
@@ -59,12 +58,12 @@ async fn cancel_directly(
     spec: &OperationSpec,
     attribution: &Attribution,
 ) -> Result<()> {
-    let stop = statement(STOP).bind(tx.operation_id());
+    let stop = statement(STOP).param("operation", tx.operation_id());
     tx.execute("wait for chunks in progress", stop).await?;
     lock_operation(tx).await?;
     require_no_effect(tx, spec).await?;
 
-    let cancel = statement(CANCEL).bind(tx.operation_id());
+    let cancel = statement(CANCEL).param("operation", tx.operation_id());
     tx.execute("cancel the remaining items", cancel).await?;
     append_audit(tx, attribution).await
 }
@@ -72,8 +71,8 @@ async fn cancel_directly(
 async fn cancel_as_requester(tx: &mut AuditedTx<'_>, attribution: &Attribution) -> Result<()> {
     tx.fetch_xid().await?;
     let cancel = statement(CANCEL_AS_REQUESTER)
-        .bind(tx.operation_id())
-        .bind(Json(attribution.record.clone()));
+        .param("operation", tx.operation_id())
+        .param("attribution", Json(attribution.record.clone()));
     tx.execute("cancel the operation", cancel).await.map(drop)
 }
 

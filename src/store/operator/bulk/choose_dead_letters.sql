@@ -1,7 +1,6 @@
 -- Selects the matching dead letters, by stream in message order. Projection items go in event order, because
 -- their own ids have no meaningful order.
--- $26 operation
-SELECT $26::uuid AS operation_id,
+SELECT $operation::uuid AS operation_id,
        row_number() OVER (
            ORDER BY d.sent_stream_id, d.event_id COLLATE "C", d.source_id, d.dead_lettered_at, d.dead_letter_id
        )::int - 1 AS ordinal,

@@ -1,6 +1,5 @@
 -- Like choose_dead_letters.sql, for dead letters that the service's generation sweep would take.
--- $23 operation  $24 generation  $25 statuses that the sweep leaves alone
-SELECT $23::uuid AS operation_id,
+SELECT $operation::uuid AS operation_id,
        row_number() OVER (
            ORDER BY d.stream_id,
                CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' END COLLATE "C",
@@ -9,6 +8,6 @@ SELECT $23::uuid AS operation_id,
        d.dead_letter_id AS id, d.source_table, d.source_id AS message_id, d.stream_id
 FROM passing AS d
 WHERE d.recovered_at IS NULL
-  AND d.recovery_status <> ALL ($25::int[])
+  AND d.recovery_status <> ALL ($skipped_statuses::int[])
   AND d.operator_disposition <> 2
-  AND $24 <> ALL (d.retried_on_generations)
+  AND $generation <> ALL (d.retried_on_generations)

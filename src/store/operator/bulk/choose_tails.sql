@@ -1,15 +1,15 @@
 -- Selects work rows and their followers. They are in reverse order, because followers stay blocked while the
 -- head exists. In the inbox, only events that are not stored yet wait for each other.
--- $1 operation  $2 the heads  $3 work tables (null: all)
 WITH outbox AS MATERIALIZED (
     SELECT w.message_id, w.stream_id, w.created_at FROM outbox_rows AS w
-    WHERE w.message_id = ANY ($2) AND w.processed_at IS NULL AND ($3::text[] IS NULL OR 'wh_outbox' = ANY ($3))
+    WHERE w.message_id = ANY ($heads) AND w.processed_at IS NULL
+      AND ($tables::text[] IS NULL OR 'wh_outbox' = ANY ($tables))
 ), perspective AS MATERIALIZED (
     SELECT w.event_work_id, w.stream_id, w.perspective_name, w.event_id FROM perspective_rows AS w
-    WHERE w.event_work_id = ANY ($2) AND w.processed_at IS NULL
-      AND ($3::text[] IS NULL OR 'wh_perspective_events' = ANY ($3))
+    WHERE w.event_work_id = ANY ($heads) AND w.processed_at IS NULL
+      AND ($tables::text[] IS NULL OR 'wh_perspective_events' = ANY ($tables))
 )
-SELECT $1::uuid AS operation_id,
+SELECT $operation::uuid AS operation_id,
        row_number() OVER (ORDER BY t.source_table, t.stream_id, t.lane, t.at DESC, t.tie DESC)::int - 1 AS ordinal,
        t.id, t.source_table, t.id AS message_id, t.stream_id
 FROM (
@@ -32,11 +32,11 @@ FROM (
     UNION
     SELECT 'wh_inbox', w.stream_id, '', w.received_at, w.message_id, w.message_id
     FROM inbox_rows AS w
-    WHERE w.message_id = ANY ($2) AND ($3::text[] IS NULL OR 'wh_inbox' = ANY ($3))
+    WHERE w.message_id = ANY ($heads) AND ($tables::text[] IS NULL OR 'wh_inbox' = ANY ($tables))
     UNION
     SELECT 'wh_inbox', w.stream_id, '', w.received_at, w.message_id, w.message_id
     FROM inbox_states AS h
     JOIN inbox_states AS w ON w.stream_id = h.stream_id AND (w.received_at, w.message_id) > (h.received_at, h.message_id)
-    WHERE h.message_id = ANY ($2) AND ($3::text[] IS NULL OR 'wh_inbox' = ANY ($3))
+    WHERE h.message_id = ANY ($heads) AND ($tables::text[] IS NULL OR 'wh_inbox' = ANY ($tables))
       AND h.processed_at IS NULL AND h.is_unstored AND w.processed_at IS NULL AND w.is_unstored
 ) AS t

@@ -7,18 +7,18 @@
 --
 -- This uses a range instead of LIMIT. The planner does not know how many members remain, and with LIMIT it would sort
 -- them all.
--- $1 operation  $2 from this ordinal on  $3 how many ordinals  $4 only below this ordinal
 WITH first AS MATERIALIZED (
     SELECT m.ordinal
     FROM whizbang_operator.members AS m
-    WHERE m.operation_id = $1 AND m.ordinal >= $2 AND m.ordinal < $4
+    WHERE m.operation_id = $operation AND m.ordinal >= $from_ordinal AND m.ordinal < $below_ordinal
     ORDER BY m.ordinal
     LIMIT 1
 ), claimed AS MATERIALIZED (
     SELECT m.ordinal, m.id, m.stream_id, CASE WHEN m.message_id = m.id THEN m.source_table END AS work_table
     FROM whizbang_operator.members AS m
-    WHERE m.operation_id = $1
-      AND m.ordinal >= (SELECT first.ordinal FROM first) AND m.ordinal < (SELECT least(first.ordinal::bigint + $3, $4) FROM first)
+    WHERE m.operation_id = $operation
+      AND m.ordinal >= (SELECT first.ordinal FROM first)
+      AND m.ordinal < (SELECT least(first.ordinal::bigint + $ordinal_count, $below_ordinal) FROM first)
     ORDER BY m.ordinal
     FOR UPDATE SKIP LOCKED
 ), gap AS (
@@ -32,7 +32,7 @@ WITH first AS MATERIALIZED (
     CROSS JOIN LATERAL (
         SELECT m.ordinal, m.stream_id
         FROM whizbang_operator.members AS m
-        WHERE m.operation_id = $1 AND m.ordinal < g.ordinal
+        WHERE m.operation_id = $operation AND m.ordinal < g.ordinal
         ORDER BY m.ordinal DESC
         LIMIT 1
     ) AS earlier

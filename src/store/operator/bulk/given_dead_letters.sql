@@ -1,9 +1,8 @@
 -- Defines `given`: dead letter or message ids, with their streams.
--- $2 ids  $3 ordinal of the first
 WITH named AS MATERIALIZED (
-    SELECT g.id, $3::int + g.ordinal::int - 1 AS ordinal, d.source_table, d.source_id,
+    SELECT g.id, $first_ordinal::int + g.ordinal::int - 1 AS ordinal, d.source_table, d.source_id,
            coalesce(d.sent_stream_id, d.stream_id) AS stream_id
-    FROM unnest($2::uuid[]) WITH ORDINALITY AS g (id, ordinal)
+    FROM unnest($ids::uuid[]) WITH ORDINALITY AS g (id, ordinal)
     LEFT JOIN dead_letters_as_sent AS d ON d.dead_letter_id = g.id
 ), message AS (
     SELECT DISTINCT ON (g.ordinal) g.ordinal, coalesce(d.sent_stream_id, d.stream_id) AS stream_id

@@ -17,17 +17,16 @@ use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
     // The members that remain of a stored operation.
-    // $1 operation
     STORED = ["
         SELECT m.ordinal, m.id, m.source_table, m.message_id, m.stream_id
         FROM whizbang_operator.members AS m
-        WHERE m.operation_id = $1"];
+        WHERE m.operation_id = $operation"];
 
     // The digest that `keep_to_policy` in our schema would give a plan.
-    // $1 action  $2 parameters  $3 the members in order
     DIGEST = ["
         SELECT encode(sha256(convert_to(
-            concat_ws(chr(10), $1::text, $2::jsonb::text, array_to_string($3::uuid[], ',')), 'UTF8'
+            concat_ws(chr(10), $action::text, $parameters::jsonb::text,
+                      array_to_string($members::uuid[], ',')), 'UTF8'
         )), 'hex')"];
 }
 
@@ -86,7 +85,7 @@ impl From<SelectedRow> for ListedMember {
 impl MemberList {
     /// Reads the members that remain of a stored operation.
     pub async fn fetch_stored(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Self> {
-        Self::fetch(tx, statement(STORED).bind(operation)).await
+        Self::fetch(tx, statement(STORED).param("operation", operation)).await
     }
 
     pub(super) async fn fetch(tx: &mut ReadTx<'_>, selection: Statement) -> Result<Self> {
@@ -139,9 +138,9 @@ impl MemberList {
         let ids: Vec<Uuid> = members.into_iter().map(|(_, id)| *id).collect();
 
         let query = statement(DIGEST)
-            .bind(action.name())
-            .bind(Json(parameters))
-            .bind(ids);
+            .param("action", action.name())
+            .param("parameters", Json(parameters))
+            .param("members", ids);
         let (digest,) = tx.fetch_one("compute the plan's digest", query).await?;
         Ok(digest)
     }

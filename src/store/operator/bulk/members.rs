@@ -149,9 +149,9 @@ impl MatchingDeadLetters {
     /// Binds the parameters of `passing.sql` and `matching_dead_letters.sql`.
     pub(super) fn bind(&self, tx: &ReadTx<'_>, query: Query, admitted: &AdmittedRows) -> Statement {
         bind_filter(tx, query, &self.filter, admitted)
-            .bind(no_op_names(&self.no_ops))
-            .bind(self.one_per_message)
-            .bind(self.include_recovered)
+            .param("no_op_states", no_op_names(&self.no_ops))
+            .param("one_per_message", self.one_per_message)
+            .param("include_recovered", self.include_recovered)
     }
 }
 
@@ -175,7 +175,7 @@ impl MatchingRows {
     /// Binds the parameters of the filter and of `work_row_no_op.sql`.
     pub(super) fn bind(&self, tx: &ReadTx<'_>, query: Query, admitted: &AdmittedRows) -> Statement {
         filters::bind_work_filter(query, &self.filter, admitted, tx.now())
-            .bind(no_op_names(&self.no_ops))
+            .param("no_op_states", no_op_names(&self.no_ops))
     }
 }
 

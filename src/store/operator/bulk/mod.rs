@@ -48,41 +48,37 @@ use crate::store::postgres::statement::statement;
 
 queries! {
     // Takes the lock of `LOCK_SHARED` exclusively, which waits for running chunks.
-    // $1 operation
     pub(in crate::store) STOP = ["
         SELECT pg_advisory_xact_lock(hashtext('whizbang_operator.operation'),
-                                     hashtext($1::uuid::text))"];
+                                     hashtext($operation::uuid::text))"];
 
     // Removes and returns all members of an operation that runs in one transaction.
-    // $1 operation
     TAKE_ALL = ["
         DELETE FROM whizbang_operator.members AS m
-        WHERE m.operation_id = $1
+        WHERE m.operation_id = $operation
         RETURNING m.ordinal, m.id,
                   CASE WHEN m.message_id = m.id THEN m.source_table END AS work_table"];
 
-    // $1 operation
     FIRST_MEMBER = ["
         SELECT m.ordinal, m.id,
                CASE WHEN m.message_id = m.id THEN m.source_table END AS work_table
         FROM whizbang_operator.members AS m
-        WHERE m.operation_id = $1
+        WHERE m.operation_id = $operation
         ORDER BY m.ordinal
         LIMIT 1"];
 
     // The messages of some streams that an operation has skipped, or failed to change.
-    // $1 operation  $2 streams
     UNCHANGED = ["
         SELECT i.message_id AS id
         FROM whizbang_operator.items AS i
-        WHERE i.operation_id = $1 AND i.result IN ('skipped', 'failed') AND i.stream_id = ANY ($2)"];
+        WHERE i.operation_id = $operation AND i.result IN ('skipped', 'failed')
+          AND i.stream_id = ANY ($streams)"];
 
     // Finishes planning an operation. Our schema counts the members, computes the plan's digest and
     // decides whether it needs approval.
-    // $1 operation  $2 parameters
     SAVE_PLAN = ["
-        UPDATE whizbang_operator.operations AS o SET state = 'planned', parameters = $2
-        WHERE o.operation_id = $1
+        UPDATE whizbang_operator.operations AS o SET state = 'planned', parameters = $parameters
+        WHERE o.operation_id = $operation
         RETURNING o.matched AS members, o.plan_digest AS digest,
                   o.state = 'awaiting-approval' AS awaits"];
 
@@ -90,34 +86,33 @@ queries! {
     // the operation then waits for running chunks, and new chunks wait for the end. The two-key
     // form avoids the service's one-key locks. Parallel scans are disabled so that a chunk takes no
     // extra CPUs from the service.
-    // $1 operation
     LOCK_SHARED = ["
         SELECT pg_advisory_xact_lock_shared(hashtext('whizbang_operator.operation'),
-                                            hashtext($1::uuid::text)),
+                                            hashtext($operation::uuid::text)),
                set_config('max_parallel_workers_per_gather', '0', true)"];
 
     CLAIM = [include_str!("claim.sql")];
 
     // Removes a chunk's members from the remaining work. The redundant range is for the planner,
     // which does not know how many members remain and would otherwise read them all.
-    // $1 operation  $2 ordinals  $3 the first  $4 the last
     REMOVE_MEMBERS = ["
         DELETE FROM whizbang_operator.members AS m
-        WHERE m.operation_id = $1 AND m.ordinal = ANY ($2) AND m.ordinal BETWEEN $3 AND $4"];
+        WHERE m.operation_id = $operation AND m.ordinal = ANY ($ordinals)
+          AND m.ordinal BETWEEN $first_ordinal AND $last_ordinal"];
 
     END_CHUNK = [include_str!("end_chunk.sql")];
 
     // Locks an operation. Returns no row if it has ended.
-    // $1 operation
     LOCK_OPERATION = ["
         SELECT o.operation_id
         FROM whizbang_operator.operations AS o
-        WHERE o.operation_id = $1 AND o.state IN ('awaiting-approval', 'planned', 'running')
+        WHERE o.operation_id = $operation AND o.state IN ('awaiting-approval', 'planned', 'running')
         FOR NO KEY UPDATE"];
 
     // Appends the record of a chunk to the audit chain.
-    // $1 operation  $2 chunk (null: a record of the whole)  $3 who did it and why
-    APPEND_AUDIT = ["SELECT whizbang_operator.append_audit_of_chunk($1, $2, $3) AS sequence"];
+    APPEND_AUDIT = ["
+        SELECT whizbang_operator.append_audit_of_chunk($operation, $chunk, $attribution)
+            AS sequence"];
 }
 
 /// A planned operation.
@@ -250,14 +245,14 @@ struct ClaimRow {
 
 /// Removes all members so that this transaction can process them. Each claim covers one work table.
 pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<MemberClaim>> {
-    let delete = statement(TAKE_ALL).bind(tx.operation_id());
+    let delete = statement(TAKE_ALL).param("operation", tx.operation_id());
     let members: Vec<OperationMember> = tx.fetch_all("claim the operation's items", delete).await?;
     Ok(MemberClaim::split_by_table(members))
 }
 
 /// Reads the first member of the transaction's operation, if it has one.
 pub async fn fetch_first_member(tx: &mut AuditedTx<'_>) -> Result<MemberClaim> {
-    let query = statement(FIRST_MEMBER).bind(tx.operation_id());
+    let query = statement(FIRST_MEMBER).param("operation", tx.operation_id());
     let members: Vec<OperationMember> = tx.fetch_all("read the selected items", query).await?;
     Ok(MemberClaim::from_members(&members))
 }
@@ -267,7 +262,9 @@ pub async fn fetch_unchanged_messages(
     tx: &mut AuditedTx<'_>,
     streams: Vec<Uuid>,
 ) -> Result<Vec<Uuid>> {
-    let query = statement(UNCHANGED).bind(tx.operation_id()).bind(streams);
+    let query = statement(UNCHANGED)
+        .param("operation", tx.operation_id())
+        .param("streams", streams);
     tx.fetch_ids("read the results of earlier chunks", query)
         .await
 }
@@ -275,8 +272,8 @@ pub async fn fetch_unchanged_messages(
 /// Finishes planning the transaction's operation.
 pub(in crate::store) async fn save_plan(tx: &mut AuditedTx<'_>) -> Result<SavedPlan> {
     let update = statement(SAVE_PLAN)
-        .bind(tx.operation_id())
-        .bind(Json(tx.parameters().clone()));
+        .param("operation", tx.operation_id())
+        .param("parameters", Json(tx.parameters().clone()));
     tx.fetch_one("save the plan", update).await
 }
 
@@ -331,12 +328,12 @@ async fn claim_next(
     let limit = i32::try_from(window.size).unwrap_or(i32::MAX);
 
     // Before claiming, wait for any session that is ending the operation.
-    let share = statement(LOCK_SHARED).bind(operation);
+    let share = statement(LOCK_SHARED).param("operation", operation);
     let claim = statement(CLAIM)
-        .bind(operation)
-        .bind(window.from)
-        .bind(limit)
-        .bind(window.below.unwrap_or(i32::MAX));
+        .param("operation", operation)
+        .param("from_ordinal", window.from)
+        .param("ordinal_count", limit)
+        .param("below_ordinal", window.below.unwrap_or(i32::MAX));
     let [_, rows] = tx.batch(ERROR_CONTEXT, [share, claim]).await?;
     let rows: Vec<ClaimRow> = read(ERROR_CONTEXT, &rows)?;
     let Some(first_row) = rows.first() else {
@@ -416,17 +413,20 @@ pub(in crate::store) async fn settle(
     let operation = tx.operation_id();
     let error_context = "record the totals";
     let remove_members = statement(REMOVE_MEMBERS)
-        .bind(operation)
-        .bind(ordinals)
-        .bind(ordinals.first().copied().unwrap_or_default())
-        .bind(ordinals.last().copied().unwrap_or_default());
+        .param("operation", operation)
+        .param("ordinals", ordinals)
+        .param(
+            "first_ordinal",
+            ordinals.first().copied().unwrap_or_default(),
+        )
+        .param("last_ordinal", ordinals.last().copied().unwrap_or_default());
 
     // This statement locks the operation's row until the commit, so it comes late.
     let end = statement(END_CHUNK)
-        .bind(operation)
-        .bind(count(ItemResult::Done))
-        .bind(count(ItemResult::Skipped))
-        .bind(count(ItemResult::Failed));
+        .param("operation", operation)
+        .param("done", count(ItemResult::Done))
+        .param("skipped", count(ItemResult::Skipped))
+        .param("failed", count(ItemResult::Failed));
     let [_, totals] = tx.batch(error_context, [remove_members, end]).await?;
     let totals: Vec<OperationTotals> = read(error_context, &totals)?;
     let Some(totals) = totals.first() else {
@@ -448,7 +448,7 @@ pub(super) async fn lock_operation(tx: &mut AuditedTx<'_>) -> Result<()> {
 
 /// Locks the operation if it is open, and returns whether it is.
 pub(super) async fn try_lock_operation(tx: &mut AuditedTx<'_>) -> Result<bool> {
-    let lock = statement(LOCK_OPERATION).bind(tx.operation_id());
+    let lock = statement(LOCK_OPERATION).param("operation", tx.operation_id());
     let locked: Vec<Uuid> = tx.fetch_ids("read the operation", lock).await?;
     Ok(!locked.is_empty())
 }
@@ -465,9 +465,9 @@ pub(in crate::store) async fn append_audit(
 ) -> Result<()> {
     tx.fetch_xid().await?;
     let append = statement(APPEND_AUDIT)
-        .bind(tx.operation_id())
-        .bind(tx.chunk())
-        .bind(Json(attribution.record.clone()));
+        .param("operation", tx.operation_id())
+        .param("chunk", tx.chunk())
+        .param("attribution", Json(attribution.record.clone()));
     tx.fetch_raw("write the audit record", append)
         .await
         .map_err(|error| operations::to_audit_error(tx, error))?;

@@ -1,6 +1,5 @@
 -- Selects the ids in `given`, in the order of choose_dead_letters.sql. Unknown ids come last.
--- $1 operation
-SELECT $1::uuid AS operation_id,
+SELECT $operation::uuid AS operation_id,
        row_number() OVER (
            ORDER BY g.stream_id, d.envelope ->> 'event_id' COLLATE "C",
                CASE WHEN g.stream_id IS NOT NULL THEN coalesce(g.message_id, g.id) END, g.ordinal

@@ -1,6 +1,5 @@
 -- Selects the ids in `given` for a promote, with each stream in reverse order as in choose_tails.sql.
--- $1 operation
-SELECT $1::uuid AS operation_id,
+SELECT $operation::uuid AS operation_id,
        row_number() OVER (
            ORDER BY coalesce(o.stream_id, p.stream_id, i.stream_id), o.created_at DESC, p.event_id DESC,
                i.received_at DESC, i.message_id DESC, given.ordinal

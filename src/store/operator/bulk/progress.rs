@@ -17,27 +17,25 @@ use crate::store::postgres::statement::statement;
 
 queries! {
     // The state and totals of an operation.
-    // $1 operation
     STANDING = ["
         SELECT o.state, w.wait, o.done, o.skipped, o.failed, o.pending
         FROM whizbang_operator.operations AS o
         LEFT JOIN operation_waits AS w ON w.operation_id = o.operation_id
-        WHERE o.operation_id = $1"];
+        WHERE o.operation_id = $operation"];
 
     // Records or clears what an open operation is waiting for.
-    // $1 operation  $2 what it waits for
     SET_WAIT = ["
-        UPDATE whizbang_operator.operations AS o SET waits_for = $2, waiting_seen_at = now()
-        WHERE o.operation_id = $1 AND o.settled_at IS NULL
+        UPDATE whizbang_operator.operations AS o SET waits_for = $wait, waiting_seen_at = now()
+        WHERE o.operation_id = $operation AND o.settled_at IS NULL
         RETURNING o.operation_id"];
 
     // The paces with which a plan was applied, where they differ from its own.
-    // $1 operation
     CHANGED_PACES = ["
         SELECT DISTINCT a.body::jsonb #> '{by,pace}' AS pace
         FROM whizbang_operator.audit AS a
         JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
-        WHERE a.operation_id = $1 AND a.body::jsonb #> '{by,pace}' <> o.parameters -> 'pace'"];
+        WHERE a.operation_id = $operation
+          AND a.body::jsonb #> '{by,pace}' <> o.parameters -> 'pace'"];
 
     RESULTS = [include_str!("progress/results.sql")];
     OPERATION = [include_str!("progress/operation.sql")];
@@ -62,7 +60,7 @@ pub async fn fetch_standing(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
 ) -> Result<Option<OperationStanding>> {
-    let query = statement(STANDING).bind(operation);
+    let query = statement(STANDING).param("operation", operation);
     tx.fetch_optional("read the operation", query).await
 }
 
@@ -73,7 +71,7 @@ pub async fn fetch_totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option
 
 /// The paces with which flags overrode that of the plan.
 pub async fn fetch_changed_paces(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Value>> {
-    let query = statement(CHANGED_PACES).bind(operation);
+    let query = statement(CHANGED_PACES).param("operation", operation);
     let rows: Vec<(Json<Value>,)> = tx.fetch_all("read the operation's pace", query).await?;
     Ok(rows.into_iter().map(|(pace,)| pace.0).collect())
 }
@@ -93,8 +91,8 @@ impl Store {
         }
 
         let set = statement(SET_WAIT)
-            .bind(operation)
-            .bind(wait.map(|wait| wait.name().to_owned()));
+            .param("operation", operation)
+            .param("wait", wait.map(|wait| wait.name().to_owned()));
         self.write_unaudited::<(Uuid,)>("record the pause", set)
             .await
             .map(drop)
@@ -116,7 +114,7 @@ pub struct ResultGroup {
 
 /// Counts an operation's items by result.
 pub async fn fetch_results(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<ResultGroup>> {
-    let results = statement(RESULTS).bind(operation);
+    let results = statement(RESULTS).param("operation", operation);
     tx.fetch_all("read the items", results).await
 }
 
@@ -249,7 +247,7 @@ impl OperationProgress {
 
 pub async fn fetch_operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
     tx.capabilities().require_approvals()?;
-    let query = statement(OPERATION).bind(id);
+    let query = statement(OPERATION).param("operation", id);
     let mut found: Option<OperationProgress> =
         tx.fetch_optional("read the operation", query).await?;
 

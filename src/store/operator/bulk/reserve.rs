@@ -18,17 +18,16 @@ use crate::store::service::writes::reservations;
 
 queries! {
     // Reserved dead letters, recognised by the note that `reservations::reserve` writes.
-    // $1 ids  $2 pattern of the note (LIKE)
     DISPOSITIONS_RESERVED = ["
         SELECT d.dead_letter_id AS id
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1) AND d.operator_notes COLLATE \"default\" LIKE $2"],
+        WHERE d.dead_letter_id = ANY ($ids)
+          AND d.operator_notes COLLATE \"default\" LIKE $note_pattern"],
         needs: ["wh_dead_letters"];
 
-    // $1 operation
     COUNT_RESERVED = ["
         SELECT count(*) FROM whizbang_operator.members AS m
-        WHERE m.operation_id = $1 AND m.reserved IS NOT NULL"];
+        WHERE m.operation_id = $operation AND m.reserved IS NOT NULL"];
 }
 
 /// The start of the note on a reserved dead letter.
@@ -45,14 +44,14 @@ pub async fn find_reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet
     }
 
     let query = statement(DISPOSITIONS_RESERVED)
-        .bind(ids.to_vec())
-        .bind(format!("%: {NOTE_PREFIX} %"));
+        .param("ids", ids.to_vec())
+        .param("note_pattern", format!("%: {NOTE_PREFIX} %"));
     tx.fetch_ids("read the reservations", query).await
 }
 
 /// Counts the dead letters that an operation has reserved and not released.
 pub async fn count_reserved(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<u64> {
-    let query = statement(COUNT_RESERVED).bind(operation);
+    let query = statement(COUNT_RESERVED).param("operation", operation);
     let (count,): (i64,) = tx.fetch_one("count the reservations", query).await?;
     Ok(count.unsigned_abs())
 }

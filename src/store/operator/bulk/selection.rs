@@ -36,19 +36,19 @@ const ROWS_OF_ONE_TABLE: &str = concat!(
 
 // Explicit ids. A selection of them follows a part that defines `given`.
 const GIVEN_DEAD_LETTERS: &str = include_str!("given_dead_letters.sql");
-// $2 ids  $3 ordinal of the first
 const GIVEN_IDS: &str = "
     WITH given AS (
-        SELECT $3::int + g.ordinal::int - 1 AS ordinal, g.id, NULL::text AS source_table,
-               NULL::uuid AS message_id, NULL::uuid AS stream_id
-        FROM unnest($2::uuid[]) WITH ORDINALITY AS g (id, ordinal)
+        SELECT $first_ordinal::int + g.ordinal::int - 1 AS ordinal, g.id,
+               NULL::text AS source_table, NULL::uuid AS message_id, NULL::uuid AS stream_id
+        FROM unnest($ids::uuid[]) WITH ORDINALITY AS g (id, ordinal)
     )";
 const GIVEN_STAGED: &str = "
     WITH given AS (
-        DELETE FROM whizbang_operator.members AS m WHERE m.operation_id = $1 RETURNING m.*
+        DELETE FROM whizbang_operator.members AS m WHERE m.operation_id = $operation RETURNING m.*
     )";
 const AS_GIVEN: &str = "
-    SELECT $1::uuid AS operation_id, g.ordinal, g.id, g.source_table, g.message_id, g.stream_id
+    SELECT $operation::uuid AS operation_id, g.ordinal, g.id, g.source_table, g.message_id,
+           g.stream_id
     FROM given AS g";
 const IN_STREAM_ORDER: &str = include_str!("order_ids_of_dead_letters.sql");
 const IN_REVERSE_ORDER: &str = include_str!("order_ids_to_promote.sql");
@@ -98,17 +98,15 @@ queries! {
     );
 
     // Removes the given members.
-    // $1 operation  $2 ids
     DROP_MEMBERS = ["
         DELETE FROM whizbang_operator.members AS m
-        WHERE m.operation_id = $1 AND m.id = ANY ($2::uuid[])"];
+        WHERE m.operation_id = $operation AND m.id = ANY ($ids::uuid[])"];
 
     // Removes all members except the given ones.
-    // $1 operation  $2 the ids to keep  $3 their work tables, or empty texts
     DROP_OTHER_MEMBERS = ["
         DELETE FROM whizbang_operator.members AS m
-        WHERE m.operation_id = $1 AND NOT EXISTS (
-            SELECT FROM unnest($2::uuid[], $3::text[]) AS kept (id, source_table)
+        WHERE m.operation_id = $operation AND NOT EXISTS (
+            SELECT FROM unnest($kept_ids::uuid[], $kept_tables::text[]) AS kept (id, source_table)
             WHERE kept.id = m.id AND kept.source_table IN ('', m.source_table)
         )"];
 }
@@ -177,9 +175,9 @@ async fn store_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) -
     let mut first_ordinal = if reorder.is_some() { i32::MIN } else { 0 };
     for batch in ids.chunks(IDS_PER_STATEMENT) {
         let insert = statement(store)
-            .bind(operation)
-            .bind(batch.to_vec())
-            .bind(first_ordinal);
+            .param("operation", operation)
+            .param("ids", batch.to_vec())
+            .param("first_ordinal", first_ordinal);
         tx.execute("record the ids", insert).await?;
         first_ordinal =
             first_ordinal.saturating_add(i32::try_from(batch.len()).unwrap_or(i32::MAX));
@@ -187,8 +185,11 @@ async fn store_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) -
 
     match reorder {
         Some(reorder) => {
-            tx.execute("select the items", statement(reorder).bind(operation))
-                .await
+            tx.execute(
+                "select the items",
+                statement(reorder).param("operation", operation),
+            )
+            .await
         }
         None => Ok(ids.len() as u64),
     }
@@ -206,9 +207,9 @@ pub async fn list_members(
         MemberSelection::Ids(ids) => {
             let first_ordinal = 0;
             statement(IdQueries::choose(tx, action).select)
-                .bind(mode.operation())
-                .bind(ids.clone())
-                .bind(first_ordinal)
+                .param("operation", mode.operation())
+                .param("ids", ids.clone())
+                .param("first_ordinal", first_ordinal)
         }
         selection => selection_statement(tx, selection, admitted, action, mode).await?,
     };
@@ -218,8 +219,8 @@ pub async fn list_members(
 /// Removes these members, and returns how many there were.
 pub async fn drop_members(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<u64> {
     let delete = statement(DROP_MEMBERS)
-        .bind(tx.operation_id())
-        .bind(ids.to_vec());
+        .param("operation", tx.operation_id())
+        .param("ids", ids.to_vec());
     tx.execute("leave out the refused items", delete).await
 }
 
@@ -233,9 +234,9 @@ pub async fn keep_members(
         table.map(WorkTable::wh_name).unwrap_or_default().to_owned()
     });
     let delete = statement(DROP_OTHER_MEMBERS)
-        .bind(tx.operation_id())
-        .bind(ids)
-        .bind(tables);
+        .param("operation", tx.operation_id())
+        .param("kept_ids", ids)
+        .param("kept_tables", tables);
     tx.execute("exclude the unconfirmed items", delete).await
 }
 
@@ -279,16 +280,16 @@ async fn selection_statement(
         MemberSelection::Quarantined(stream) => {
             let query = mode.pick(SELECT_QUARANTINED, STORE_QUARANTINED);
             statement(query)
-                .bind(operation)
-                .bind(tx.service())
-                .bind(stream.to_string())
+                .param("operation", operation)
+                .param("service", tx.service())
+                .param("stream", stream.to_string())
         }
         MemberSelection::WithFollowers(heads, table) => {
             let query = mode.pick(SELECT_WITH_FOLLOWERS, STORE_WITH_FOLLOWERS);
             statement(query)
-                .bind(operation)
-                .bind(heads.clone())
-                .bind(table.map(|table| vec![table.wh_name()]))
+                .param("operation", operation)
+                .param("heads", heads.clone())
+                .param("tables", table.map(|table| vec![table.wh_name()]))
         }
         MemberSelection::DoneBy {
             operation: undone,
@@ -296,36 +297,40 @@ async fn selection_statement(
         } => {
             let query = mode.pick(SELECT_DONE, STORE_DONE);
             statement(query)
-                .bind(operation)
-                .bind(*undone)
-                .bind(*by_message)
+                .param("operation", operation)
+                .param("operation_to_undo", *undone)
+                .param("by_message", *by_message)
         }
         MemberSelection::DeadLetters(matching) => {
             let query = mode.pick(SELECT_DEAD_LETTERS, STORE_DEAD_LETTERS);
-            matching.bind(tx, query, admitted).bind(operation)
+            matching
+                .bind(tx, query, admitted)
+                .param("operation", operation)
         }
         MemberSelection::Swept(filter, generation) => {
             let query = mode.pick(SELECT_SWEPT, STORE_SWEPT);
             let skipped_statuses = dispositions::statuses_skipped_by_sweep(tx);
             bind_filter(tx, query, filter, admitted)
-                .bind(operation)
-                .bind(generation.clone())
-                .bind(skipped_statuses)
+                .param("operation", operation)
+                .param("generation", generation.clone())
+                .param("skipped_statuses", skipped_statuses)
         }
         MemberSelection::Finished(filter) => {
             let query = mode.pick(SELECT_FINISHED, STORE_FINISHED);
-            bind_filter(tx, query, filter, admitted).bind(operation)
+            bind_filter(tx, query, filter, admitted).param("operation", operation)
         }
         MemberSelection::Purged(purge) => {
             let query = mode.pick(SELECT_PURGED, STORE_PURGED);
-            statement(query).bind(operation).bind(*purge)
+            statement(query)
+                .param("operation", operation)
+                .param("purge", *purge)
         }
         MemberSelection::WorkRows(rows) => {
             let query = mode.pick(SELECT_WORK_ROWS, STORE_WORK_ROWS);
             let is_reversed = action == ChangeAction::Promote;
             rows.bind(tx, query, admitted)
-                .bind(operation)
-                .bind(is_reversed)
+                .param("operation", operation)
+                .param("is_reversed", is_reversed)
         }
     })
 }

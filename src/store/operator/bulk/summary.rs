@@ -24,13 +24,12 @@ queries! {
         needs: ["wh_dead_letters"];
 
     // Like `MEMBERS_DEAD_LETTERS`, for work rows. Every row has its error.
-    // $21 ids
     MEMBERS_WORK_ROWS = on_work_rows("
         SELECT p.message_id AS id, p.source_table, p.failure_reason,
                coalesce(p.message_type, p.perspective_name) AS message_type, p.created_at AS at,
                error_start(p.error) AS error_text
         FROM passing AS p
-        WHERE p.message_id = ANY ($21::uuid[])");
+        WHERE p.message_id = ANY ($ids::uuid[])");
 }
 
 /// A breakdown of an operation's members.
@@ -184,7 +183,7 @@ async fn for_each_member(
     let mut signatures = MemberSignatures::default();
     tx.for_each_row(
         "read the selected items",
-        query.bind(ids),
+        query.param("ids", ids),
         |row: MemberRow| {
             let signature = signatures.next(&row);
             visit(row, signature);

@@ -18,13 +18,12 @@ use crate::store::service::writes::promotion;
 
 queries! {
     // Counts the members that arrived so often that the service may treat them as poison.
-    // $1 dead letters  $2 arrivals
     COUNT_FREQUENT_ARRIVALS = ["
         SELECT count(*) AS count
         FROM wh_dead_letters AS d
         JOIN wh_message_deduplication AS seen ON seen.message_id = d.source_id
-        WHERE d.dead_letter_id = ANY ($1) AND d.source_table IN ('wh_inbox', 'broker')
-          AND seen.observation_count >= $2"],
+        WHERE d.dead_letter_id = ANY ($dead_letters) AND d.source_table IN ('wh_inbox', 'broker')
+          AND seen.observation_count >= $min_arrivals"],
         needs: ["wh_dead_letters", "wh_message_deduplication.observation_count"];
 
     OLD_INSTANCES = [include_str!("warnings/old_instances.sql")], needs: ["wh_dead_letters"];
@@ -100,8 +99,8 @@ async fn poison_warning(
 
     let ids = members.claims.iter().flat_map(|claim| &claim.ids);
     let query = statement(COUNT_FREQUENT_ARRIVALS)
-        .bind(ids.copied().collect::<Vec<Uuid>>())
-        .bind(POISON_ARRIVALS);
+        .param("dead_letters", ids.copied().collect::<Vec<Uuid>>())
+        .param("min_arrivals", POISON_ARRIVALS);
     let MemberCount { count } = tx.fetch_one("read the delivery counts", query).await?;
     if count == 0 {
         return Ok(None);
@@ -125,8 +124,8 @@ async fn old_instances_warning(tx: &mut ReadTx<'_>) -> Result<Option<(String, i6
     }
 
     let query = statement(OLD_INSTANCES)
-        .bind(live_instances)
-        .bind(newest_generation.clone());
+        .param("instances", live_instances)
+        .param("newest_generation", newest_generation.clone());
     let outdated_instances: Vec<Uuid> = tx
         .fetch_ids("read the instances' generations", query)
         .await?;

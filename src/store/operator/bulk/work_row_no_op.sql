@@ -1,11 +1,10 @@
 -- The state in which a change has nothing to do for the work row `p` (domain/no_op.rs), if any. A row with a finite
 -- schedule is parked only if one of our operations set that schedule.
--- $21 the states that leave nothing to do
 CASE
     WHEN p.state_missing THEN NULL
-    WHEN 'parked' = ANY ($21::text[]) AND p.scheduled_for = 'infinity' THEN 'parked'
-    WHEN 'not-leased' = ANY ($21) AND p.instance_id IS NULL THEN 'not-leased'
-    WHEN 'not-parked' = ANY ($21) AND (p.scheduled_for IS NULL OR p.scheduled_for <> 'infinity' AND (
+    WHEN 'parked' = ANY ($no_op_states::text[]) AND p.scheduled_for = 'infinity' THEN 'parked'
+    WHEN 'not-leased' = ANY ($no_op_states) AND p.instance_id IS NULL THEN 'not-leased'
+    WHEN 'not-parked' = ANY ($no_op_states) AND (p.scheduled_for IS NULL OR p.scheduled_for <> 'infinity' AND (
         SELECT true
         FROM recorded_items AS i
         JOIN recorded_operations AS o ON o.operation_id = i.operation_id

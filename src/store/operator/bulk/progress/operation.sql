@@ -1,10 +1,9 @@
 -- An operation with its progress and approval.
--- $1 operation
 SELECT o.action, o.service, o.state, o.actor, o.database_role, o.reason, o.selection, o.parameters, o.started_at, o.judged, o.ready,
        o.matched, o.done, o.skipped, o.failed, o.pending, o.plan_digest, o.glass_broken_at,
        dated.ran_at, dated.ran_by, w.wait,
-       (SELECT r.resumers FROM operation_resumers AS r WHERE r.operation_id = $1) AS resumers,
-       EXISTS (SELECT FROM busy_operations AS b WHERE b.operation_id = $1) AS is_busy,
+       (SELECT r.resumers FROM operation_resumers AS r WHERE r.operation_id = $operation) AS resumers,
+       EXISTS (SELECT FROM busy_operations AS b WHERE b.operation_id = $operation) AS is_busy,
        o.settled_at IS NULL AND whizbang_operator.is_approved(o) IS FALSE AS awaits,
        a.decision, a.actor AS decided_by, a.database_role AS decided_by_role, a.reason AS decided_why, a.decided_at,
        cancellation.body #>> '{by,actor}' AS cancelled_by, cancellation.body #>> '{by,database_role}' AS cancelled_by_role,
@@ -18,4 +17,4 @@ LEFT JOIN LATERAL (
     WHERE record.operation_id = o.operation_id AND o.state = 'cancelled' AND a.decision IS DISTINCT FROM 'rejected'
     ORDER BY record.sequence DESC LIMIT 1
 ) AS cancellation ON true
-WHERE o.operation_id = $1
+WHERE o.operation_id = $operation

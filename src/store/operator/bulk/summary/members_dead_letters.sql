@@ -1,7 +1,6 @@
 -- The dead letter members of an operation, with the attributes that a plan groups by. The program counts them, because
 -- only it can compute error signatures. Errors repeat in most outages, so a text is omitted if one of the previous four
 -- rows has it.
--- $1 dead letters
 SELECT m.id, m.source_table, m.failure_reason, m.message_type, m.perspective_name, m.at,
        m.recovery_status, m.disposition, m.recovered, m.due, m.hash,
        CASE WHEN m.hash IN (m.hash_1, m.hash_2, m.hash_3, m.hash_4) THEN NULL ELSE error_start(m.error) END AS error_text
@@ -15,7 +14,7 @@ FROM (
                d.next_recovery_at IS NULL OR d.next_recovery_at <= now() AS due,
                hashtextextended(d.error_text COLLATE "C", 0) AS hash, d.error_text AS error
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1)
+        WHERE d.dead_letter_id = ANY ($ids)
         OFFSET 0
     ) AS m
 ) AS m

@@ -1,11 +1,10 @@
 -- The instances whose newest dead letter is not of the newest generation. No index helps, so all instances are checked
 -- in one scan.
--- $1 instances  $2 the newest generation
 SELECT newest.id
 FROM (
     SELECT DISTINCT ON (d.dead_lettered_by) d.dead_lettered_by AS id, d.generation
     FROM wh_dead_letters AS d
-    WHERE d.dead_lettered_by = ANY ($1) AND d.generation <> 'whizbang/event-store-copy'
+    WHERE d.dead_lettered_by = ANY ($instances) AND d.generation <> 'whizbang/event-store-copy'
     ORDER BY d.dead_lettered_by, d.dead_lettered_at DESC
 ) AS newest
-WHERE newest.generation <> $2
+WHERE newest.generation <> $newest_generation
