@@ -13,15 +13,14 @@ queries! {
     COUNT_OPERATIONS = [include_str!("activity/counts.sql")];
 
     // The operations on a service that await approval, are planned or are running, latest first.
-    // $1 service  $2 limit
     LIST_OPEN = ["
         SELECT o.operation_id, o.action, o.state, o.actor, o.started_at,
                o.matched, o.done, o.skipped, o.failed, o.pending
         FROM whizbang_operator.operations AS o
-        WHERE o.service = $1 AND o.state IN ('awaiting-approval', 'planned', 'running')
+        WHERE o.service = $service AND o.state IN ('awaiting-approval', 'planned', 'running')
           AND o.settled_at IS NULL
         ORDER BY o.started_at DESC, o.operation_id DESC
-        LIMIT $2"];
+        LIMIT $limit"];
 }
 
 /// Operations with the same action and state, and the totals of their items.
@@ -42,7 +41,7 @@ pub async fn count_operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<Operatio
     }
 
     let service = tx.capabilities().service.clone();
-    let query = statement(COUNT_OPERATIONS).bind(service);
+    let query = statement(COUNT_OPERATIONS).param("service", service);
     tx.fetch_all("count the operations", query).await.map(Some)
 }
 
@@ -73,6 +72,8 @@ pub async fn list_open_operations(
     }
 
     let service = tx.capabilities().service.clone();
-    let query = statement(LIST_OPEN).bind(service).bind(limit);
+    let query = statement(LIST_OPEN)
+        .param("service", service)
+        .param("limit", limit);
     tx.fetch_all("read the operations", query).await.map(Some)
 }

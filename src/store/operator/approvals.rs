@@ -28,47 +28,44 @@ queries! {
         ORDER BY p.action = 'any', p.action, p.environment"];
 
     // Whether a change of this size needs approval.
-    // $1 action  $2 the profile's environment  $3 how many items it has
-    NEEDS_APPROVAL = ["SELECT whizbang_operator.needs_approval($1, $2, $3) AS needed"];
+    NEEDS_APPROVAL = ["
+        SELECT whizbang_operator.needs_approval($action, $environment, $item_count) AS needed"];
 
     // Whether a repair needs approval, as `plan_needs_approval` in our schema decides it.
-    // $1 action  $2 the profile's environment  $3 how many messages it holds
     REPAIR_NEEDS_APPROVAL = ["
-        SELECT whizbang_operator.needs_approval($1, $2, 1) OR EXISTS (
+        SELECT whizbang_operator.needs_approval($action, $environment, 1) OR EXISTS (
             SELECT FROM unnest('{promote,park,hold}'::text[]) AS hold (action)
-            WHERE whizbang_operator.needs_approval(hold.action, $2, $3)
+            WHERE whizbang_operator.needs_approval(hold.action, $environment, $hold_count)
         ) AS needed"];
 
     // Adds or replaces an approval rule.
-    // $1 action  $2 environment  $3 how many items need no approval
     SET_RULE = ["
-        INSERT INTO whizbang_operator.policy AS p (action, environment, over_items) VALUES ($1, $2, $3)
+        INSERT INTO whizbang_operator.policy
+            AS p (action, environment, over_items) VALUES ($action, $environment, $over_items)
         ON CONFLICT (action, environment) DO UPDATE SET over_items = excluded.over_items"];
 
     // Removes an approval rule.
-    // $1 action  $2 environment
     DROP_RULE = ["
-        DELETE FROM whizbang_operator.policy AS p WHERE p.action = $1 AND p.environment = $2"];
+        DELETE FROM whizbang_operator.policy AS p
+        WHERE p.action = $action AND p.environment = $environment"];
 
     // Lets an operation proceed without its required approval. Our schema marks it permanently.
-    // $1 operation
     BREAK_GLASS = ["
         UPDATE whizbang_operator.operations AS o SET
             glass_broken_at = clock_timestamp(),
             state = CASE o.state WHEN 'awaiting-approval' THEN 'planned' ELSE o.state END
-        WHERE o.operation_id = $1 AND o.glass_broken_at IS NULL"];
+        WHERE o.operation_id = $operation AND o.glass_broken_at IS NULL"];
 
     // Records the items of an operation that is not about messages.
-    // $1 operation  $2 names
     PROPOSE = ["
         INSERT INTO whizbang_operator.items (operation_id, ordinal, named)
-        SELECT $1, item.place - 1, item.named
-        FROM unnest($2::text[]) WITH ORDINALITY AS item (named, place)"];
+        SELECT $operation, item.place - 1, item.named
+        FROM unnest($item_names::text[]) WITH ORDINALITY AS item (named, place)"];
 
     // Approves or rejects a plan.
-    // $1 operation  $2 digest of the reviewed plan  $3 `approved` or `rejected`
-    // $4 who decides, and why
-    DECIDE = ["SELECT whizbang_operator.decide_operation($1, $2, $3, $4) AS sequence"];
+    DECIDE = ["
+        SELECT whizbang_operator.decide_operation($operation, $plan_digest, $decision, $attribution)
+            AS sequence"];
 }
 
 /// A rule that makes operations need approval. Only the policy's owner may change rules.
@@ -100,9 +97,9 @@ pub async fn is_required(
 ) -> Result<bool> {
     tx.capabilities().require_approvals()?;
     let query = statement(NEEDS_APPROVAL)
-        .bind(spec.action.name())
-        .bind(spec.actor.environment.clone())
-        .bind(item_count.cast_signed());
+        .param("action", spec.action.name())
+        .param("environment", spec.actor.environment.clone())
+        .param("item_count", item_count.cast_signed());
     let row: ApprovalNeeded = tx.fetch_one("read the policy", query).await?;
     Ok(row.needed)
 }
@@ -123,9 +120,9 @@ pub async fn is_required_for_repair(
     };
 
     let query = statement(REPAIR_NEEDS_APPROVAL)
-        .bind(action.name())
-        .bind(environment.map(str::to_owned))
-        .bind(hold_count);
+        .param("action", action.name())
+        .param("environment", environment.map(str::to_owned))
+        .param("hold_count", hold_count);
     let row: ApprovalNeeded = tx.fetch_one("read the policy", query).await?;
     Ok(row.needed)
 }
@@ -133,23 +130,23 @@ pub async fn is_required_for_repair(
 /// Adds a rule, replacing any for the same action and environment.
 pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &ApprovalRule) -> Result<()> {
     let upsert = statement(SET_RULE)
-        .bind(rule.action.clone())
-        .bind(rule.environment.clone())
-        .bind(rule.over_items);
+        .param("action", rule.action.clone())
+        .param("environment", rule.environment.clone())
+        .param("over_items", rule.over_items);
     tx.execute("set the rule", upsert).await.map(drop)
 }
 
 pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) -> Result<()> {
     let delete = statement(DROP_RULE)
-        .bind(action.to_owned())
-        .bind(environment.to_owned());
+        .param("action", action.to_owned())
+        .param("environment", environment.to_owned());
     tx.execute("remove the rule", delete).await.map(drop)
 }
 
 /// Lets the transaction's operation proceed without its required approval, and marks it
 /// permanently.
 pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
-    let break_glass = statement(BREAK_GLASS).bind(tx.operation_id());
+    let break_glass = statement(BREAK_GLASS).param("operation", tx.operation_id());
     tx.execute("continue without approval", break_glass)
         .await
         .map(drop)
@@ -162,8 +159,8 @@ impl Store {
         let propose = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, spec).await?;
             let insert = statement(PROPOSE)
-                .bind(spec.operation_id)
-                .bind(spec.requested_ids.clone());
+                .param("operation", spec.operation_id)
+                .param("item_names", spec.requested_ids.clone());
             tx.execute("record the plan", insert).await?;
 
             let plan = bulk::save_plan(tx).await?;
@@ -210,10 +207,10 @@ impl Store {
             }
 
             let decide = statement(DECIDE)
-                .bind(tx.operation_id())
-                .bind(digest.to_owned())
-                .bind(decision.name())
-                .bind(Json(attribution.record.clone()));
+                .param("operation", tx.operation_id())
+                .param("plan_digest", digest.to_owned())
+                .param("decision", decision.name())
+                .param("attribution", Json(attribution.record.clone()));
             tx.execute("record the approval decision", decide)
                 .await
                 .map_err(|error| with_decision_hints(error, decision, spec.operation_id))?;

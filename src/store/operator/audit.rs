@@ -32,20 +32,18 @@ queries! {
         FROM whizbang_operator.audit_head AS h"];
 
     // The operations whose changed messages all have the same type.
-    // $1 operations
     COMMON_TYPES = ["
         SELECT i.operation_id, min(type.name)
         FROM whizbang_operator.items AS i,
              coalesce(i.before ->> 'perspective_name', i.before ->> 'message_type', '')
                  AS type (name)
-        WHERE i.operation_id = ANY ($1::uuid[]) AND i.result = 'done'
+        WHERE i.operation_id = ANY ($operations::uuid[]) AND i.result = 'done'
         GROUP BY i.operation_id
         HAVING min(type.name) = max(type.name) AND min(type.name) <> ''"];
 
-    // $1 ticket in any case  $2 service
     FIND_TICKET = ["
         SELECT o.ticket FROM whizbang_operator.operations AS o
-        WHERE lower(o.ticket) = lower($1::text) AND o.service = $2::text
+        WHERE lower(o.ticket) = lower($ticket::text) AND o.service = $service::text
         LIMIT 1"];
 
     FIND_MISMATCH = [include_str!("audit/differences.sql")];
@@ -166,24 +164,31 @@ pub async fn list(
     tx.capabilities().require_operator_schema()?;
 
     let query = statement(LIST)
-        .bind(after.map(|(time, _)| time))
-        .bind(after.map(|(_, id)| id))
-        .bind(limit)
-        .bind(non_empty(filter.services.clone()))
-        .bind(filter.since.as_ref().map(|bound| bound.resolve(tx.now())))
-        .bind(filter.until.as_ref().map(|bound| bound.resolve(tx.now())))
-        .bind(filter.actor.as_ref().map(Glob::to_like))
-        .bind(non_empty(filter.actions.clone()))
-        .bind(filter.target)
-        .bind(filter.ticket.as_ref().map(Glob::to_like))
-        .bind(non_empty(
-            filter.states.iter().map(ToString::to_string).collect(),
-        ))
-        .bind(order == TimeOrder::Newest)
-        .bind(filter.idle)
-        .bind(filter.fair_to_actors)
-        .bind(filter.parent)
-        .bind(filter.hides_steps);
+        .param("after_time", after.map(|(time, _)| time))
+        .param("after_id", after.map(|(_, id)| id))
+        .param("limit", limit)
+        .param("services", non_empty(filter.services.clone()))
+        .param(
+            "since",
+            filter.since.as_ref().map(|bound| bound.resolve(tx.now())),
+        )
+        .param(
+            "until",
+            filter.until.as_ref().map(|bound| bound.resolve(tx.now())),
+        )
+        .param("actor_pattern", filter.actor.as_ref().map(Glob::to_like))
+        .param("actions", non_empty(filter.actions.clone()))
+        .param("target_id", filter.target)
+        .param("ticket_pattern", filter.ticket.as_ref().map(Glob::to_like))
+        .param(
+            "states",
+            non_empty(filter.states.iter().map(ToString::to_string).collect()),
+        )
+        .param("newest_first", order == TimeOrder::Newest)
+        .param("is_idle_run", filter.idle)
+        .param("actors_take_turns", filter.fair_to_actors)
+        .param("parent", filter.parent)
+        .param("hide_finished_steps", filter.hides_steps);
 
     tx.fetch_all("list the operations", query).await
 }
@@ -196,8 +201,8 @@ pub async fn find_ticket(tx: &mut ReadTx<'_>, text: &str) -> Result<Option<Strin
     }
 
     let query = statement(FIND_TICKET)
-        .bind(text.to_owned())
-        .bind(tx.capabilities().service.clone());
+        .param("ticket", text.to_owned())
+        .param("service", tx.capabilities().service.clone());
     let rows: Option<Vec<(String,)>> = tx
         .fetch_with_timeout(Some(OPTIONAL_QUERY_TIMEOUT), "search the tickets", query)
         .await?;
@@ -214,7 +219,7 @@ pub async fn find_common_types(
 
     let small = operations.filter(|operation| (1..=MAX_ITEMS).contains(&operation.done));
     let ids: Vec<Uuid> = small.map(|operation| operation.operation_id).collect();
-    let query = statement(COMMON_TYPES).bind(ids);
+    let query = statement(COMMON_TYPES).param("operations", ids);
     let types: Vec<(Uuid, String)> = tx.fetch_all("read the message types", query).await?;
     Ok(types.into_iter().collect())
 }
@@ -271,10 +276,10 @@ pub async fn fetch_items(
     results: &[String],
 ) -> Result<Vec<AuditedItem>> {
     let items = statement(ITEMS)
-        .bind(operation)
-        .bind(limit)
-        .bind(include_bodies)
-        .bind(non_empty(results.to_vec()));
+        .param("operation", operation)
+        .param("limit", limit)
+        .param("include_bodies", include_bodies)
+        .param("results", non_empty(results.to_vec()));
     tx.fetch_all("read the operation's items", items).await
 }
 
@@ -310,7 +315,10 @@ pub async fn fetch_records(
 ) -> Result<Vec<AuditRecord>> {
     tx.capabilities().require_operator_schema()?;
     let since = since.map(|bound| bound.resolve(tx.now()));
-    let records = statement(RECORDS).bind(after).bind(since).bind(limit);
+    let records = statement(RECORDS)
+        .param("after_record", after)
+        .param("since", since)
+        .param("limit", limit);
     tx.fetch_all("read the audit log", records).await
 }
 
@@ -354,10 +362,10 @@ pub async fn find_mismatch(
     verified_to: Option<i64>,
 ) -> Result<Option<AuditMismatch>> {
     let query = statement(FIND_MISMATCH)
-        .bind(first)
-        .bind(last)
-        .bind(verified_to)
-        .bind(None::<i32>);
+        .param("first_record", first)
+        .param("last_record", last)
+        .param("verified_up_to", verified_to)
+        .param("count_from_end", None::<i32>);
     tx.fetch_optional("compare the audit log with the operations", query)
         .await
 }
@@ -380,9 +388,9 @@ pub async fn fetch_tail(
 
 fn head_and_tail_queries(count: i32) -> [Statement; 2] {
     let last = statement(RECORDS)
-        .bind(None::<i64>)
-        .bind(None::<Instant>)
-        .bind(count);
+        .param("after_record", None::<i64>)
+        .param("since", None::<Instant>)
+        .param("limit", count);
     [statement(HEAD), last]
 }
 
@@ -406,10 +414,10 @@ pub async fn find_mismatch_in_tail(
 fn tail_mismatch_query(count: i32) -> Statement {
     // Trust the prune records of the whole chain, because only its end was verified here.
     statement(FIND_MISMATCH)
-        .bind(None::<i64>)
-        .bind(None::<i64>)
-        .bind(None::<i64>)
-        .bind(count)
+        .param("first_record", None::<i64>)
+        .param("last_record", None::<i64>)
+        .param("verified_up_to", None::<i64>)
+        .param("count_from_end", count)
 }
 
 /// The queries of [`fetch_tail`] and [`find_mismatch_in_tail`]. Prefetch them last, because they

@@ -57,7 +57,9 @@ pub async fn list_parking_operations(
     limit: i64,
 ) -> Result<Vec<ParkingOperation>> {
     require_readable_audit_log(tx)?;
-    let query = statement(PARKED).bind(tx.service()).bind(limit);
+    let query = statement(PARKED)
+        .param("service", tx.service())
+        .param("limit", limit);
     tx.fetch_all("list the parked messages", query).await
 }
 
@@ -121,7 +123,7 @@ pub fn interrupted_query(tx: &ReadTx<'_>) -> Statement {
 /// Binds the service to `sql`. Returns an empty statement if this role may not read the audit log.
 fn service_query(tx: &ReadTx<'_>, sql: Query) -> Statement {
     if tx.capabilities().operations_readable {
-        statement(sql).bind(tx.service())
+        statement(sql).param("service", tx.service())
     } else {
         statement(NOTHING)
     }

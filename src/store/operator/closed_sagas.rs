@@ -23,17 +23,16 @@ use crate::store::service::sagas::library::{self, OwningSaga};
 
 queries! {
     // The text at a path in dead letters. Those without one are omitted.
-    // $1 dead letters  $2 path, starting with payload or metadata
     TEXTS_AT_PATH = ["
         SELECT found.dead_letter_id, found.text
           FROM (SELECT d.dead_letter_id,
-                       CASE ($2::text[])[1]
+                       CASE ($path::text[])[1]
                            WHEN 'payload'
-                           THEN payload_of(d.envelope -> 'event_data') #>> ($2::text[])[2:]
-                           ELSE coalesce(d.metadata #>> ($2::text[])[2:], d.envelope #>> $2)
+                           THEN payload_of(d.envelope -> 'event_data') #>> ($path::text[])[2:]
+                           ELSE coalesce(d.metadata #>> ($path::text[])[2:], d.envelope #>> $path)
                        END AS text
                   FROM wh_dead_letters AS d
-                 WHERE d.dead_letter_id = ANY ($1)) AS found
+                 WHERE d.dead_letter_id = ANY ($dead_letters)) AS found
          WHERE found.text IS NOT NULL"],
         needs: ["wh_dead_letters"];
 }
@@ -264,7 +263,9 @@ async fn fetch_texts_at_path(
     path: &[String],
 ) -> Result<Vec<(Uuid, String)>> {
     let ids: Vec<Uuid> = dead_letters.iter().map(|(id, _)| *id).collect();
-    let query = statement(TEXTS_AT_PATH).bind(ids).bind(path.to_vec());
+    let query = statement(TEXTS_AT_PATH)
+        .param("dead_letters", ids)
+        .param("path", path.to_vec());
     let texts: Vec<MetadataText> = tx.fetch_all("find the messages' sagas", query).await?;
     Ok(texts
         .into_iter()

@@ -17,9 +17,9 @@ queries! {
         needs: ["wh_stream_purge_markers", "wh_dead_letters"];
 
     // Deletes the saved rows of purged streams.
-    // $1 the operation that erases  $2 streams
     ERASE = ["
-        SELECT e.stream_id, e.images FROM whizbang_operator.erase_items($1, $2::uuid[]) AS e"];
+        SELECT e.stream_id, e.images
+        FROM whizbang_operator.erase_items($operation, $streams::uuid[]) AS e"];
 }
 
 /// The amount of data that remains of a purged stream.
@@ -42,8 +42,8 @@ pub async fn count_leftovers(
     }
 
     let query = statement(LEFTOVERS)
-        .bind(streams.map(<[Uuid]>::to_vec))
-        .bind(tx.service());
+        .param("streams", streams.map(<[Uuid]>::to_vec))
+        .param("service", tx.service());
     tx.fetch_all("find the remaining data of purged streams", query)
         .await
 }
@@ -55,8 +55,8 @@ pub async fn erase_saved_rows(
     streams: &[Uuid],
 ) -> Result<BTreeMap<Uuid, i64>> {
     let erase = statement(ERASE)
-        .bind(tx.operation_id())
-        .bind(streams.to_vec());
+        .param("operation", tx.operation_id())
+        .param("streams", streams.to_vec());
     let erased = tx
         .fetch_all::<(Uuid, i64)>("delete the saved rows", erase)
         .await

@@ -29,50 +29,46 @@ use crate::store::service::filters::non_empty;
 
 queries! {
     // Keeps other checks from writing an invariant's findings until this transaction ends.
-    // $1 service  $2 invariant
     LOCK_INVARIANT = ["
         SELECT pg_advisory_xact_lock(hashtext('whizbang-cli findings'),
-                                     hashtext($1 || ' ' || $2))"];
+                                     hashtext($service || ' ' || $invariant))"];
 
     RECORD_CHECK = [include_str!("findings/checked.sql")];
     RECORD_FINDINGS = [include_str!("findings/record.sql")];
     LIST = [include_str!("findings/list.sql")];
 
     // Looks up findings by id, key or saga.
-    // $1 services  $2 ids  $3 keys and sagas
     LOOK_UP = ["
         SELECT f.*, whizbang_operator.money_at_risk(f.details) AS needs_approval
         FROM whizbang_operator.findings AS f
-        WHERE ($1::text[] IS NULL OR f.service = ANY ($1))
-          AND (f.finding_id = ANY ($2) OR f.key = ANY ($3) OR f.saga_id = ANY ($3))
+        WHERE ($services::text[] IS NULL OR f.service = ANY ($services))
+          AND (f.finding_id = ANY ($ids) OR f.key = ANY ($keys_or_sagas)
+               OR f.saga_id = ANY ($keys_or_sagas))
         ORDER BY f.first_seen_at, f.finding_id"];
 
     // The history of some findings, oldest first.
-    // $1 findings
     HISTORY = ["
         SELECT c.finding_id, c.at, c.change, c.details, c.operation_id, o.actor, o.reason
         FROM whizbang_operator.finding_changes AS c
         LEFT JOIN whizbang_operator.operations AS o ON o.operation_id = c.operation_id
-        WHERE c.finding_id = ANY ($1)
+        WHERE c.finding_id = ANY ($findings)
         ORDER BY c.finding_id, c.at, c.change"];
 
     LAST_CHECKS = [include_str!("findings/last_checks.sql")];
 
     // Locks findings.
-    // $1 findings
     LOCK = ["
         SELECT f.finding_id AS id
         FROM whizbang_operator.findings AS f
-        WHERE f.finding_id = ANY ($1)
+        WHERE f.finding_id = ANY ($findings)
         ORDER BY f.finding_id
         FOR UPDATE"];
 
     // Records the before-images of findings.
-    // $1 operation  $2 ordinals of the items  $3 findings
     RECORD_BEFORE = ["
         INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, message_id, before)
-        SELECT $1, item.ordinal, item.id::text, 'finding', f.finding_id, to_jsonb(f)
-        FROM unnest($2::int[], $3::uuid[]) AS item (ordinal, id)
+        SELECT $operation, item.ordinal, item.id::text, 'finding', f.finding_id, to_jsonb(f)
+        FROM unnest($ordinals::int[], $findings::uuid[]) AS item (ordinal, id)
         JOIN whizbang_operator.findings AS f ON f.finding_id = item.id"];
 
     RESOLVE = [include_str!("findings/resolve.sql")];
@@ -146,18 +142,21 @@ async fn record(
     } = check;
 
     let lock = statement(LOCK_INVARIANT)
-        .bind(service.to_owned())
-        .bind(invariant.name.clone());
+        .param("service", service.to_owned())
+        .param("invariant", invariant.name.clone());
     tx.fetch_raw("wait for a concurrent check of the invariant", lock)
         .await?;
 
     let record_run = statement(RECORD_CHECK)
-        .bind(service.to_owned())
-        .bind(invariant.name.clone())
-        .bind(check.checked_at)
-        .bind(check.verdict.name())
-        .bind(i64::try_from(violations.len()).unwrap_or(i64::MAX))
-        .bind(check.error.map(str::to_owned));
+        .param("service", service.to_owned())
+        .param("invariant", invariant.name.clone())
+        .param("checked_at", check.checked_at)
+        .param("verdict", check.verdict.name())
+        .param(
+            "violation_count",
+            i64::try_from(violations.len()).unwrap_or(i64::MAX),
+        )
+        .param("error", check.error.map(str::to_owned));
     tx.fetch_raw("record the check", record_run).await?;
 
     if check.verdict == InvariantVerdict::Unknown {
@@ -165,20 +164,27 @@ async fn record(
     }
 
     let record = statement(RECORD_FINDINGS)
-        .bind(service.to_owned())
-        .bind(invariant.name.clone())
-        .bind(invariant.saga.clone())
-        .bind(invariant.severity.name())
-        .bind(invariant.repair.name())
-        .bind(check.checked_at)
-        .bind(check.is_complete)
-        .bind(column(violations, |_| Uuid::now_v7()))
-        .bind(column(violations, |violation| violation.key.clone()))
-        .bind(column(violations, |violation| violation.saga_id.clone()))
-        .bind(column(violations, |violation| {
-            Json(violation.details.clone())
-        }))
-        .bind(column(violations, Violation::digest));
+        .param("service", service.to_owned())
+        .param("invariant", invariant.name.clone())
+        .param("saga", invariant.saga.clone())
+        .param("severity", invariant.severity.name())
+        .param("repair", invariant.repair.name())
+        .param("checked_at", check.checked_at)
+        .param("is_complete", check.is_complete)
+        .param("new_ids", column(violations, |_| Uuid::now_v7()))
+        .param(
+            "keys",
+            column(violations, |violation| violation.key.clone()),
+        )
+        .param(
+            "saga_ids",
+            column(violations, |violation| violation.saga_id.clone()),
+        )
+        .param(
+            "details",
+            column(violations, |violation| Json(violation.details.clone())),
+        )
+        .param("digests", column(violations, Violation::digest));
     tx.fetch_all("record the findings", record).await
 }
 
@@ -258,17 +264,23 @@ pub async fn list(
 ) -> Result<Vec<InvariantFinding>> {
     tx.capabilities().require_findings()?;
     let query = statement(LIST)
-        .bind(after.map(|(time, _)| time))
-        .bind(after.map(|(_, id)| id))
-        .bind(limit)
-        .bind(non_empty(filter.services.clone()))
-        .bind(non_empty(filter.invariants.clone()))
-        .bind(non_empty(filter.states.clone()))
-        .bind(non_empty(filter.severities.clone()))
-        .bind(non_empty(filter.sagas.clone()))
-        .bind(filter.since.as_ref().map(|bound| bound.resolve(tx.now())))
-        .bind(filter.until.as_ref().map(|bound| bound.resolve(tx.now())))
-        .bind(order == TimeOrder::Newest);
+        .param("after_time", after.map(|(time, _)| time))
+        .param("after_id", after.map(|(_, id)| id))
+        .param("limit", limit)
+        .param("services", non_empty(filter.services.clone()))
+        .param("invariants", non_empty(filter.invariants.clone()))
+        .param("states", non_empty(filter.states.clone()))
+        .param("severities", non_empty(filter.severities.clone()))
+        .param("sagas", non_empty(filter.sagas.clone()))
+        .param(
+            "since",
+            filter.since.as_ref().map(|bound| bound.resolve(tx.now())),
+        )
+        .param(
+            "until",
+            filter.until.as_ref().map(|bound| bound.resolve(tx.now())),
+        )
+        .param("newest_first", order == TimeOrder::Newest);
     let rows: Vec<FindingRow> = tx.fetch_all("list the findings", query).await?;
 
     Ok(rows.into_iter().map(InvariantFinding::from).collect())
@@ -283,16 +295,16 @@ pub async fn look_up(
 ) -> Result<Vec<InvariantFinding>> {
     tx.capabilities().require_findings()?;
     let query = statement(LOOK_UP)
-        .bind(non_empty(services.to_vec()))
-        .bind(ids.to_vec())
-        .bind(keys.to_vec());
+        .param("services", non_empty(services.to_vec()))
+        .param("ids", ids.to_vec())
+        .param("keys_or_sagas", keys.to_vec());
     let rows: Vec<FindingRow> = tx.fetch_all("look up the findings", query).await?;
     Ok(rows.into_iter().map(InvariantFinding::from).collect())
 }
 
 /// Fetches the history of these findings, oldest first.
 pub async fn fetch_history(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<FindingChange>> {
-    let query = statement(HISTORY).bind(ids.to_vec());
+    let query = statement(HISTORY).param("findings", ids.to_vec());
     tx.fetch_all("read the findings' history", query).await
 }
 
@@ -361,13 +373,16 @@ pub fn last_checks_query(tx: &ReadTx<'_>) -> Statement {
     if !tx.capabilities().has_findings {
         return statement(NOTHING);
     }
-    statement(LAST_CHECKS).bind(tx.service())
+    statement(LAST_CHECKS).param("service", tx.service())
 }
 
 /// Locks findings and returns the ids that exist.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    tx.fetch_ids("lock the findings", statement(LOCK).bind(ids.to_vec()))
-        .await
+    tx.fetch_ids(
+        "lock the findings",
+        statement(LOCK).param("findings", ids.to_vec()),
+    )
+    .await
 }
 
 /// Records the findings' before-images, then resolves those that are open and unchanged. Returns
@@ -379,9 +394,9 @@ pub async fn resolve(
 ) -> Result<BTreeSet<Uuid>> {
     let ids = column(items, |(_, finding)| finding.finding_id);
     let save_before = statement(RECORD_BEFORE)
-        .bind(tx.operation_id())
-        .bind(column(items, |&(ordinal, _)| ordinal))
-        .bind(ids.clone());
+        .param("operation", tx.operation_id())
+        .param("ordinals", column(items, |&(ordinal, _)| ordinal))
+        .param("findings", ids.clone());
     let saved_count = tx
         .execute("save the findings' previous state", save_before)
         .await?;
@@ -390,10 +405,13 @@ pub async fn resolve(
     }
 
     let resolve = statement(RESOLVE)
-        .bind(tx.operation_id())
-        .bind(evidence.to_owned())
-        .bind(ids)
-        .bind(column(items, |(_, finding)| finding.digest.clone()));
+        .param("operation", tx.operation_id())
+        .param("evidence", evidence.to_owned())
+        .param("findings", ids)
+        .param(
+            "expected_digests",
+            column(items, |(_, finding)| finding.digest.clone()),
+        );
     tx.fetch_ids("resolve the findings", resolve).await
 }
 

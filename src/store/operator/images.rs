@@ -15,18 +15,17 @@ queries! {
         tables: ["wh_outbox", "wh_inbox", "wh_perspective_events"];
 
     // Records complete dead letters as the before-images of items.
-    // $1 operation  $2 ordinals of the items  $3 their ids
-    // $4 the tables that the messages came from (null: as stored)
     DEAD_LETTERS = ["
         INSERT INTO whizbang_operator.items
             (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id,
              before)
-        SELECT $1, item.ordinal, item.id::text, coalesce(item.source_table, d.source_table),
+        SELECT $operation, item.ordinal, item.id::text, coalesce(item.source_table, d.source_table),
                d.source_id, d.dead_letter_id,
                coalesce(d.stream_id, (SELECT s.sent_stream_id FROM streamless_letters AS s
                                       WHERE s.dead_letter_id = d.dead_letter_id)),
                to_jsonb(d)
-        FROM unnest($2::int[], $3::uuid[], $4::text[]) AS item (ordinal, id, source_table)
+        FROM unnest($ordinals::int[], $ids::uuid[], $source_tables::text[])
+            AS item (ordinal, id, source_table)
         JOIN wh_dead_letters AS d ON d.dead_letter_id = item.id"],
         needs: ["wh_dead_letters"];
 }
@@ -42,10 +41,10 @@ pub async fn save_work_rows(
     let sql = if is_split { INBOX } else { WORK_ROWS };
     let record = statement(sql)
         .for_table(table.wh_name())
-        .bind(tx.operation_id())
-        .bind(ordinals.to_vec())
-        .bind(ids.to_vec())
-        .bind(table.name());
+        .param("operation", tx.operation_id())
+        .param("ordinals", ordinals.to_vec())
+        .param("keys", ids.to_vec())
+        .param("table_name", table.name());
 
     tx.execute("save the rows' previous state", record)
         .await
@@ -59,10 +58,13 @@ pub async fn save_dead_letters(
     items: &[(i32, Uuid, String)],
 ) -> Result<()> {
     let record = statement(DEAD_LETTERS)
-        .bind(tx.operation_id())
-        .bind(column(items, |&(ordinal, ..)| ordinal))
-        .bind(column(items, |&(_, id, _)| id))
-        .bind(column(items, |(.., table)| static_table_name(table)));
+        .param("operation", tx.operation_id())
+        .param("ordinals", column(items, |&(ordinal, ..)| ordinal))
+        .param("ids", column(items, |&(_, id, _)| id))
+        .param(
+            "source_tables",
+            column(items, |(.., table)| static_table_name(table)),
+        );
 
     tx.execute("save the dead letters' previous state", record)
         .await

@@ -57,15 +57,25 @@ pub async fn find(
     targets: &[Option<&ItemTarget>],
 ) -> Result<BTreeMap<usize, LaterChange>> {
     let query = statement(LATEST)
-        .bind(baseline.previewed_at.map(|position| position.0))
-        .bind(own_operation)
-        .bind(tx.service())
-        .bind(column(targets, |&target| Some(target?.message_id)))
-        .bind(column(targets, |&target| {
-            Some(target?.source_table.clone())
-        }))
-        .bind(column(targets, |&target| target?.dead_letter_id))
-        .bind(baseline.plan);
+        .param(
+            "preview_position",
+            baseline.previewed_at.map(|position| position.0),
+        )
+        .param("own_operation", own_operation)
+        .param("service", tx.service())
+        .param(
+            "messages",
+            column(targets, |&target| Some(target?.message_id)),
+        )
+        .param(
+            "source_tables",
+            column(targets, |&target| Some(target?.source_table.clone())),
+        )
+        .param(
+            "dead_letters",
+            column(targets, |&target| target?.dead_letter_id),
+        )
+        .param("plan", baseline.plan);
     let changes: Vec<LaterChange> = tx
         .fetch_all("look for changes by other operations", query)
         .await?;

@@ -129,8 +129,8 @@ impl Store {
             LockWaiter::AnyChange | LockWaiter::Migration => None,
         };
         let holders = statement(HOLDERS)
-            .bind(operation_id)
-            .bind(waiter == LockWaiter::Migration);
+            .param("operation", operation_id)
+            .param("include_readers", waiter == LockWaiter::Migration);
 
         self.read_without_service(async |tx| {
             tx.fetch_all("look for sessions that hold locks", holders)

@@ -13,8 +13,7 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::schema::capabilities::older_schema_error;
 
 queries! {
-    // $1 job  $2 the new state; null keeps the old one
-    STATE = ["SELECT whizbang_operator.notification_state($1, $2)"];
+    STATE = ["SELECT whizbang_operator.notification_state($job, $new_state)"];
 }
 
 impl Store {
@@ -48,8 +47,8 @@ impl Store {
         posted: Option<&PostedAlerts>,
     ) -> Result<PostedAlerts> {
         let query = statement(STATE)
-            .bind(job.to_owned())
-            .bind(posted.cloned().map(Json));
+            .param("job", job.to_owned())
+            .param("new_state", posted.cloned().map(Json));
 
         match self
             .write_unaudited("store the notification state", query)

@@ -19,32 +19,30 @@ queries! {
         INSERT INTO whizbang_operator.operations (
             operation_id, parent_id, action, service, actor, os_user, host, reason, ticket,
             selection, parameters, argv, tool_version, era, environment
-        ) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"];
+        ) VALUES ($operation, $parent, $action, $service, $actor, $os_user, $host, $reason, $ticket,
+        $selection, $parameters, $argv, $tool_version, $era, $environment)"];
 
     // Ends an operation that has no chunks. It is a separate statement because items cannot be
     // added afterwards.
-    // $1 operation  $2 state  $3 error  $4 parameters (null: unchanged)
-    // $5 matched  $6 done  $7 skipped  $8 failed  $9 pending
     SETTLE = ["
         UPDATE whizbang_operator.operations AS o SET
-            state = $2, settled_at = clock_timestamp(), error = $3,
-            parameters = coalesce($4, o.parameters),
-            matched = $5, done = $6, skipped = $7, failed = $8, pending = $9
-        WHERE o.operation_id = $1"];
+            state = $state, settled_at = clock_timestamp(), error = $error,
+            parameters = coalesce($new_parameters, o.parameters),
+            matched = $matched, done = $done, skipped = $skipped, failed = $failed,
+            pending = $pending
+        WHERE o.operation_id = $operation"];
 
     SETTLE_ITEMS = [include_str!("operations/settle_items.sql")];
     RECORD_DONE = [include_str!("operations/record_done.sql")], needs: ["wh_dead_letters"];
 
     // Appends an operation's record to the audit chain.
-    // $1 operation
-    APPEND_AUDIT = ["SELECT whizbang_operator.append_audit($1) AS sequence"];
+    APPEND_AUDIT = ["SELECT whizbang_operator.append_audit($operation) AS sequence"];
 
     // The id of the current transaction.
     TRANSACTION_ID = ["SELECT pg_current_xact_id()::text AS xid"];
 
     // Whether a transaction committed, aborted or is still running.
-    // $1 transaction id
-    TRANSACTION_STATUS = ["SELECT pg_xact_status($1::xid8) AS status"];
+    TRANSACTION_STATUS = ["SELECT pg_xact_status($transaction::xid8) AS status"];
 }
 
 // The contexts for error messages.
@@ -71,21 +69,21 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, spec: &OperationSpec
     };
 
     let start = statement(START)
-        .bind(spec.operation_id)
-        .bind(spec.actor.parent_operation)
-        .bind(spec.action.name())
-        .bind(service)
-        .bind(spec.actor.name.clone())
-        .bind(spec.actor.os_user.clone())
-        .bind(spec.actor.host.clone())
-        .bind(spec.reason.clone())
-        .bind(spec.ticket.clone())
-        .bind(Json(spec.selection.clone()))
-        .bind(Json(spec.parameters.clone()))
-        .bind(spec.argv.clone())
-        .bind(env!("CARGO_PKG_VERSION"))
-        .bind(era)
-        .bind(spec.actor.environment.clone());
+        .param("operation", spec.operation_id)
+        .param("parent", spec.actor.parent_operation)
+        .param("action", spec.action.name())
+        .param("service", service)
+        .param("actor", spec.actor.name.clone())
+        .param("os_user", spec.actor.os_user.clone())
+        .param("host", spec.actor.host.clone())
+        .param("reason", spec.reason.clone())
+        .param("ticket", spec.ticket.clone())
+        .param("selection", Json(spec.selection.clone()))
+        .param("parameters", Json(spec.parameters.clone()))
+        .param("argv", spec.argv.clone())
+        .param("tool_version", env!("CARGO_PKG_VERSION"))
+        .param("era", era)
+        .param("environment", spec.actor.environment.clone());
 
     tx.execute("start recording the change", start)
         .await
@@ -142,16 +140,19 @@ fn totals_statement(
 ) -> Statement {
     let count = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
     statement(SETTLE)
-        .bind(tx.operation_id())
+        .param("operation", tx.operation_id())
         // A constant is inlined, so the statement can share a round trip with the audit record.
-        .bind(<&'static str>::from(state))
-        .bind(error.map(str::to_owned))
-        .bind((!tx.parameters_recorded).then(|| Json(tx.parameters().clone())))
-        .bind(count(tally.matched()))
-        .bind(count(tally.done))
-        .bind(count(tally.skipped))
-        .bind(count(tally.failed))
-        .bind(count(tally.pending))
+        .param("state", <&'static str>::from(state))
+        .param("error", error.map(str::to_owned))
+        .param(
+            "new_parameters",
+            (!tx.parameters_recorded).then(|| Json(tx.parameters().clone())),
+        )
+        .param("matched", count(tally.matched()))
+        .param("done", count(tally.done))
+        .param("skipped", count(tally.skipped))
+        .param("failed", count(tally.failed))
+        .param("pending", count(tally.pending))
 }
 
 async fn write_totals(tx: &mut AuditedTx<'_>, totals: Statement) -> Result<()> {
@@ -199,20 +200,39 @@ pub(super) async fn settle_items(
 
     let targets = column(&outcomes, |outcome| outcome.target.as_ref());
     let settle = statement(SETTLE_ITEMS)
-        .bind(tx.operation_id())
-        .bind(ordinals)
-        .bind(column(&outcomes, |outcome| outcome.requested_id.clone()))
-        .bind(column(&outcomes, |outcome| source_table(outcome)))
-        .bind(column(&targets, |&target| Some(target?.message_id)))
-        .bind(column(&targets, |&target| target?.dead_letter_id))
-        .bind(column(&targets, |&target| target?.stream_id))
-        .bind(column(&outcomes, |outcome| {
-            outcome.result.name().to_owned()
-        }))
-        .bind(column(&outcomes, |outcome| outcome.code.clone()))
-        .bind(column(&outcomes, |outcome| outcome.message.clone()))
-        .bind(column(&outcomes, |outcome| Json(&outcome.after)))
-        .bind(tx.chunk());
+        .param("operation", tx.operation_id())
+        .param("ordinals", ordinals)
+        .param(
+            "requested_ids",
+            column(&outcomes, |outcome| outcome.requested_id.clone()),
+        )
+        .param(
+            "source_tables",
+            column(&outcomes, |outcome| source_table(outcome)),
+        )
+        .param(
+            "messages",
+            column(&targets, |&target| Some(target?.message_id)),
+        )
+        .param(
+            "dead_letters",
+            column(&targets, |&target| target?.dead_letter_id),
+        )
+        .param("streams", column(&targets, |&target| target?.stream_id))
+        .param(
+            "results",
+            column(&outcomes, |outcome| outcome.result.name().to_owned()),
+        )
+        .param("codes", column(&outcomes, |outcome| outcome.code.clone()))
+        .param(
+            "result_messages",
+            column(&outcomes, |outcome| outcome.message.clone()),
+        )
+        .param(
+            "after_images",
+            column(&outcomes, |outcome| Json(&outcome.after)),
+        )
+        .param("chunk", tx.chunk());
 
     tx.execute("record the results", settle)
         .await
@@ -235,14 +255,26 @@ pub async fn record_done(
 ) -> Result<()> {
     let outcomes = column(items, |&(.., outcome)| outcome);
     let record = statement(RECORD_DONE)
-        .bind(tx.operation_id())
-        .bind(column(items, |&(ordinal, ..)| ordinal))
-        .bind(column(items, |&(_, id, _)| id))
-        .bind(column(&outcomes, |outcome| outcome.requested_id.clone()))
-        .bind(column(&outcomes, |outcome| source_table(outcome)))
-        .bind(column(&outcomes, |outcome| outcome.message.clone()))
-        .bind(column(&outcomes, |outcome| Json(&outcome.after)))
-        .bind(tx.chunk());
+        .param("operation", tx.operation_id())
+        .param("ordinals", column(items, |&(ordinal, ..)| ordinal))
+        .param("dead_letters", column(items, |&(_, id, _)| id))
+        .param(
+            "requested_ids",
+            column(&outcomes, |outcome| outcome.requested_id.clone()),
+        )
+        .param(
+            "source_tables",
+            column(&outcomes, |outcome| source_table(outcome)),
+        )
+        .param(
+            "result_messages",
+            column(&outcomes, |outcome| outcome.message.clone()),
+        )
+        .param(
+            "after_images",
+            column(&outcomes, |outcome| Json(&outcome.after)),
+        )
+        .param("chunk", tx.chunk());
 
     let recorded_count = tx
         .execute("record the results", record)
@@ -282,7 +314,7 @@ pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>) -> Result<()>
 /// appends to the audit chain.
 async fn append_audit_after(tx: &mut AuditedTx<'_>, last_write: Statement) -> Result<()> {
     let get_xid = statement(TRANSACTION_ID).with_error_context(GETTING_XID);
-    let append = statement(APPEND_AUDIT).bind(tx.operation_id());
+    let append = statement(APPEND_AUDIT).param("operation", tx.operation_id());
     let [_, xid_rows, _] = tx
         .batch("write the audit record", [last_write, get_xid, append])
         .await
@@ -317,7 +349,7 @@ pub(super) async fn fetch_transaction_status(
     tx: &mut ReadTx<'_>,
     xid: &str,
 ) -> Result<Option<String>> {
-    let status = statement(TRANSACTION_STATUS).bind(xid.to_owned());
+    let status = statement(TRANSACTION_STATUS).param("transaction", xid.to_owned());
     let row: TransactionStatus = tx
         .fetch_one("determine the outcome of the change", status)
         .await?;

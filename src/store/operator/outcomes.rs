@@ -139,7 +139,11 @@ pub async fn fetch_item_fates(
 
     tx.capabilities().require_dead_letters()?;
 
-    let query = |sql| statement(sql).bind(operation).bind(below);
+    let query = |sql| {
+        statement(sql)
+            .param("operation", operation)
+            .param("below_ordinal", below)
+    };
     let items: Vec<ReleasedItem> = tx.fetch_all(ERROR_CONTEXT, query(ITEMS)).await?;
     let mut rows: BTreeMap<i32, WorkRowTrace> = BTreeMap::new();
     for sql in [OUTBOX, INBOX, PERSPECTIVE] {

@@ -20,68 +20,61 @@ use crate::store::postgres::statement::{Statement, statement};
 queries! {
     POLL = [include_str!("requests/poll.sql")];
 
-    // $1 service  $2 command
-    SUBMIT = ["SELECT whizbang_operator.submit_request($1, $2)"];
+    SUBMIT = ["SELECT whizbang_operator.submit_request($service, $command)"];
 
-    // $1 request
-    CANCEL = ["SELECT whizbang_operator.cancel_request($1)"];
+    CANCEL = ["SELECT whizbang_operator.cancel_request($request)"];
 
-    // $1 operation
-    ABANDON = ["SELECT whizbang_operator.abandon_request($1)"];
+    ABANDON = ["SELECT whizbang_operator.abandon_request($operation)"];
 
     // Points a request at the existing operation that it continues, unless it was withdrawn.
-    // $1 request  $2 operation
     LINK = ["
-        UPDATE whizbang_operator.requests AS q SET operation_id = $2
-        WHERE q.request_id = $1 AND q.state = 'running'
+        UPDATE whizbang_operator.requests AS q SET operation_id = $operation
+        WHERE q.request_id = $request AND q.state = 'running'
         RETURNING q.request_id"];
 
     // Returns a runner's requests to the queue, for as long as a takeover would be possible.
-    // $1 runner  $2 the requests that it keeps
     HAND_BACK = ["
         UPDATE whizbang_operator.requests AS q
         SET state = 'waiting', expires_at = now() + interval '10 minutes'
-        WHERE q.runner_id = $1 AND q.state = 'running' AND q.request_id <> ALL ($2::uuid[])
+        WHERE q.runner_id = $runner AND q.state = 'running'
+          AND q.request_id <> ALL ($kept_requests::uuid[])
         RETURNING q.request_id"];
 
     // Stores the reply, unless the request was cancelled or taken over.
-    // $1 request  $2 runner  $3 reply
     FINISH = ["
-        UPDATE whizbang_operator.requests AS q SET state = 'finished', command = NULL, outcome = $3
-        WHERE q.request_id = $1 AND q.runner_id = $2 AND q.state = 'running'
+        UPDATE whizbang_operator.requests AS q SET state = 'finished', command = NULL,
+            outcome = $reply
+        WHERE q.request_id = $request AND q.runner_id = $runner AND q.state = 'running'
         RETURNING q.request_id"];
 
-    // $1 runner
     RETIRE = ["
         UPDATE whizbang_operator.runners AS r SET expected_until = now()
-        WHERE r.runner_id = $1
+        WHERE r.runner_id = $runner
         RETURNING r.runner_id"];
 
     // Forgets old requests and runners. The runner that calls this has just registered, so one
     // always remains. It also replaces the earlier runs from cron, which counted as alive until
     // their next run. The runner with the strictest environment stays, because the others adopt it.
-    // $1 service
     FORGET = ["
         WITH superseded AS (
             UPDATE whizbang_operator.runners AS r SET expected_until = now()
-            WHERE r.service = $1 AND r.seen_at < now() - interval '10 seconds'
+            WHERE r.service = $service AND r.seen_at < now() - interval '10 seconds'
               AND r.expected_until > now()
         ), forgotten AS (
             DELETE FROM whizbang_operator.requests AS q
-            WHERE q.service = $1 AND q.state NOT IN ('waiting', 'running')
+            WHERE q.service = $service AND q.state NOT IN ('waiting', 'running')
               AND q.submitted_at < now() - interval '7 days'
         )
         DELETE FROM whizbang_operator.runners AS r
-        WHERE r.service = $1 AND r.expected_until < now() - interval '1 hour'
+        WHERE r.service = $service AND r.expected_until < now() - interval '1 hour'
           AND r.runner_id IS DISTINCT FROM (
               SELECT kept.runner_id FROM whizbang_operator.runners AS kept
-              WHERE kept.service = $1 AND kept.environment IS NOT NULL
+              WHERE kept.service = $service AND kept.environment IS NOT NULL
               ORDER BY kept.environment = 'production' DESC, kept.seen_at DESC
               LIMIT 1)
         RETURNING r.runner_id"];
 
     // A service's runners, and the requests that none has started although it had a few seconds.
-    // $1 service
     RUNNERS = ["
         SELECT count(*) FILTER (WHERE r.expected_until > now() AND r.problem IS NULL) AS alive,
                min(r.problem) FILTER (WHERE r.expected_until > now()) AS problem,
@@ -89,13 +82,12 @@ queries! {
                (array_agg(r.environment ORDER BY r.environment = 'production' DESC NULLS LAST,
                                                  r.seen_at DESC))[1] AS environment,
                (SELECT count(*) FROM whizbang_operator.requests AS q
-                WHERE q.service = $1 AND q.state = 'waiting'
+                WHERE q.service = $service AND q.state = 'waiting'
                   AND q.submitted_at < now() - interval '5 seconds' AND q.expires_at > now()
                ) AS waiting
         FROM registered_runners AS r
-        WHERE r.service = $1"];
+        WHERE r.service = $service"];
 
-    // $1 request
     STATUS = ["
         SELECT q.state, q.request_id, q.operation_id, q.runner_id, q.outcome,
                q.state = 'waiting' AND q.expires_at < now() AS is_overdue,
@@ -105,7 +97,7 @@ queries! {
                      AND r.seen_at > now() - interval '10 seconds'
                ) AS is_being_run
         FROM whizbang_operator.requests AS q
-        WHERE q.request_id = $1"];
+        WHERE q.request_id = $request"];
 }
 
 /// The state of a service's runners and of the requests that wait for them.
@@ -204,7 +196,7 @@ pub struct ClaimedRequest {
 /// The query of [`fetch_runner_summary`], for prefetching.
 pub fn runners_query(tx: &ReadTx<'_>) -> Statement {
     if tx.capabilities().requests_readable {
-        statement(RUNNERS).bind(tx.service())
+        statement(RUNNERS).param("service", tx.service())
     } else {
         statement(NOTHING)
     }
@@ -221,8 +213,11 @@ pub async fn fetch_status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<R
     if !tx.capabilities().requests_readable {
         return Ok(None);
     }
-    tx.fetch_optional("read the request", statement(STATUS).bind(request))
-        .await
+    tx.fetch_optional(
+        "read the request",
+        statement(STATUS).param("request", request),
+    )
+    .await
 }
 
 impl Store {
@@ -233,8 +228,8 @@ impl Store {
         submission: RunnerSubmission,
     ) -> Result<Option<Uuid>> {
         let submit = statement(SUBMIT)
-            .bind(service.to_owned())
-            .bind(Json(submission));
+            .param("service", service.to_owned())
+            .param("command", Json(submission));
         let mut rows: Vec<(Option<Uuid>,)> =
             self.write_unaudited("submit the request", submit).await?;
         Ok(rows.pop().and_then(|(id,)| id))
@@ -242,7 +237,7 @@ impl Store {
 
     /// Cancels a request. Returns true if it has changed nothing, and now never will.
     pub async fn cancel_request(&mut self, request: Uuid) -> Result<bool> {
-        let cancel = statement(CANCEL).bind(request);
+        let cancel = statement(CANCEL).param("request", request);
         let rows: Vec<(bool,)> = self.write_unaudited("cancel the request", cancel).await?;
         Ok(rows == [(true,)])
     }
@@ -250,7 +245,7 @@ impl Store {
     /// Keeps runners from starting or taking over this role's requests for an operation. Returns
     /// whether there were any.
     pub async fn abandon_request(&mut self, operation: Uuid) -> Result<bool> {
-        let abandon = statement(ABANDON).bind(operation);
+        let abandon = statement(ABANDON).param("operation", operation);
         let rows: Vec<(bool,)> = self.write_unaudited("stop the request", abandon).await?;
         Ok(rows == [(true,)])
     }
@@ -258,7 +253,9 @@ impl Store {
     /// Records that a request continues `operation`. Fails with conflict (exit code 6) if the
     /// request was withdrawn.
     pub async fn link_request(&mut self, request: Uuid, operation: Uuid) -> Result<()> {
-        let link = statement(LINK).bind(request).bind(operation);
+        let link = statement(LINK)
+            .param("request", request)
+            .param("operation", operation);
         let linked: Vec<(Uuid,)> = self.write_unaudited("update the request", link).await?;
         if linked.is_empty() {
             return Err(Error::conflict("the request was cancelled"));
@@ -268,7 +265,9 @@ impl Store {
 
     /// Leaves a runner's requests to other runners, apart from `running_ids`.
     pub async fn hand_back_requests(&mut self, runner: Uuid, running_ids: Vec<Uuid>) -> Result<()> {
-        let hand_back = statement(HAND_BACK).bind(runner).bind(running_ids);
+        let hand_back = statement(HAND_BACK)
+            .param("runner", runner)
+            .param("kept_requests", running_ids);
         self.write_unaudited::<(Uuid,)>("hand back the requests", hand_back)
             .await
             .map(drop)
@@ -282,14 +281,17 @@ impl Store {
         capacity: usize,
     ) -> Result<Vec<ClaimedRequest>> {
         let poll = statement(POLL)
-            .bind(runner.id)
-            .bind(runner.service.clone())
-            .bind(runner.host.clone())
-            .bind(runner.environment.clone())
-            .bind(i32::try_from(runner.lifetime.as_secs()).unwrap_or(i32::MAX))
-            .bind(running_ids)
-            .bind(i32::try_from(capacity).unwrap_or_default())
-            .bind(runner.problem.clone());
+            .param("runner", runner.id)
+            .param("service", runner.service.clone())
+            .param("host", runner.host.clone())
+            .param("environment", runner.environment.clone())
+            .param(
+                "lifetime_seconds",
+                i32::try_from(runner.lifetime.as_secs()).unwrap_or(i32::MAX),
+            )
+            .param("running_requests", running_ids)
+            .param("capacity", i32::try_from(capacity).unwrap_or_default())
+            .param("problem", runner.problem.clone());
 
         self.write_unaudited("poll for requests", poll).await
     }
@@ -301,9 +303,9 @@ impl Store {
         reply: RunnerReply,
     ) -> Result<()> {
         let finish = statement(FINISH)
-            .bind(request)
-            .bind(runner)
-            .bind(Json(reply));
+            .param("request", request)
+            .param("runner", runner)
+            .param("reply", Json(reply));
         self.write_unaudited::<(Uuid,)>("store the reply", finish)
             .await
             .map(drop)
@@ -311,13 +313,13 @@ impl Store {
 
     /// Marks a runner as stopped, so that another one takes over its requests at once.
     pub async fn retire_runner(&mut self, runner: Uuid) -> Result<()> {
-        self.write_unaudited::<(Uuid,)>("sign off", statement(RETIRE).bind(runner))
+        self.write_unaudited::<(Uuid,)>("sign off", statement(RETIRE).param("runner", runner))
             .await
             .map(drop)
     }
 
     pub async fn forget_old_requests(&mut self, service: &str) -> Result<()> {
-        let forget = statement(FORGET).bind(service.to_owned());
+        let forget = statement(FORGET).param("service", service.to_owned());
         self.write_unaudited::<(Uuid,)>("delete old requests", forget)
             .await?;
         Ok(())

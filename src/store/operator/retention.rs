@@ -22,21 +22,18 @@ queries! {
     NEEDED_IMAGES = [include_str!("retention/needed.sql")];
 
     // Prunes the row images of parts of operations.
-    // $1 the operation that prunes  $2 minimum seconds since the pruned operations ended
-    // $3 operations  $4 their chunks (one entry per part in both)
-    // $5 operations of items whose images stay  $6 their ordinals
     PRUNE = ["
         SELECT p.operation_id, p.chunk, p.images, p.kept, p.refused
-        FROM whizbang_operator.prune_items($1, make_interval(secs => $2),
-                                           $3::uuid[], $4::int[], $5::uuid[], $6::int[]) AS p"];
+        FROM whizbang_operator.prune_items($operation, make_interval(secs => $min_age_seconds),
+                                           $operations::uuid[], $chunks::int[],
+                                           $kept_operations::uuid[], $kept_ordinals::int[]) AS p"];
 
     // How many of an operation's images were pruned, and the time and operation of the latest
     // prune.
-    // $1 operation
     PRUNE_SUMMARY = ["
         SELECT p.pruned_by, p.pruned_at, (sum(p.images) OVER ())::bigint AS images
         FROM whizbang_operator.pruned AS p
-        WHERE p.operation_id = $1 AND p.images > 0
+        WHERE p.operation_id = $operation AND p.images > 0
         ORDER BY p.pruned_at DESC
         LIMIT 1"];
 }
@@ -106,8 +103,8 @@ pub async fn list_prunable_parts(
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
     let query = statement(PRUNABLE_PARTS)
-        .bind(service)
-        .bind(older_than.as_secs_f64());
+        .param("service", service)
+        .param("min_age_seconds", older_than.as_secs_f64());
     tx.fetch_all("find saved rows to prune", query).await
 }
 
@@ -125,7 +122,9 @@ pub async fn find_needed_images(
     parts: &[PartKey],
 ) -> Result<BTreeMap<PartKey, Vec<i32>>> {
     let (operation_ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
-    let query = statement(NEEDED_IMAGES).bind(operation_ids).bind(chunks);
+    let query = statement(NEEDED_IMAGES)
+        .param("operations", operation_ids)
+        .param("chunks", chunks);
     let images: Vec<NeededImage> = tx
         .fetch_all("check which saved rows are still needed", query)
         .await?;
@@ -155,12 +154,12 @@ pub async fn prune(
 
     let (operation_ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
     let prune = statement(PRUNE)
-        .bind(tx.operation_id())
-        .bind(older_than.as_secs_f64())
-        .bind(operation_ids)
-        .bind(chunks)
-        .bind(keep_operations)
-        .bind(keep_ordinals);
+        .param("operation", tx.operation_id())
+        .param("min_age_seconds", older_than.as_secs_f64())
+        .param("operations", operation_ids)
+        .param("chunks", chunks)
+        .param("kept_operations", keep_operations)
+        .param("kept_ordinals", keep_ordinals);
 
     tx.fetch_all("prune the saved rows", prune).await
 }
@@ -182,5 +181,5 @@ pub fn prune_summary_query(tx: &ReadTx<'_>, operation: Uuid) -> Statement {
     } else {
         NOTHING
     };
-    statement(sql).bind(operation)
+    statement(sql).param("operation", operation)
 }

@@ -29,9 +29,9 @@ pub async fn list_leftovers(
 ) -> Result<Vec<RunbookLeftover>> {
     tx.capabilities().require_approvals()?;
     let query = statement(LEFTOVERS)
-        .bind(tx.service())
-        .bind(runbook.to_owned())
-        .bind(run);
+        .param("service", tx.service())
+        .param("runbook", runbook.to_owned())
+        .param("run", run);
     tx.fetch_all("look for stopped runs", query).await
 }
 

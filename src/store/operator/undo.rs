@@ -106,7 +106,10 @@ pub async fn fetch_done_items(
 
 /// The query behind [`fetch_done_items`], for prefetching.
 pub fn done_items_query(operation: Uuid, ids: &[Uuid], by_message: bool) -> Statement {
-    statement(ITEMS).bind(operation).bind(ids).bind(by_message)
+    statement(ITEMS)
+        .param("operation", operation)
+        .param("ids", ids)
+        .param("by_message", by_message)
 }
 
 /// The change that `undo` reverts when it is given no id.
@@ -125,9 +128,9 @@ pub async fn find_last_change(
 ) -> Result<(Option<LastChange>, Option<Uuid>)> {
     tx.capabilities().require_approvals()?;
     let query = statement(LAST_CHANGE)
-        .bind(actor.to_owned())
-        .bind(tx.service())
-        .bind(tx.capabilities().is_requester);
+        .param("actor", actor.to_owned())
+        .param("service", tx.service())
+        .param("is_requester", tx.capabilities().is_requester);
     let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
         tx.fetch_one("find the last change", query).await?;
 
@@ -140,8 +143,8 @@ pub async fn find_last_change(
 /// The query behind [`find_requeued_since`], for prefetching.
 pub fn requeued_since_query(operation: Uuid, streams: &BTreeSet<Uuid>) -> Statement {
     statement(REQUEUED_SINCE)
-        .bind(operation)
-        .bind(Vec::from_iter(streams.iter().copied()))
+        .param("operation", operation)
+        .param("streams", Vec::from_iter(streams.iter().copied()))
 }
 
 /// Finds, for each of these streams, the latest operation that has requeued other messages since

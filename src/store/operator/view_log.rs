@@ -16,8 +16,7 @@ use crate::store::service::schema::capabilities::older_schema_error;
 
 queries! {
     // Records who viewed message contents, if the policy requires it.
-    // $1 the view, with the column names of `operations`  $2 how many messages (null: unknown)
-    RECORD = ["SELECT whizbang_operator.record_look($1, $2) AS recorded"];
+    RECORD = ["SELECT whizbang_operator.record_look($view, $message_count) AS recorded"];
 }
 
 #[derive(FromRow)]
@@ -80,9 +79,10 @@ impl Store {
         } else {
             view_json(spec, &capabilities.service, capabilities.era())
         };
-        let record = statement(RECORD)
-            .bind(Json(view))
-            .bind(message_count.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
+        let record = statement(RECORD).param("view", Json(view)).param(
+            "message_count",
+            message_count.map(|count| i64::try_from(count).unwrap_or(i64::MAX)),
+        );
         let ViewRecorded { recorded } = tx
             .fetch_one("record the payload view", record)
             .await

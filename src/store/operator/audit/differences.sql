@@ -4,8 +4,6 @@
 --
 -- Pruned items are compared with the records of the prunes, each of which starts from the result of the previous one.
 -- The items are not compared until all of those records are verified.
--- $1 first record  $2 last record  $3 the last verified record (null: all are verified)
--- $4 how many records from the end of the chain, if $1 and $2 are null
 SELECT a.sequence, a.operation_id,
        CASE
            WHEN (a.body::jsonb ->> 'operation_id')::uuid IS DISTINCT FROM a.operation_id
@@ -31,9 +29,11 @@ CROSS JOIN LATERAL (
     WHERE now.value IS DISTINCT FROM recorded.value
       AND (place.is_last OR now.key <> ALL ('{state,settled_at,matched,done,skipped,failed,pending,error,chunks,glass_broken_at}'))
 ) AS changed
-CROSS JOIN LATERAL whizbang_operator.prunes_of(a.operation_id, (a.body::jsonb ->> 'chunk')::int, $3) AS prunes
-WHERE a.sequence BETWEEN coalesce($1, (SELECT h.sequence - $4::int + 1 FROM whizbang_operator.audit_head AS h))
-                     AND coalesce($2, (SELECT h.sequence FROM whizbang_operator.audit_head AS h))
+CROSS JOIN LATERAL whizbang_operator.prunes_of(a.operation_id, (a.body::jsonb ->> 'chunk')::int, $verified_up_to)
+    AS prunes
+WHERE a.sequence BETWEEN coalesce($first_record,
+    (SELECT h.sequence - $count_from_end::int + 1 FROM whizbang_operator.audit_head AS h))
+                     AND coalesce($last_record, (SELECT h.sequence FROM whizbang_operator.audit_head AS h))
   AND (
       (a.body::jsonb ->> 'operation_id')::uuid IS DISTINCT FROM a.operation_id
       OR (a.body::jsonb ->> 'recorded_at')::timestamptz IS DISTINCT FROM a.recorded_at
@@ -46,7 +46,7 @@ WHERE a.sequence BETWEEN coalesce($1, (SELECT h.sequence - $4::int + 1 FROM whiz
          AND NOT EXISTS (
              SELECT FROM whizbang_operator.pruned AS p
              JOIN whizbang_operator.audit AS later ON later.operation_id = p.pruned_by
-             WHERE p.operation_id = a.operation_id AND later.sequence > $3
+             WHERE p.operation_id = a.operation_id AND later.sequence > $verified_up_to
          )
   )
 ORDER BY a.sequence

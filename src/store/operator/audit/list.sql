@@ -1,9 +1,4 @@
 -- Lists operations by the time at which they ran.
--- $1 after this time  $2 and this operation  $3 limit  $4 services  $5 since  $6 until  $7 actor (LIKE)
--- $8 actions  $9 id of an operation, message, dead letter or stream  $10 ticket (LIKE)  $11 states
--- $12 newest first  $13 only, or all but, unattended runs that changed nothing (null: both)
--- $14 let the actors take turns, so that a busy one doesn't use up the limit  $15 parent
--- $16 leave out the finished steps of runbooks and repairs
 WITH selected AS NOT MATERIALIZED (
     SELECT o.*, current.state AS current_state
     FROM dated_operations AS o
@@ -16,33 +11,40 @@ WITH selected AS NOT MATERIALIZED (
             ELSE o.state
         END
     ) AS current (state)
-    WHERE ($1::timestamptz IS NULL
-           OR CASE WHEN $12 THEN (o.ran_at, o.operation_id) < ($1, $2) ELSE (o.ran_at, o.operation_id) > ($1, $2) END)
-      AND ($4::text[] IS NULL OR o.service = ANY ($4))
-      AND ($6::timestamptz IS NULL OR o.ran_at <= $6)
-      AND ($7::text IS NULL OR o.actor LIKE $7 OR o.os_user LIKE $7 OR o.plan_digest IS NOT NULL AND (
+    WHERE ($after_time::timestamptz IS NULL
+           OR CASE WHEN $newest_first THEN (o.ran_at, o.operation_id) < ($after_time, $after_id)
+               ELSE (o.ran_at, o.operation_id) > ($after_time, $after_id) END)
+      AND ($services::text[] IS NULL OR o.service = ANY ($services))
+      AND ($until::timestamptz IS NULL OR o.ran_at <= $until)
+      AND ($actor_pattern::text IS NULL OR o.actor LIKE $actor_pattern OR o.os_user LIKE $actor_pattern
+           OR o.plan_digest IS NOT NULL AND (
           SELECT true FROM plan_applications AS a
-          WHERE a.operation_id = o.operation_id AND (a.actor LIKE $7 OR a.os_user LIKE $7)
+          WHERE a.operation_id = o.operation_id AND (a.actor LIKE $actor_pattern OR a.os_user LIKE $actor_pattern)
           LIMIT 1
       ))
-      AND ($8::text[] IS NULL OR o.action = ANY ($8) OR o.action = 'reconcile' AND o.parameters ->> 'repair' = ANY ($8))
-      AND ($9::uuid IS NULL OR o.operation_id = ANY (ARRAY(
-          SELECT $9
-          UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.message_id = $9
-          UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.dead_letter_id = $9
-          UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.stream_id = $9
-          UNION SELECT e.operation_id FROM whizbang_operator.operations AS e WHERE e.action = 'edit' AND e.parameters ->> 'message_id' = $9::text
-          UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.named = $9::text AND i.message_id IS NULL
-          UNION SELECT l.operation_id FROM whizbang_operator.operations AS l WHERE l.action = 'look' AND l.selection -> 'ids' ? $9::text
+      AND ($actions::text[] IS NULL OR o.action = ANY ($actions)
+           OR o.action = 'reconcile' AND o.parameters ->> 'repair' = ANY ($actions))
+      AND ($target_id::uuid IS NULL OR o.operation_id = ANY (ARRAY(
+          SELECT $target_id
+          UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.message_id = $target_id
+          UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.dead_letter_id = $target_id
+          UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.stream_id = $target_id
+          UNION SELECT e.operation_id FROM whizbang_operator.operations AS e
+          WHERE e.action = 'edit' AND e.parameters ->> 'message_id' = $target_id::text
+          UNION SELECT i.operation_id FROM whizbang_operator.items AS i
+          WHERE i.named = $target_id::text AND i.message_id IS NULL
+          UNION SELECT l.operation_id FROM whizbang_operator.operations AS l
+          WHERE l.action = 'look' AND l.selection -> 'ids' ? $target_id::text
       )))
-      AND ($15::uuid IS NULL OR o.parent_id = $15)
-      AND NOT ($16::boolean AND o.parent_id IS NOT NULL AND o.state = 'settled' AND o.failed = 0 AND o.glass_broken_at IS NULL AND (
+      AND ($parent::uuid IS NULL OR o.parent_id = $parent)
+      AND NOT ($hide_finished_steps::boolean AND o.parent_id IS NOT NULL AND o.state = 'settled' AND o.failed = 0
+               AND o.glass_broken_at IS NULL AND (
           SELECT parent.action IN ('runbook', 'compensate', 'complete', 'reconcile')
           FROM whizbang_operator.operations AS parent WHERE parent.operation_id = o.parent_id
       ) IS TRUE)
-      AND ($10::text IS NULL OR o.ticket LIKE $10)
-      AND ($11::text[] IS NULL OR current.state = ANY ($11))
-      AND ($13::boolean IS NULL OR $13 = (
+      AND ($ticket_pattern::text IS NULL OR o.ticket LIKE $ticket_pattern)
+      AND ($states::text[] IS NULL OR current.state = ANY ($states))
+      AND ($is_idle_run::boolean IS NULL OR $is_idle_run = (
           o.action <> 'look' AND (o.state IN ('settled', 'refused') AND o.failed = 0 OR o.action = 'runbook' AND o.failed > 0 AND (
               -- A step that only found something, with exit code 12, may do so on every run of a long incident.
               SELECT bool_and(i.after -> 'exit_code' IS NOT DISTINCT FROM '12')
@@ -57,15 +59,17 @@ WITH selected AS NOT MATERIALIZED (
     -- These ran when they started, so the index on that time finds the page.
     (
         SELECT * FROM selected AS o
-        WHERE o.plan_digest IS NULL AND ($5::timestamptz IS NULL OR o.started_at >= $5)
-        ORDER BY CASE WHEN $12 THEN o.started_at END DESC, CASE WHEN $12 THEN o.operation_id END DESC, o.started_at, o.operation_id
-        LIMIT CASE WHEN NOT $14::boolean THEN $3::bigint END
+        WHERE o.plan_digest IS NULL AND ($since::timestamptz IS NULL OR o.started_at >= $since)
+        ORDER BY CASE WHEN $newest_first THEN o.started_at END DESC, CASE
+            WHEN $newest_first THEN o.operation_id END DESC, o.started_at, o.operation_id
+        LIMIT CASE WHEN NOT $actors_take_turns::boolean THEN $limit::bigint END
     )
     UNION ALL
     -- A plan may also have been resumed in the period.
     SELECT * FROM selected AS o
-    WHERE o.plan_digest IS NOT NULL AND ($5 IS NULL OR o.ran_at >= $5 OR (
-        SELECT true FROM plan_applications AS a WHERE a.operation_id = o.operation_id AND a.recorded_at >= $5 LIMIT 1
+    WHERE o.plan_digest IS NOT NULL AND ($since IS NULL OR o.ran_at >= $since OR (
+        SELECT true FROM plan_applications AS a WHERE a.operation_id = o.operation_id AND a.recorded_at >= $since
+        LIMIT 1
     ))
 )
 SELECT o.operation_id, o.action, o.service, o.current_state AS state, o.actor, o.os_user, o.host, o.database_role, o.reason, o.ticket,
@@ -84,6 +88,7 @@ SELECT o.operation_id, o.action, o.service, o.current_state AS state, o.actor, o
        coalesce((SELECT i.named FROM whizbang_operator.items AS i WHERE i.operation_id = o.operation_id ORDER BY i.ordinal LIMIT 1),
                 o.selection -> 'ids' ->> 0) AS first_item
 FROM candidates AS o
-ORDER BY CASE WHEN $14 THEN row_number() OVER (PARTITION BY o.ran_by ORDER BY o.ran_at DESC) END,
-         CASE WHEN $12 THEN o.ran_at END DESC, CASE WHEN $12 THEN o.operation_id END DESC, o.ran_at, o.operation_id
-LIMIT $3
+ORDER BY CASE WHEN $actors_take_turns THEN row_number() OVER (PARTITION BY o.ran_by ORDER BY o.ran_at DESC) END,
+         CASE WHEN $newest_first THEN o.ran_at END DESC, CASE
+             WHEN $newest_first THEN o.operation_id END DESC, o.ran_at, o.operation_id
+LIMIT $limit

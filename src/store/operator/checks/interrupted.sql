@@ -1,7 +1,6 @@
 -- Partly done operations that nobody is working on, latest first. No chunk or repair is running, no pause is on record,
 -- and the last audit record is over a minute old. Earlier versions don't record a pause, so a paced operation that has
 -- never recorded one gets an hour. A repair that only lacks its confirmation is not interrupted.
--- $1 service
 SELECT o.operation_id, o.action, greatest(o.pending, 1) AS pending, last.at AS last_at
 FROM whizbang_operator.operations AS o
 CROSS JOIN LATERAL (
@@ -9,7 +8,7 @@ CROSS JOIN LATERAL (
     FROM whizbang_operator.audit AS a
     WHERE a.operation_id = o.operation_id
 ) AS last
-WHERE o.service = $1 AND o.settled_at IS NULL AND o.state = 'running'
+WHERE o.service = $service AND o.settled_at IS NULL AND o.state = 'running'
   AND CASE
       WHEN o.action IN ('compensate', 'complete', 'reconcile') THEN NOT EXISTS (
           SELECT FROM whizbang_operator.items AS i WHERE i.operation_id = o.operation_id AND i.code IS NOT NULL)

@@ -1,11 +1,10 @@
 -- The messages that we parked and that are still parked, by the operation that parked them last.
--- $1 service  $2 limit
 WITH parked AS (
     SELECT DISTINCT ON (i.source_table, i.message_id)
            o.operation_id, i.source_table, i.message_id, (i.after ->> 'scheduled_for')::timestamptz AS until
     FROM whizbang_operator.operations AS o
     JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
-    WHERE o.service = $1 AND o.action = 'park' AND i.result = 'done'
+    WHERE o.service = $service AND o.action = 'park' AND i.result = 'done'
       AND (i.after ->> 'scheduled_for')::timestamptz > now()
     ORDER BY i.source_table, i.message_id, o.settled_at DESC NULLS FIRST
 ), still AS (
@@ -22,4 +21,4 @@ SELECT o.operation_id, o.ran_by AS actor, o.reason, o.ran_at AS started_at, coun
 FROM (SELECT still.operation_id, count(*) AS count FROM still GROUP BY still.operation_id) AS counted
 JOIN dated_operations AS o ON o.operation_id = counted.operation_id
 ORDER BY o.ran_at DESC
-LIMIT $2
+LIMIT $limit

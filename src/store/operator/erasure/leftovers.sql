@@ -1,5 +1,4 @@
 -- Counts the dead letters and saved rows of purged streams (facts §1.17).
--- $1 streams (null: all that have any)  $2 service
 SELECT p.stream_id, count.dead_letters, count.saved_rows
 FROM wh_stream_purge_markers AS p
 LEFT JOIN (
@@ -9,11 +8,12 @@ CROSS JOIN LATERAL (
     SELECT (SELECT count(*) FROM wh_dead_letters AS d WHERE d.stream_id = p.stream_id) + coalesce(imported.count, 0) AS dead_letters,
            (
                SELECT count(*) FROM recorded_items AS i JOIN recorded_operations AS o ON o.operation_id = i.operation_id
-               WHERE i.stream_id = p.stream_id AND o.service = $2 AND o.action <> 'erase'
+               WHERE i.stream_id = p.stream_id AND o.service = $service AND o.action <> 'erase'
                  AND (i.before IS NOT NULL OR jsonb_typeof(i.after) <> 'null')
            ) AS saved_rows
     OFFSET 0
 ) AS count
 WHERE p.perspective_name = '*'
-  AND CASE WHEN $1::uuid[] IS NULL THEN count.dead_letters + count.saved_rows > 0 ELSE p.stream_id = ANY ($1) END
+  AND CASE WHEN $streams::uuid[] IS NULL THEN count.dead_letters + count.saved_rows > 0
+      ELSE p.stream_id = ANY ($streams) END
 ORDER BY p.stream_id

@@ -1,5 +1,4 @@
 -- The latest check of each of a service's invariants, with its number of open findings.
--- $1 service
 SELECT c.invariant, c.checked_at, c.verdict, c.violations, c.error, c.held_at, found.open, found.critical
 FROM whizbang_operator.invariant_checks AS c
 CROSS JOIN LATERAL (
@@ -7,5 +6,5 @@ CROSS JOIN LATERAL (
     FROM whizbang_operator.findings AS f
     WHERE f.service = c.service AND f.invariant = c.invariant AND f.state = 'open'
 ) AS found
-WHERE c.service = $1
+WHERE c.service = $service
 ORDER BY c.invariant

@@ -1,12 +1,11 @@
 -- Records work rows as the before-images of items. A JSON null scope and an SQL NULL look the same in JSON, so
 -- json_nulls distinguishes them.
--- $1 operation  $2 ordinals of the items  $3 keys  $4 name of the table
 INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, message_id, stream_id, before)
-SELECT $1, row.ordinal, row.id::text, $4, row.id, row.stream_id, row.image
+SELECT $operation, row.ordinal, row.id::text, $table_name, row.id, row.stream_id, row.image
 FROM (SELECT NULL::jsonb AS scope) AS absent
 CROSS JOIN LATERAL (
     SELECT item.ordinal, item.id, w.stream_id,
            to_jsonb(w) || CASE WHEN scope = 'null' THEN '{"json_nulls": ["scope"]}'::jsonb ELSE '{}' END AS image
-    FROM unnest($2::int[], $3::uuid[]) AS item (ordinal, id)
+    FROM unnest($ordinals::int[], $keys::uuid[]) AS item (ordinal, id)
     JOIN {table} AS w ON w.{key} = item.id
 ) AS row

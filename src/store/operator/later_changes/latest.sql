@@ -2,13 +2,11 @@
 -- that set it aside or released it after a plan was stored. An item was committed with the record of its chunk, so
 -- an operation that is still running counts only with its later chunks.
 -- Services can share their dead letters, but not their work rows.
--- $1 position of the preview  $2 the operation to ignore  $3 service  $4 message ids  $5 their tables
--- $6 their dead letters  $7 the stored plan
 WITH plan AS (
     SELECT o.actor, o.database_role,
            (SELECT min(a.sequence) FROM whizbang_operator.audit AS a WHERE a.operation_id = o.operation_id) AS position
     FROM whizbang_operator.operations AS o
-    WHERE o.operation_id = $7::uuid
+    WHERE o.operation_id = $plan::uuid
 ), later AS MATERIALIZED (
     SELECT a.sequence, a.operation_id, o.action, o.service, (a.body::jsonb ->> 'chunk')::int AS chunk,
            coalesce(a.body::jsonb #>> '{by,actor}', o.actor) AS actor,
@@ -18,12 +16,15 @@ WITH plan AS (
     JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
     LEFT JOIN whizbang_operator.operations AS undone
         ON undone.operation_id = CASE WHEN o.action = 'undo' THEN (o.parameters ->> 'operation')::uuid END
-    WHERE a.sequence > least($1::bigint, (SELECT position FROM plan)) AND a.operation_id IS DISTINCT FROM $2::uuid
-      AND (a.sequence > $1 OR coalesce(undone.action, o.action) IN ('hold', 'unhold', 'give-up', 'park', 'unpark'))
+    WHERE a.sequence > least($preview_position::bigint, (SELECT position FROM plan))
+      AND a.operation_id IS DISTINCT FROM $own_operation::uuid
+      AND (a.sequence > $preview_position
+           OR coalesce(undone.action, o.action) IN ('hold', 'unhold', 'give-up', 'park', 'unpark'))
 )
 SELECT DISTINCT ON (given.ordinal) given.ordinal - 1 AS index, later.operation_id, later.action, later.actor,
-       coalesce(later.sequence > $1, false) AS is_after_preview, later.sets_aside, later.is_by_planner
-FROM unnest($4::uuid[], $5::text[], $6::uuid[]) WITH ORDINALITY AS given (message_id, source_table, dead_letter_id, ordinal)
+       coalesce(later.sequence > $preview_position, false) AS is_after_preview, later.sets_aside, later.is_by_planner
+FROM unnest($messages::uuid[], $source_tables::text[], $dead_letters::uuid[]) WITH ORDINALITY
+    AS given (message_id, source_table, dead_letter_id, ordinal)
 CROSS JOIN LATERAL (
     SELECT i.operation_id, i.chunk, i.source_table, i.dead_letter_id
     FROM whizbang_operator.items AS i
@@ -31,5 +32,6 @@ CROSS JOIN LATERAL (
     OFFSET 0
 ) AS item
 JOIN later ON later.operation_id = item.operation_id AND later.chunk IS NOT DISTINCT FROM item.chunk
-WHERE item.dead_letter_id = given.dead_letter_id OR item.source_table = given.source_table AND later.service = $3::text
+WHERE item.dead_letter_id = given.dead_letter_id
+   OR item.source_table = given.source_table AND later.service = $service::text
 ORDER BY given.ordinal, later.sequence DESC

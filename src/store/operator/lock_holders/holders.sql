@@ -1,6 +1,5 @@
 -- Lists the other sessions that hold a lock in our schema, each with the one that blocks the most. It needs no
 -- privileges, but the start of another role's transaction is visible only with pg_read_all_stats.
--- $1 the operation whose lock matters (null: any)  $2 whether the locks of readers matter too
 WITH held AS MATERIALIZED (
     SELECT l.pid, c.relname::text AS table_name,
            -- An advisory lock may belong to the session, and outlast its transactions.
@@ -15,11 +14,13 @@ WITH held AS MATERIALIZED (
                    END
                    WHEN l.classid::bigint = hashtext('whizbang-cli findings')::bigint & 4294967295 THEN 'findings'
                    WHEN l.classid::bigint = hashtext('whizbang_operator.operation')::bigint & 4294967295
-                       AND ($1::uuid IS NULL OR l.objid::bigint = hashtext($1::uuid::text)::bigint & 4294967295)
+                       AND ($operation::uuid IS NULL
+                            OR l.objid::bigint = hashtext($operation::uuid::text)::bigint & 4294967295)
                    THEN 'operation'
                END
                WHEN c.oid IS NULL THEN NULL
-               WHEN l.mode IN ('AccessShareLock', 'ShareUpdateExclusiveLock') THEN CASE WHEN $2::boolean THEN 'read' END
+               WHEN l.mode IN ('AccessShareLock', 'ShareUpdateExclusiveLock') THEN CASE
+                   WHEN $include_readers::boolean THEN 'read' END
                WHEN c.relname = 'audit_head' THEN 'chain'
                WHEN l.mode IN ('RowShareLock', 'RowExclusiveLock') THEN 'rows'
                ELSE 'table'
@@ -38,7 +39,8 @@ WITH held AS MATERIALIZED (
     JOIN pg_stat_activity AS a ON a.pid = h.pid
     -- Our own changes share these locks while they run, and the server ends them if they go idle.
     WHERE h.kind IS NOT NULL
-      AND (h.kind = 'chain' OR h.is_exclusive OR $2::boolean OR a.application_name IS DISTINCT FROM 'whizbang-cli')
+      AND (h.kind = 'chain' OR h.is_exclusive OR $include_readers::boolean
+           OR a.application_name IS DISTINCT FROM 'whizbang-cli')
     ORDER BY h.pid, array_position('{chain,table,operation,findings,migrations,rows,read}'::text[], h.kind), h.table_name
 )
 SELECT h.*

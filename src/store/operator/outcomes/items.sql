@@ -1,7 +1,6 @@
 -- An operation's done items that were not undone, each with its message's newest dead letter since then. "incarnations"
 -- counts all dead letters since then. The status is that of the newest dead letter, or else of the item's own.
 -- "held_by_repair" is null unless a later operation has put the message on hold.
--- $1 operation  $2 only ordinals below this (null: all)
 SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS message_type, o.action, o.started_at,
        coalesce((i.after ->> 'attempts')::int, (i.before ->> 'attempts')::int, 0) AS attempts,
        coalesce((i.after ->> 'handed_over')::boolean, false) AS handed_over,
@@ -38,10 +37,11 @@ LEFT JOIN LATERAL (
     LIMIT 1
 ) AS again ON true
 LEFT JOIN wh_dead_letters AS own ON own.dead_letter_id = i.dead_letter_id
-WHERE i.operation_id = $1 AND i.result = 'done' AND i.message_id IS NOT NULL AND ($2::int IS NULL OR i.ordinal < $2)
+WHERE i.operation_id = $operation AND i.result = 'done' AND i.message_id IS NOT NULL
+  AND ($below_ordinal::int IS NULL OR i.ordinal < $below_ordinal)
   AND NOT EXISTS (
       SELECT FROM whizbang_operator.operations AS undo
       JOIN whizbang_operator.items AS undone ON undone.operation_id = undo.operation_id AND undone.ordinal = -1 - i.ordinal
-      WHERE undo.action = 'undo' AND undo.parameters ->> 'operation' = $1::uuid::text AND undone.result = 'done'
+      WHERE undo.action = 'undo' AND undo.parameters ->> 'operation' = $operation::uuid::text AND undone.result = 'done'
   )
 ORDER BY i.ordinal

@@ -1,10 +1,9 @@
 -- The current state of the messages of an operation's outbox items.
--- $1 operation  $2 only ordinals below this (null: all)
 SELECT i.ordinal, w.message_id IS NOT NULL AND w.processed_at IS NULL AS waits, w.message_id IS NOT NULL AS is_there,
        (w.status & 32768) = 32768 AS failed, w.attempts AS attempts, error_start(w.error) AS error, e.event_id IS NOT NULL AS evident
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 LEFT JOIN outbox_rows AS w ON w.message_id = i.message_id
 LEFT JOIN wh_event_store AS e ON e.event_id = i.message_id AND e.created_at >= o.started_at
-WHERE i.operation_id = $1 AND i.result = 'done' AND i.source_table IN ('outbox')
-  AND ($2::int IS NULL OR i.ordinal < $2)
+WHERE i.operation_id = $operation AND i.result = 'done' AND i.source_table IN ('outbox')
+  AND ($below_ordinal::int IS NULL OR i.ordinal < $below_ordinal)

@@ -1,5 +1,4 @@
 -- The current state of an operation's projection items.
--- $1 operation  $2 only ordinals below this (null: all)
 SELECT i.ordinal, w.event_work_id IS NOT NULL AND w.processed_at IS NULL AS waits, w.event_work_id IS NOT NULL AS is_there,
        (w.status & 32768) = 32768 AS failed, w.attempts AS attempts, error_start(w.error) AS error, past.cursor IS NOT NULL AS evident
 FROM whizbang_operator.items AS i
@@ -16,5 +15,5 @@ LEFT JOIN LATERAL (
       AND c.perspective_name = i.before ->> 'perspective_name'
       AND c.processed_at >= o.started_at AND last.version >= e.version AND (c.status & 32) = 0
 ) AS past ON true
-WHERE i.operation_id = $1 AND i.result = 'done' AND i.source_table IN ('perspective')
-  AND ($2::int IS NULL OR i.ordinal < $2)
+WHERE i.operation_id = $operation AND i.result = 'done' AND i.source_table IN ('perspective')
+  AND ($below_ordinal::int IS NULL OR i.ordinal < $below_ordinal)

@@ -33,60 +33,57 @@ queries! {
 
     // Marks a repair's operation as running. Does nothing if it lacks its approval. An operation
     // of an earlier version may have no plan, and then can't get one.
-    // $1 operation
     BEGIN_OPERATION = ["
         UPDATE whizbang_operator.operations AS o SET state = 'running'
-        WHERE o.operation_id = $1 AND coalesce(
+        WHERE o.operation_id = $operation AND coalesce(
             whizbang_operator.is_approved(o),
             o.plan_digest IS NOT NULL
                 OR NOT whizbang_operator.needs_approval(o.action, o.environment, 1))"];
 
     // Consumes an operation's approval, or fails if it is no longer valid. Earlier versions did
     // that at the start of a try.
-    // $1 operation
     USE_APPROVAL = ["
         SELECT whizbang_operator.use_approval(a.operation_id)
         FROM whizbang_operator.approvals AS a
-        WHERE a.operation_id = $1 AND a.used_at IS NULL"];
+        WHERE a.operation_id = $operation AND a.used_at IS NULL"];
 
     // Marks an SQL repair as made, in the transaction that makes it. A command is marked as about
     // to start, after which its progress is unknown.
-    // $1 key  $2 try  $3 whether a command makes it
     MARK_IN_EFFECT = ["
         UPDATE whizbang_operator.repairs AS r SET
-            state = CASE WHEN $3 THEN 'started' ELSE 'made' END, outside = $3,
+            state = CASE WHEN $is_command THEN 'started' ELSE 'made' END, outside = $is_command,
             changed_at = clock_timestamp()
-        WHERE r.repair_key = $1 AND r.tries = $2 AND r.state = 'started'"];
+        WHERE r.repair_key = $key AND r.tries = $try AND r.state = 'started'"];
 
     // Ends a try that had no effect.
-    // $1 key  $2 try  $3 reason  $4 whether the try is this session's, which knows that for certain
     ABANDON = ["
         UPDATE whizbang_operator.repairs AS r SET
-            state = 'refused', why = $3, changed_at = clock_timestamp()
-        WHERE r.repair_key = $1 AND r.tries = $2 AND r.state = 'started' AND ($4 OR NOT r.outside)"];
+            state = 'refused', why = $why, changed_at = clock_timestamp()
+        WHERE r.repair_key = $key AND r.tries = $try AND r.state = 'started'
+          AND ($is_own_try OR NOT r.outside)"];
 
     // Takes back a try that had no effect, because the effect of the one before may still exist.
-    // $1 key  $2 try  $3 to $6 the earlier state, reason, operation and start
     RESTORE = ["
         UPDATE whizbang_operator.repairs AS r SET
-            state = $3, why = $4, operation_id = $5, started_at = $6, tries = r.tries - 1,
+            state = $state, why = $why, operation_id = $operation, started_at = $started_at,
+            tries = r.tries - 1,
             changed_at = clock_timestamp()
-        WHERE r.repair_key = $1 AND r.tries = $2 AND r.state = 'started'"];
+        WHERE r.repair_key = $key AND r.tries = $try AND r.state = 'started'"];
 
     // Records what the participants say about a try.
-    // $1 key  $2 try  $3 state  $4 undone  $5 remains  $6 why
     RECORD_RESULT = ["
         UPDATE whizbang_operator.repairs AS r SET
-            state = $3, undone = $4, remains = $5, why = $6, changed_at = clock_timestamp()
-        WHERE r.repair_key = $1 AND r.tries = $2 AND r.state <> 'done'"];
+            state = $state, undone = $undone, remains = $remains, why = $why,
+            changed_at = clock_timestamp()
+        WHERE r.repair_key = $key AND r.tries = $try AND r.state <> 'done'"];
 
     // Records the result of a repair's only item, and ends its operation unless that keeps running.
-    // $1 operation  $2 state  $3 to $6 done, skipped, failed and pending
     RECORD_TOTALS = ["
         UPDATE whizbang_operator.operations AS o SET
-            state = $2, settled_at = CASE WHEN $2::text <> 'running' THEN clock_timestamp() END,
-            matched = 1, done = $3, skipped = $4, failed = $5, pending = $6
-        WHERE o.operation_id = $1"];
+            state = $state, settled_at = CASE
+                WHEN $state::text <> 'running' THEN clock_timestamp() END,
+            matched = 1, done = $done, skipped = $skipped, failed = $failed, pending = $pending
+        WHERE o.operation_id = $operation"];
 }
 
 /// The inputs for one try of a repair.
@@ -176,14 +173,14 @@ impl Store {
             }
 
             let mark = statement(MARK_IN_EFFECT)
-                .bind(key)
-                .bind(attempt.try_number())
-                .bind(matches!(call.callee, SagaCallee::Command(_)));
+                .param("key", key)
+                .param("try", attempt.try_number())
+                .param("is_command", matches!(call.callee, SagaCallee::Command(_)));
             if tx.execute("record the repair", mark).await? == 0 {
                 return Ok(Err(RepairRefusal::locked()));
             }
 
-            let consume = statement(USE_APPROVAL).bind(tx.operation_id());
+            let consume = statement(USE_APPROVAL).param("operation", tx.operation_id());
             tx.execute("use the approval", consume).await?;
 
             if let SagaCallee::Sql(sql) = &call.callee {
@@ -239,7 +236,7 @@ async fn start(
         return Ok(Some(refusal));
     }
 
-    let begin = statement(BEGIN_OPERATION).bind(tx.operation_id());
+    let begin = statement(BEGIN_OPERATION).param("operation", tx.operation_id());
     if tx.execute("start the repair", begin).await? == 0 {
         let message = "the repair's approval is missing or has expired";
         return Err(Error::new(ExitStatus::Declined, message));
@@ -247,17 +244,20 @@ async fn start(
 
     let RepairAttempt { key, previous, .. } = attempt;
     let start = statement(START)
-        .bind(key.id())
-        .bind(key.service.clone())
-        .bind(key.saga.clone())
-        .bind(key.saga_id.clone())
-        .bind(key.invariant.clone())
-        .bind(key.repair.name())
-        .bind(attempt.saga.version.clone())
-        .bind(tx.operation_id())
-        .bind(previous.map(|previous| previous.state.name()))
-        .bind(previous.map(|previous| previous.tries))
-        .bind(previous.map(|previous| previous.may_have_effect));
+        .param("key", key.id())
+        .param("service", key.service.clone())
+        .param("saga", key.saga.clone())
+        .param("saga_id", key.saga_id.clone())
+        .param("invariant", key.invariant.clone())
+        .param("action", key.repair.name())
+        .param("saga_version", attempt.saga.version.clone())
+        .param("operation", tx.operation_id())
+        .param("seen_state", previous.map(|previous| previous.state.name()))
+        .param("seen_tries", previous.map(|previous| previous.tries))
+        .param(
+            "seen_outside",
+            previous.map(|previous| previous.may_have_effect),
+        );
     let started: Vec<Uuid> = tx.fetch_ids("record the repair", start).await?;
 
     Ok(started.is_empty().then(RepairRefusal::locked))
@@ -314,10 +314,10 @@ async fn refuse_if_changed(
 async fn update_repair(tx: &mut AuditedTx<'_>, update: RepairUpdate<'_>) -> Result<()> {
     let abandon = |key: Uuid, try_number: i32, why: &str, is_own: bool| {
         statement(ABANDON)
-            .bind(key)
-            .bind(try_number)
-            .bind(why.to_owned())
-            .bind(is_own)
+            .param("key", key)
+            .param("try", try_number)
+            .param("why", why.to_owned())
+            .param("is_own_try", is_own)
     };
 
     let write = match update {
@@ -326,20 +326,20 @@ async fn update_repair(tx: &mut AuditedTx<'_>, update: RepairUpdate<'_>) -> Resu
             try_number,
             result,
         } => statement(RECORD_RESULT)
-            .bind(key)
-            .bind(try_number)
-            .bind(result.state.name())
-            .bind(result.confirmed_probes.clone())
-            .bind(result.remaining.clone())
-            .bind(result.why.clone()),
+            .param("key", key)
+            .param("try", try_number)
+            .param("state", result.state.name())
+            .param("undone", result.confirmed_probes.clone())
+            .param("remains", result.remaining.clone())
+            .param("why", result.why.clone()),
         RepairUpdate::Idle { attempt, why } => match attempt.previous {
             Some(previous) if previous.next_step() != NextRepairStep::Retry => statement(RESTORE)
-                .bind(previous.key)
-                .bind(attempt.try_number())
-                .bind(previous.state_after_idle_try().name())
-                .bind(previous.why.clone())
-                .bind(previous.operation_id)
-                .bind(previous.started_at),
+                .param("key", previous.key)
+                .param("try", attempt.try_number())
+                .param("state", previous.state_after_idle_try().name())
+                .param("why", previous.why.clone())
+                .param("operation", previous.operation_id)
+                .param("started_at", previous.started_at),
             _ => abandon(attempt.key.id(), attempt.try_number(), why, true),
         },
         RepairUpdate::Interrupted { repair, why } => abandon(repair.key, repair.tries, why, false),
@@ -370,11 +370,11 @@ async fn record_outcome(
 
     let tally = ItemTally::from_outcomes(outcomes);
     let totals = statement(RECORD_TOTALS)
-        .bind(operation)
-        .bind(<&'static str>::from(state))
-        .bind(tally.done.cast_signed())
-        .bind(tally.skipped.cast_signed())
-        .bind(tally.failed.cast_signed())
-        .bind(tally.pending.cast_signed());
+        .param("operation", operation)
+        .param("state", <&'static str>::from(state))
+        .param("done", tally.done.cast_signed())
+        .param("skipped", tally.skipped.cast_signed())
+        .param("failed", tally.failed.cast_signed())
+        .param("pending", tally.pending.cast_signed());
     tx.execute("record the totals", totals).await.map(drop)
 }

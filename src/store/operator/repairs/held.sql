@@ -1,6 +1,5 @@
 -- The holds of a repair's operation that were not undone, newest first, each with the ids it was given. It takes over
 -- those of earlier operations for the same repair that were interrupted before their effect.
--- $1 operation
 SELECT held.operation_id, held.parent_id, held.action, array_agg(i.named::uuid ORDER BY i.ordinal) AS ids
 FROM whizbang_operator.operations AS own
 JOIN whizbang_operator.operations AS try
@@ -10,7 +9,7 @@ JOIN whizbang_operator.operations AS try
        AND NOT EXISTS (SELECT FROM whizbang_operator.repairs AS r WHERE r.operation_id = try.operation_id)
 JOIN whizbang_operator.operations AS held ON held.started_at >= try.started_at AND held.parent_id = try.operation_id
 JOIN whizbang_operator.items AS i ON i.operation_id = held.operation_id AND i.result = 'done'
-WHERE own.operation_id = $1 AND held.action IN ('promote', 'park', 'hold') AND NOT EXISTS (
+WHERE own.operation_id = $operation AND held.action IN ('promote', 'park', 'hold') AND NOT EXISTS (
     SELECT FROM whizbang_operator.operations AS undo
     WHERE undo.started_at >= try.started_at AND undo.action = 'undo' AND undo.done > 0
       AND undo.parameters ->> 'operation' = held.operation_id::text

@@ -29,10 +29,10 @@ queries! {
 
     // The repair that an operation has made, or may have. Our schema asks the same with
     // `has_repair_in_effect`, which operators have no grant for.
-    // $1 operation
     IN_EFFECT = ["
         SELECT r.repair_key AS id FROM whizbang_operator.repairs AS r
-        WHERE r.operation_id = $1 AND r.state <> 'refused' AND (r.state <> 'started' OR r.outside)"];
+        WHERE r.operation_id = $operation AND r.state <> 'refused'
+          AND (r.state <> 'started' OR r.outside)"];
 }
 
 struct RepairRow {
@@ -111,9 +111,9 @@ pub async fn fetch_for_sagas(
 
     let service = tx.capabilities().service.clone();
     let query = statement(LIST_FOR_SAGAS)
-        .bind(service)
-        .bind(saga.to_owned())
-        .bind(ids.map(<[String]>::to_vec));
+        .param("service", service)
+        .param("saga", saga.to_owned())
+        .param("saga_ids", ids.map(<[String]>::to_vec));
     let rows: Vec<RepairRow> = tx.fetch_all("look up the repairs", query).await?;
     rows.into_iter().map(RepairRow::parse).collect()
 }
@@ -178,9 +178,9 @@ pub async fn list_rejections(
     }
 
     let query = statement(LIST_REJECTIONS)
-        .bind(tx.service())
-        .bind(saga.to_owned())
-        .bind(saga_id.map(str::to_owned));
+        .param("service", tx.service())
+        .param("saga", saga.to_owned())
+        .param("saga_id", saga_id.map(str::to_owned));
     let rows: Vec<RejectionRow> = tx.fetch_all("look up the rejected repairs", query).await?;
     Ok(rows.into_iter().map(RepairRejection::from).collect())
 }
@@ -199,7 +199,7 @@ pub struct RepairHold {
 
 /// Lists the holds that a repair's operation has made or taken over, newest first.
 pub async fn list_holds(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<RepairHold>> {
-    let query = statement(LIST_HOLDS).bind(operation);
+    let query = statement(LIST_HOLDS).param("operation", operation);
     tx.fetch_all("look up the repair's holds", query).await
 }
 
@@ -229,16 +229,16 @@ pub async fn list_open_operations(
     requester: Option<&str>,
 ) -> Result<Vec<OpenRepairOperation>> {
     let query = statement(LIST_OPEN_OPERATIONS)
-        .bind(tx.service())
-        .bind(saga.to_owned())
-        .bind(saga_id.to_owned())
-        .bind(requester.map(str::to_owned));
+        .param("service", tx.service())
+        .param("saga", saga.to_owned())
+        .param("saga_id", saga_id.to_owned())
+        .param("requester", requester.map(str::to_owned));
     tx.fetch_all("look up the saga's operations", query).await
 }
 
 /// Whether the operation has made its repair, or may have.
 pub async fn is_in_effect(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<bool> {
-    let query = statement(IN_EFFECT).bind(operation);
+    let query = statement(IN_EFFECT).param("operation", operation);
     let repairs: Vec<Uuid> = tx.fetch_ids("read the repair", query).await?;
     Ok(!repairs.is_empty())
 }

@@ -1,5 +1,4 @@
 -- The rejections of repairs, newest first. A person who has made the same repair since, or may have, has overruled one.
--- $1 service  $2 kind of saga  $3 saga id (null: all)
 SELECT o.parameters ->> 'saga_id' AS saga_id, o.parameters ->> 'repair' AS repair,
        o.parameters #>> '{facts,state}' AS state, o.parameters ->> 'version' AS version,
        (SELECT record.body::jsonb #> '{by,saga}' FROM whizbang_operator.audit AS record
@@ -7,12 +6,13 @@ SELECT o.parameters ->> 'saga_id' AS saga_id, o.parameters ->> 'repair' AS repai
        a.decided_at, coalesce(a.actor, a.database_role) AS actor, a.database_role, a.reason
 FROM whizbang_operator.approvals AS a
 JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
-WHERE a.decision = 'rejected' AND o.service = $1 AND o.action IN ('compensate', 'complete', 'reconcile')
-  AND o.parameters ->> 'saga' = $2 AND o.parameters ->> 'saga_id' = coalesce($3, o.parameters ->> 'saga_id')
+WHERE a.decision = 'rejected' AND o.service = $service AND o.action IN ('compensate', 'complete', 'reconcile')
+  AND o.parameters ->> 'saga' = $saga AND o.parameters ->> 'saga_id' = coalesce($saga_id, o.parameters ->> 'saga_id')
   AND NOT EXISTS (
       SELECT FROM whizbang_operator.repairs AS r
       JOIN whizbang_operator.operations AS maker ON maker.operation_id = r.operation_id
-      WHERE r.service = o.service AND r.saga = $2 AND r.saga_id = o.parameters ->> 'saga_id' AND r.action = o.parameters ->> 'repair'
+      WHERE r.service = o.service AND r.saga = $saga AND r.saga_id = o.parameters ->> 'saga_id'
+        AND r.action = o.parameters ->> 'repair'
         AND r.started_at > a.decided_at AND maker.action <> 'reconcile'
         AND r.state <> 'refused' AND (r.state <> 'started' OR r.outside))
 ORDER BY a.decided_at DESC

@@ -4,15 +4,15 @@
 -- works on it. Running it again is safe, because its id is that of its operation.
 --
 -- A requester that can't call cancel_operation abandons the request and sends a cancellation, which needs no slot.
--- $1 runner  $2 service  $3 host  $4 environment  $5 seconds for which it counts as alive
--- $6 the requests that it is working on  $7 how many more it takes  $8 why it takes none
 WITH heartbeat AS (
     INSERT INTO whizbang_operator.runners (runner_id, service, host, environment, seen_at, expected_until, problem)
-    SELECT $1, $2, $3, $4, now(), now() + make_interval(secs => $5::int), $8
+    SELECT $runner, $service, $host, $environment, now(), now() + make_interval(secs => $lifetime_seconds::int),
+           $problem
     -- Most polls write nothing.
     WHERE NOT EXISTS (
         SELECT FROM whizbang_operator.runners AS r
-        WHERE r.runner_id = $1 AND r.seen_at > now() - interval '2 seconds' AND r.problem IS NOT DISTINCT FROM $8::text)
+        WHERE r.runner_id = $runner AND r.seen_at > now() - interval '2 seconds'
+          AND r.problem IS NOT DISTINCT FROM $problem::text)
     ON CONFLICT (runner_id) DO UPDATE SET seen_at = excluded.seen_at, expected_until = excluded.expected_until, problem = excluded.problem
 ), free AS MATERIALIZED (
     SELECT q.request_id, q.database_role, q.command #>> '{words,0}' = 'operation' AND q.command #>> '{words,1}' = 'cancel' AS is_cancel,
@@ -21,8 +21,8 @@ WITH heartbeat AS (
            END AS is_over
     FROM whizbang_operator.requests AS q
     LEFT JOIN whizbang_operator.runners AS r ON r.runner_id = q.runner_id
-    WHERE q.service = $2 AND q.state IN ('waiting', 'running') AND q.request_id <> ALL ($6::uuid[])
-      AND (q.state = 'waiting' OR q.runner_id = $1
+    WHERE q.service = $service AND q.state IN ('waiting', 'running') AND q.request_id <> ALL ($running_requests::uuid[])
+      AND (q.state = 'waiting' OR q.runner_id = $runner
            OR (r.seen_at > now() - interval '10 seconds' AND r.expected_until > now()) IS NOT TRUE)
     FOR NO KEY UPDATE OF q SKIP LOCKED
 ), expired AS (
@@ -32,12 +32,14 @@ WITH heartbeat AS (
     -- One role gets at most four of the slots.
     SELECT free.request_id,
            row_number() OVER (PARTITION BY free.database_role ORDER BY free.request_id)
-           + (SELECT count(*) FROM whizbang_operator.requests AS q WHERE q.request_id = ANY ($6) AND q.database_role = free.database_role) AS slot
+           + (SELECT count(*) FROM whizbang_operator.requests AS q
+              WHERE q.request_id = ANY ($running_requests) AND q.database_role = free.database_role) AS slot
     FROM free
     WHERE NOT free.is_over AND free.is_cancel IS NOT TRUE
 )
 UPDATE whizbang_operator.requests AS q
-SET state = 'running', runner_id = $1, runner_role = session_user, attempts = q.attempts + 1
-WHERE q.request_id IN ((SELECT queued.request_id FROM queued WHERE queued.slot <= 4 ORDER BY 1 LIMIT $7::int)
-                       UNION ALL SELECT free.request_id FROM free WHERE free.is_cancel AND NOT free.is_over AND $8 IS NULL)
+SET state = 'running', runner_id = $runner, runner_role = session_user, attempts = q.attempts + 1
+WHERE q.request_id IN ((SELECT queued.request_id FROM queued WHERE queued.slot <= 4 ORDER BY 1 LIMIT $capacity::int)
+                       UNION ALL SELECT free.request_id FROM free
+                       WHERE free.is_cancel AND NOT free.is_over AND $problem IS NULL)
 RETURNING q.request_id, q.operation_id, q.database_role::text, q.attempts, coalesce(q.command, 'null')::text AS command

@@ -1,8 +1,7 @@
 -- Items whose images an unpark, replay or undo may still need, because their messages are in a work table or are dead
 -- and unrecovered.
--- $1 operations  $2 their chunks (one entry per part in both)
 SELECT i.operation_id, i.chunk, i.ordinal
-FROM unnest($1::uuid[], $2::int[]) AS part (id, chunk)
+FROM unnest($operations::uuid[], $chunks::int[]) AS part (id, chunk)
 CROSS JOIN LATERAL (
     -- Two queries, because no index serves both cases.
     SELECT i.* FROM whizbang_operator.items AS i WHERE i.operation_id = part.id AND i.chunk = part.chunk

@@ -1,6 +1,5 @@
 -- The parts of old enough operations that still have row images, oldest first. "stays" is the reason why all of an
 -- operation's images must be kept.
--- $1 service  $2 minimum seconds since the operation ended
 SELECT o.operation_id, o.action, o.settled_at, i.chunk, count(*) AS images,
        CASE
            WHEN o.action = 'purge' AND o.settled_at
@@ -14,8 +13,8 @@ SELECT o.operation_id, o.action, o.settled_at, i.chunk, count(*) AS images,
        END AS stays
 FROM whizbang_operator.operations AS o
 JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
-WHERE o.service = $1
-  AND o.settled_at <= now() - make_interval(secs => $2)
+WHERE o.service = $service
+  AND o.settled_at <= now() - make_interval(secs => $min_age_seconds)
   AND o.action <> 'prune'
   AND (i.before IS NOT NULL OR jsonb_typeof(i.after) <> 'null')
 GROUP BY o.operation_id, i.chunk

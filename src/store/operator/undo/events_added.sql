@@ -1,9 +1,8 @@
 -- Items whose events came into the event store after the messages had died: the service's recovery put them there.
--- $1 operation  $2 ordinals of its items
 SELECT i.ordinal
-FROM unnest($2::int[]) AS item (ordinal)
+FROM unnest($ordinals::int[]) AS item (ordinal)
 CROSS JOIN LATERAL (
-    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0
+    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
 ) AS i
 WHERE (SELECT e.created_at FROM wh_event_store AS e
        WHERE e.event_id = coalesce((i.after ->> 'message_id')::uuid, i.message_id))

@@ -1,12 +1,11 @@
 -- What an operation did to messages, including the before-image if it is a work row.
--- $1 operation  $2 ids  $3 whether they are messages rather than dead letters
 SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, i.stream_id,
        coalesce((i.after ->> 'message_id')::uuid, i.message_id) AS row_id,
        coalesce(i.after ->> 'table', i.source_table) AS work_table,
        EXISTS (
            SELECT FROM whizbang_operator.operations AS o
            JOIN whizbang_operator.items AS u ON u.operation_id = o.operation_id AND u.ordinal = -1 - i.ordinal
-           WHERE o.action = 'undo' AND o.parameters ->> 'operation' = $1::uuid::text AND u.result = 'done'
+           WHERE o.action = 'undo' AND o.parameters ->> 'operation' = $operation::uuid::text AND u.result = 'done'
        ) AS undone,
        coalesce((i.after ->> 'handed_over')::boolean, false) AS handed_over,
        i.before IS NOT NULL OR coalesce(i.after ? 'left', false) AS has_image,
@@ -29,6 +28,6 @@ SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, 
        NOT i.before ? 'attempts' AS state_missing,
        i.before @> '{"is_event": true, "chain_emitted_at": null, "processed_at": null}' IS TRUE AND i.stream_id IS NOT NULL AS is_unstored
 FROM whizbang_operator.items AS i
-WHERE i.operation_id = $1 AND i.result = 'done'
-  AND ($3 AND i.message_id = ANY ($2) OR NOT $3 AND i.dead_letter_id = ANY ($2))
+WHERE i.operation_id = $operation AND i.result = 'done'
+  AND ($by_message AND i.message_id = ANY ($ids) OR NOT $by_message AND i.dead_letter_id = ANY ($ids))
 ORDER BY i.ordinal

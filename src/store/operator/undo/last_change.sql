@@ -2,7 +2,6 @@
 -- applied it, and is dated by its last chunk. Runbook steps count as separate changes, while other child operations
 -- are undone with their parent. "is_older" means that the actor made a later change, for example one that was already
 -- undone, so this may not be the one that the actor has in mind.
--- $1 actor  $2 service  $3 whether this role is a requester
 --
 -- Requesters can claim any name, so their changes count only for their own role.
 WITH change AS MATERIALIZED (
@@ -11,12 +10,13 @@ WITH change AS MATERIALIZED (
         ELSE coalesce((SELECT max(a.recorded_at) FROM plan_applications AS a WHERE a.operation_id = o.operation_id), o.started_at)
     END AS at
     FROM whizbang_operator.operations AS o
-    WHERE o.service = $2 AND o.done > 0 AND o.action NOT IN ('undo', 'runbook')
+    WHERE o.service = $service AND o.done > 0 AND o.action NOT IN ('undo', 'runbook')
       AND (
-          o.actor = $1 AND (o.database_role = session_user OR NOT $3 AND o.selection ->> 'runner' IS NULL)
+          o.actor = $actor AND (o.database_role = session_user
+                                OR NOT $is_requester AND o.selection ->> 'runner' IS NULL)
           OR o.plan_digest IS NOT NULL AND (
               SELECT true FROM plan_applications AS a
-              WHERE a.operation_id = o.operation_id AND a.actor = $1 AND a.database_role = session_user
+              WHERE a.operation_id = o.operation_id AND a.actor = $actor AND a.database_role = session_user
               LIMIT 1
           )
       )

@@ -1,12 +1,11 @@
 -- For each stream, the latest operation that has requeued messages there since this one, and was not undone.
--- $1 operation  $2 streams
 SELECT stream.id, later.operation_id
-FROM unnest($2::uuid[]) AS stream (id)
+FROM unnest($streams::uuid[]) AS stream (id)
 CROSS JOIN LATERAL (
     SELECT o.operation_id
     FROM (
         SELECT DISTINCT i.operation_id FROM whizbang_operator.items AS i
-        WHERE i.stream_id = stream.id AND i.operation_id > $1 AND i.result IN ('done', 'pending')
+        WHERE i.stream_id = stream.id AND i.operation_id > $operation AND i.result IN ('done', 'pending')
     ) AS i
     JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
     WHERE o.action IN ('replay', 'unhold', 'retry-by-service', 'sweep', 'release-cohort')

@@ -1,9 +1,8 @@
 -- Items whose outbox rows have others waiting behind them, which the operation did not requeue.
--- $1 operation  $2 ordinals of its items
 SELECT i.ordinal
-FROM unnest($2::int[]) AS item (ordinal)
+FROM unnest($ordinals::int[]) AS item (ordinal)
 CROSS JOIN LATERAL (
-    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0
+    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
 ) AS i
 JOIN outbox_rows AS own ON own.message_id = i.message_id
 WHERE EXISTS (
@@ -14,6 +13,6 @@ WHERE EXISTS (
       -- Without OFFSET 0, the planner reads all items of the operation for each row.
       AND (SELECT true
            FROM (SELECT o.operation_id, o.result FROM whizbang_operator.items AS o WHERE o.message_id = later.message_id OFFSET 0) AS other
-           WHERE other.operation_id = $1 AND other.result = 'done'
+           WHERE other.operation_id = $operation AND other.result = 'done'
            LIMIT 1) IS NULL
 )
