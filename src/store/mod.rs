@@ -19,13 +19,12 @@
 //!
 //! ```text
 //! queries! {
-//!     // $1 streams
-//!     PURGED = ["SELECT .. WHERE stream_id = ANY ($1)"], needs: ["wh_stream_purge_markers"];
+//!     PURGED = ["SELECT .. WHERE stream_id = ANY ($ids)"], needs: ["wh_stream_purge_markers"];
 //!     LIST = [FILTERED_DEAD_LETTERS, include_str!("list.sql")], needs: ["wh_dead_letters"];
 //!     REMOVE = ["DELETE FROM {table} .."], tables: ["wh_outbox", "wh_inbox"];
 //! }
 //!
-//! tx.fetch_all("look for purged streams", statement(PURGED).bind(streams)).await
+//! tx.fetch_all("look for purged streams", statement(PURGED).param("ids", streams)).await
 //! ```
 //!
 //! The parts are joined, and shared ones are in [`service::fragments`]. `needs` lists what only

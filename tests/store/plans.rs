@@ -118,7 +118,7 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         } else {
             "poison::LIST_BY_TIME"
         });
-        let mut values = values!["8" => 10, "limit" => 51];
+        let mut values = values!["min_attempts" => 10, "limit" => 51];
         values.extend(newest.map(|newest| ("newest_first", newest.to_string())));
 
         let plan = explain_query(&db, list, values).await;
@@ -149,7 +149,7 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         // Rows without a state row have no attempts, so a minimum of attempts skips the search for
         // them.
         for min_attempts in [None, Some(10)] {
-            let values = Vec::from_iter(min_attempts.map(|min| ("8", min.to_string())));
+            let values = Vec::from_iter(min_attempts.map(|min| ("min_attempts", min.to_string())));
             let plan = explain_query(&db, find_query("verdict_filter::WORK_ROWS"), values).await;
             assert_eq!(plan.contains("Anti Join"), min_attempts.is_none(), "{plan}");
         }

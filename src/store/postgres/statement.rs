@@ -59,7 +59,8 @@ pub(in crate::store) fn statement_if(condition: bool, query: Query) -> Statement
     statement(if condition { query } else { NOTHING })
 }
 
-/// Creates a driver query to run directly on a connection, without rewriting it for a schema.
+/// Creates a driver query to run directly on a connection, without rewriting it for a schema. Its
+/// parameters are numbered.
 pub(in crate::store) fn unrewritten_query(query: Query) -> BoundQuery {
     sqlx::query(AssertSqlSafe(strip_comments(&query.text()))).persistent(false)
 }
@@ -83,14 +84,6 @@ impl Statement {
         statement(SET_TIMEOUT).param("milliseconds", milliseconds)
     }
 
-    /// Gives a value to the next numbered parameter. These must precede the named ones.
-    pub(in crate::store) fn bind<'v, V>(self, value: V) -> Self
-    where
-        V: Argument + Encode<'v, Postgres> + Type<Postgres>,
-    {
-        self.param("", value)
-    }
-
     /// Gives a value to the parameter `$name`. If it cannot be encoded, sending the statement
     /// fails.
     pub(in crate::store) fn param<'v, V>(mut self, name: &'static str, value: V) -> Self
@@ -107,12 +100,24 @@ impl Statement {
             Some(literals)
         });
 
+        self.push_argument(value);
+        self
+    }
+
+    /// Gives values to `$1`, `$2` and so on in configured SQL, which has no named parameters.
+    pub(in crate::store) fn numbered_params(mut self, values: &[&str]) -> Self {
+        for value in values {
+            self.push_argument(value);
+        }
+        self
+    }
+
+    fn push_argument<'v>(&mut self, value: impl Encode<'v, Postgres> + Type<Postgres>) {
         if let Ok(arguments) = &mut self.arguments
             && let Err(error) = arguments.add(value)
         {
             self.arguments = Err(error.to_string());
         }
-        self
     }
 
     /// Stops the statement's scan of `outbox_part` or `dead_letters_part` at `scan_cutoff`.
@@ -195,7 +200,7 @@ impl Statement {
 
     pub(super) fn into_bound(self, rewrite: SqlRewriter, schema: &Capabilities) -> BoundStatement {
         let mut sql = self.rewritten_sql(rewrite, schema);
-        if self.is_built_in() || self.names.iter().any(|name| !name.is_empty()) {
+        if self.is_built_in() || !self.names.is_empty() {
             sql = self.resolve_names(&sql, |index| format!("${}", index + 1));
         }
 
@@ -214,15 +219,14 @@ impl Statement {
         let mut is_used = vec![false; self.names.len()];
 
         let sql = replace_parameters(sql, |name| {
-            let number = name.parse::<usize>().ok().map(|number| number - 1);
-            let index = number.or_else(|| self.names.iter().position(|known| *known == name));
+            let index = self.names.iter().position(|known| *known == name);
             debug_assert!(index.is_some(), "{query} has no value for ${name}");
             is_used[index?] = true;
             index.map(&argument_sql)
         });
 
         for (name, is_used) in self.names.iter().zip(is_used) {
-            debug_assert!(is_used || name.is_empty(), "{query} does not use ${name}");
+            debug_assert!(is_used, "{query} does not use ${name}");
         }
         sql
     }

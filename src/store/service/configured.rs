@@ -78,10 +78,7 @@ pub async fn for_each_row(
     }
 
     let sql = format!("{} LIMIT {}", wrap_query(ROWS, query.sql), query.limit);
-    let mut statement = Statement::from_configured_sql(sql);
-    for argument in query.arguments {
-        statement = statement.bind((*argument).to_owned());
-    }
+    let statement = Statement::from_configured_sql(sql).numbered_params(query.arguments);
 
     set_row_security(tx, "off").await?;
     tx.for_each_row(error_context, statement, |row: ColumnsRow| {
@@ -165,10 +162,8 @@ pub(in crate::store) async fn run_repair(
     let highest_parameter = (1..=arguments.len())
         .rev()
         .find(|number| sql.contains(&format!("${number}")));
-    let mut statement = Statement::from_configured_sql(sql.to_owned());
-    for argument in &arguments[..highest_parameter.unwrap_or_default()] {
-        statement = statement.bind((*argument).to_owned());
-    }
+    let statement = Statement::from_configured_sql(sql.to_owned())
+        .numbered_params(&arguments[..highest_parameter.unwrap_or_default()]);
 
     set_row_security(tx, "off").await?;
     let row_count = tx.execute("run the repair", statement).await?;

@@ -1,13 +1,12 @@
-//! Pieces of SQL that the queries of several modules share. Each file documents its parameters.
+//! Pieces of SQL that the queries of several modules share.
 
-/// Defines `passing`: the dead letters that pass a filter. The query's own parameters start at $23.
+/// Defines `passing`: the dead letters that pass a filter.
 pub const FILTERED_DEAD_LETTERS: &str = include_str!("fragments/passing.sql");
 /// Follows [`FILTERED_DEAD_LETTERS`], and adds the scope of each dead letter.
 pub const SCOPED: &str = include_str!("fragments/scoped.sql");
 /// Follows [`FILTERED_DEAD_LETTERS`], and adds whether a dead letter needs a decision.
 pub const NEEDS_DECISION: &str = include_str!("fragments/needs_decision.sql");
-/// Follows [`FILTERED_DEAD_LETTERS`], and defines `matching`: what a change selects. The query's
-/// own parameters start at $26.
+/// Follows [`FILTERED_DEAD_LETTERS`], and defines `matching`: what a change selects.
 pub const MATCHING: &str = include_str!("fragments/matching_dead_letters.sql");
 /// Selects the messages that the given dead letter ids or message ids refer to.
 pub const REQUESTED_MESSAGES: &str = include_str!("fragments/asked.sql");
@@ -21,7 +20,7 @@ pub const UNPROCESSED_INBOX: &str = include_str!("fragments/unprocessed_inbox.sq
 pub const UNPROCESSED_PERSPECTIVE: &str = include_str!("fragments/unprocessed_perspective.sql");
 
 /// Builds the parts of a statement that runs `query` on each work table. `query` reads the rows
-/// that pass a filter as `passing`, and its own parameters start at $21.
+/// that pass a filter as `passing`.
 pub const fn on_work_rows(query: &'static str) -> [&'static str; 15] {
     around_work_rows("", query, "")
 }

@@ -65,11 +65,7 @@ pub async fn list(
         after.map(|(position, _)| position.dead_letter_id),
     )
     .param("inclusive", after.is_some_and(|(_, inclusive)| inclusive))
-    .param("limit", limit)
-    .param(
-        "due_follows_message",
-        tx.capabilities().recovery_rules().follows_message,
-    );
+    .param("limit", limit);
 
     tx.fetch_keyed("list the dead letters that are due", "dead_letter_id", list)
         .await

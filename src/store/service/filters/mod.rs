@@ -71,12 +71,12 @@ pub(in crate::store) fn bind_dead_letter_filter(
         .collect();
 
     let statement = bind_message_filter(query, &filter.messages, context.now, context.cutoff)
-        .bind(non_empty(tables))
-        .bind(non_empty(statuses))
-        .bind(non_empty(filter.generations.clone()))
-        .bind(admitted.dead_letter_ids())
-        .bind(context.recovery.follows_message)
-        .bind(max_attempts_by_reason());
+        .param("tables", non_empty(tables))
+        .param("statuses", non_empty(statuses))
+        .param("generations", non_empty(filter.generations.clone()))
+        .param("admitted_ids", admitted.dead_letter_ids())
+        .param("follows_message", context.recovery.follows_message)
+        .param("max_recoveries", max_attempts_by_reason());
     bind_exclusions(statement, &filter.messages.exclusions)
 }
 
@@ -111,10 +111,10 @@ pub(super) fn bind_work_filter_with_cutoff(
     let tables = filter.tables.iter().map(|table| table.wh_name()).collect();
 
     let statement = bind_message_filter(query, &filter.messages, now, cutoff)
-        .bind(non_empty(tables))
-        .bind(like_patterns(&filter.handlers))
-        .bind(filter.failed_only)
-        .bind(admitted.work_row_keys());
+        .param("tables", non_empty(tables))
+        .param("handler_patterns", like_patterns(&filter.handlers))
+        .param("failed_only", filter.failed_only)
+        .param("admitted_keys", admitted.work_row_keys());
     bind_exclusions(statement, &filter.messages.exclusions)
 }
 
@@ -124,9 +124,12 @@ fn bind_exclusions(statement: Statement, exclusions: &Exclusions) -> Statement {
     let tenants = exclusions.tenants().map(str::to_owned);
 
     statement
-        .bind(like_patterns(&Vec::from_iter(types)))
-        .bind(non_empty(tenants.collect()))
-        .bind(exclusions.covers_unknown)
+        .param(
+            "excluded_type_patterns",
+            like_patterns(&Vec::from_iter(types)),
+        )
+        .param("excluded_tenants", non_empty(tenants.collect()))
+        .param("exclude_unknown", exclusions.covers_unknown)
 }
 
 /// Binds the conditions that dead letters and work rows have in common.
@@ -149,19 +152,25 @@ fn bind_message_filter(
 
     statement(query)
         .with_scan_cutoff(cutoff)
-        .bind(non_empty(reasons))
-        .bind(like_patterns(&filter.message_types))
-        .bind(like_patterns(&filter.destinations))
-        .bind(like_patterns(&filter.perspectives))
-        .bind(non_empty(filter.stream_ids.clone()))
-        .bind(non_empty(error_patterns))
-        .bind(non_empty(filter.error_matches.clone()))
-        .bind(filter.attempts.min)
-        .bind(filter.attempts.max)
-        .bind(filter.never_attempted)
-        .bind(filter.older_than.as_ref().map(|bound| bound.resolve(now)))
-        .bind(filter.newer_than.as_ref().map(|bound| bound.resolve(now)))
-        .bind(where_clauses_to_json(&filter.conditions))
+        .param("failure_reasons", non_empty(reasons))
+        .param("type_patterns", like_patterns(&filter.message_types))
+        .param("destination_patterns", like_patterns(&filter.destinations))
+        .param("projection_patterns", like_patterns(&filter.perspectives))
+        .param("streams", non_empty(filter.stream_ids.clone()))
+        .param("error_patterns", non_empty(error_patterns))
+        .param("error_regexes", non_empty(filter.error_matches.clone()))
+        .param("min_attempts", filter.attempts.min)
+        .param("max_attempts", filter.attempts.max)
+        .param("never_attempted", filter.never_attempted)
+        .param(
+            "older_than",
+            filter.older_than.as_ref().map(|bound| bound.resolve(now)),
+        )
+        .param(
+            "newer_than",
+            filter.newer_than.as_ref().map(|bound| bound.resolve(now)),
+        )
+        .param("wanted_values", where_clauses_to_json(&filter.conditions))
 }
 
 /// Turns an empty list into `None`, which means no condition.

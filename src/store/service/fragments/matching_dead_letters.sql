@@ -16,7 +16,7 @@
            CASE
                WHEN state.recovered THEN CASE WHEN 'recovered' = ANY ($no_op_states::text[]) THEN 'recovered' END
                WHEN 'replaced' = ANY ($no_op_states) AND is_replaced(d) THEN 'replaced'
-               WHEN 'requeued' = ANY ($no_op_states) AND $18 AND d.recovery_status = 1 AND (
+               WHEN 'requeued' = ANY ($no_op_states) AND $follows_message AND d.recovery_status = 1 AND (
                    SELECT true FROM work AS w
                    WHERE w.id = d.source_id AND w.processed_at IS NULL AND w.name = CASE d.source_table
                        WHEN 'wh_outbox' THEN 'outbox' WHEN 'wh_perspective_events' THEN 'perspective' ELSE 'inbox' END
@@ -51,7 +51,7 @@
                coalesce(d.operator_notes COLLATE "default" LIKE '%: reserved for operation %', false) AS reserved
     ) AS state
     CROSS JOIN LATERAL (
-        SELECT NOT state.recovered AND NOT ($one_per_message AND $18 AND d.recovery_status = 2
+        SELECT NOT state.recovered AND NOT ($one_per_message AND $follows_message AND d.recovery_status = 2
                                             AND d.operator_disposition = 2 AND d.dead_lettered_at < (
             SELECT max(other.dead_lettered_at)
             FROM wh_dead_letters AS other

@@ -3,9 +3,10 @@
 , letters AS NOT MATERIALIZED (
     SELECT d.*,
            d.recovered_at IS NULL AND d.recovery_status NOT BETWEEN 3 AND 4 AND d.operator_disposition NOT BETWEEN 2 AND 3
-           AND (d.recovery_status <> 1 OR NOT $18) AND NOT is_detached(d)
+           AND (d.recovery_status <> 1 OR NOT $follows_message) AND NOT is_detached(d)
            AND (d.recovery_status <> 0
                 OR d.source_table NOT IN ('wh_outbox', 'wh_inbox', 'wh_perspective_events', 'broker')
-                OR d.recovery_attempts >= coalesce(($19::int[])[d.failure_reason + 1], ($19)[cardinality($19)])) AS needs_decision
+                OR d.recovery_attempts >= coalesce(($max_recoveries::int[])[d.failure_reason + 1],
+                    ($max_recoveries)[cardinality($max_recoveries)])) AS needs_decision
     FROM passing AS d
 )

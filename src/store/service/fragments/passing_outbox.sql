@@ -1,10 +1,4 @@
 -- The unprocessed outbox rows that pass a filter. It is planned with the query that follows.
--- $1 failure reasons  $2 message types (LIKE)  $3 destinations (LIKE)  $4 perspectives (LIKE)  $5 streams
--- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 minimum $9 maximum attempts  $10 never attempted
--- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
--- $14 tables  $15 handlers (LIKE)  $16 only failed ones with a schedule
--- $17 the table and id of each row whose signature and verdict match (null: any); see verdict_filter/mod.rs
--- $18 excluded message types (LIKE)  $19 excluded tenants  $20 also exclude those whose type or tenant is unknown
 WITH passing AS NOT MATERIALIZED (
     SELECT 'wh_outbox' AS source_table, w.message_id, w.stream_id, w.message_type::text, w.destination::text,
            NULL::text AS handler_name, NULL::text AS perspective_name, NULL::uuid AS event_id, w.status, w.attempts,
@@ -13,20 +7,20 @@ WITH passing AS NOT MATERIALIZED (
            w.metadata, w.attempts AS tries, w.scope ->> 't' AS tenant, false AS state_missing
     FROM outbox_part AS w
     WHERE w.processed_at IS NULL
-      AND ($8::int IS NULL OR w.attempts >= $8)
-      AND ($1::int[] IS NULL OR w.failure_reason = ANY ($1))
-      AND ($2::text[] IS NULL OR type_is_like(w.message_type, $2))
-      AND ($3::text[] IS NULL OR w.destination COLLATE "default" LIKE ANY ($3))
-      AND $4::text[] IS NULL
-      AND ($5::uuid[] IS NULL OR w.stream_id = ANY ($5))
-      AND ($6::text[] IS NULL OR w.error COLLATE "default" LIKE ANY ($6))
-      AND ($7::text[] IS NULL OR w.error COLLATE "default" ~ ANY ($7))
-      AND ($9::int IS NULL OR w.attempts <= $9)
-      AND (NOT $10 OR w.attempts = 0)
-      AND ($11::timestamptz IS NULL OR w.created_at < $11)
-      AND ($12::timestamptz IS NULL OR w.created_at > $12)
-      AND ($13::jsonb IS NULL OR NOT EXISTS (
-          SELECT FROM jsonb_to_recordset($13) AS wanted (path text[], value text)
+      AND ($min_attempts::int IS NULL OR w.attempts >= $min_attempts)
+      AND ($failure_reasons::int[] IS NULL OR w.failure_reason = ANY ($failure_reasons))
+      AND ($type_patterns::text[] IS NULL OR type_is_like(w.message_type, $type_patterns))
+      AND ($destination_patterns::text[] IS NULL OR w.destination COLLATE "default" LIKE ANY ($destination_patterns))
+      AND $projection_patterns::text[] IS NULL
+      AND ($streams::uuid[] IS NULL OR w.stream_id = ANY ($streams))
+      AND ($error_patterns::text[] IS NULL OR w.error COLLATE "default" LIKE ANY ($error_patterns))
+      AND ($error_regexes::text[] IS NULL OR w.error COLLATE "default" ~ ANY ($error_regexes))
+      AND ($max_attempts::int IS NULL OR w.attempts <= $max_attempts)
+      AND (NOT $never_attempted OR w.attempts = 0)
+      AND ($older_than::timestamptz IS NULL OR w.created_at < $older_than)
+      AND ($newer_than::timestamptz IS NULL OR w.created_at > $newer_than)
+      AND ($wanted_values::jsonb IS NULL OR NOT EXISTS (
+          SELECT FROM jsonb_to_recordset($wanted_values) AS wanted (path text[], value text)
           WHERE w.metadata #>> wanted.path IS DISTINCT FROM wanted.value
             AND CASE WHEN wanted.path = '{envelope_type}' THEN w.envelope_type::text END IS DISTINCT FROM wanted.value
             AND w.scope #>> wanted.path IS DISTINCT FROM wanted.value
@@ -34,10 +28,12 @@ WITH passing AS NOT MATERIALIZED (
             AND CASE wanted.path[1] WHEN 'metadata' THEN w.metadata WHEN 'scope' THEN w.scope WHEN 'body' THEN w.event_data WHEN 'payload' THEN payload_of(w.event_data) END
                 #>> wanted.path[2:] IS DISTINCT FROM wanted.value
       ))
-      AND ($14::text[] IS NULL OR 'wh_outbox' = ANY ($14))
-      AND $15::text[] IS NULL
-      AND (NOT $16 OR (w.status & 32768) = 32768 AND w.scheduled_for IS NOT NULL)
-      AND ($17::text[] IS NULL OR 'wh_outbox ' || w.message_id = ANY ($17))
-      AND ($18::text[] IS NULL OR (type_is_like(w.message_type, $18) OR $20::boolean AND is_unknown_type(w.message_type)) IS NOT TRUE)
-      AND ($19::text[] IS NULL OR coalesce(w.scope ->> 't' <> ALL ($19), NOT $20))
+      AND ($tables::text[] IS NULL OR 'wh_outbox' = ANY ($tables))
+      AND $handler_patterns::text[] IS NULL
+      AND (NOT $failed_only OR (w.status & 32768) = 32768 AND w.scheduled_for IS NOT NULL)
+      AND ($admitted_keys::text[] IS NULL OR 'wh_outbox ' || w.message_id = ANY ($admitted_keys))
+      AND ($excluded_type_patterns::text[] IS NULL OR (type_is_like(w.message_type, $excluded_type_patterns)
+          OR $exclude_unknown::boolean AND is_unknown_type(w.message_type)) IS NOT TRUE)
+      AND ($excluded_tenants::text[] IS NULL
+           OR coalesce(w.scope ->> 't' <> ALL ($excluded_tenants), NOT $exclude_unknown))
 )

@@ -7,5 +7,5 @@ SELECT count(*) AS total,
 FROM letters AS d
 CROSS JOIN LATERAL (
     SELECT d.recovered_at IS NOT NULL OR d.recovery_status BETWEEN 3 AND 4 OR d.operator_disposition = 3
-           OR (d.recovery_status = 1 AND $18) OR is_detached(d) OR is_replaced(d) AS is_closed
+           OR (d.recovery_status = 1 AND $follows_message) OR is_detached(d) OR is_replaced(d) AS is_closed
 ) AS s

@@ -12,7 +12,7 @@ CROSS JOIN LATERAL (
     SELECT coalesce(d.next_recovery_at, CASE WHEN d.dead_lettered_at > now() THEN '-infinity' ELSE d.dead_lettered_at END) AS at
 ) AS due
 WHERE d.recovered_at IS NULL
-  AND (d.recovery_status = 0 OR d.recovery_status = 1 AND NOT $due_follows_message)
+  AND (d.recovery_status = 0 OR d.recovery_status = 1 AND NOT $follows_message)
   AND d.operator_disposition NOT IN (2, 3)
   AND ($after_time::timestamptz IS NULL OR due.at >= $after_time)
   AND ($after_time::timestamptz IS NULL OR (due.at, d.dead_letter_id) > ($after_time, $after_id::uuid)
