@@ -2,7 +2,7 @@
 //!
 //! The queues have a type with its assembly's version, and the event store has it without
 //! (facts §15.1), so two names must never be compared as they are. SQL has the same rules in
-//! `store/service/schema/macros.rs`.
+//! `store/service/schema/macros/messages.sql`.
 
 use super::glob::Glob;
 

@@ -522,8 +522,7 @@ fn sql_is_written_only_in_declarations() {
             source.name
         );
 
-        let defines_fragments = ["store/service/schema/shapes", "store/service/schema/macros"]
-            .contains(&source.name.as_str());
+        let defines_fragments = source.name == "store/service/schema/shapes";
         if source.module() == "demo"
             || defines_fragments
             || printed.iter().any(|name| source.name.starts_with(name))

@@ -1,7 +1,7 @@
 //! Finds the comments and named parameters in our own SQL, outside of quoted text.
 
 /// Strips the comments from `sql`, because the database's encoding may lack their characters.
-pub(super) fn strip_comments(sql: &str) -> String {
+pub(in crate::store) fn strip_comments(sql: &str) -> String {
     replace_tokens(sql, |token| token.starts_with("--").then(String::new))
 }
 

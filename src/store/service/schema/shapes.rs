@@ -9,6 +9,7 @@ use super::capabilities::Capabilities;
 use super::macros;
 use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::quoting::quote_identifier;
+use crate::store::postgres::sql_text::strip_comments;
 
 /// The definition of a shape on this schema, or `None` if `name` is not a shape.
 fn shape_definition(
@@ -18,7 +19,7 @@ fn shape_definition(
     cutoff: Option<ScanCutoff>,
 ) -> Option<String> {
     let table = |table| with_stand_ins(table, statement, schema);
-    let subquery = |file| format!("({})", rewrite(&to_one_line(file), schema, None));
+    let subquery = |file| format!("({})", rewrite(&strip_comments(file), schema, None));
     let up_to_cutoff = |name| match cutoff {
         Some(ScanCutoff {
             column,
@@ -38,7 +39,7 @@ fn shape_definition(
         }
 
         let is_unstored = if schema.has_inbox_chain() {
-            to_one_line(IS_UNSTORED)
+            macros::expand(&strip_comments(IS_UNSTORED), schema)
         } else {
             "false".to_owned()
         };
@@ -215,13 +216,13 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
 }
 
 /// Replaces the shapes that a statement names after `FROM` or `JOIN` by their definitions, and
-/// expands its macros.
+/// expands its macros. The statement must have no comments.
 pub(in crate::store) fn rewrite(
     statement: &str,
     schema: &Capabilities,
     cutoff: Option<ScanCutoff>,
 ) -> String {
-    let statement = &macros::expand(statement);
+    let statement = &macros::expand(statement, schema);
     let mut rewritten = String::with_capacity(statement.len());
 
     let mut rest = statement.as_str();
@@ -296,16 +297,6 @@ fn with_stand_ins(table: &str, statement: &str, schema: &Capabilities) -> String
         .chain(missing)
         .collect();
     format!("(SELECT {} FROM {table})", columns.join(", "))
-}
-
-/// Joins the SQL of a file into one line without comments, so that it stays harmless if it is
-/// substituted inside a comment.
-fn to_one_line(file: &str) -> String {
-    file.lines()
-        .filter_map(|line| line.split("--").next())
-        .map(str::trim)
-        .collect::<Vec<_>>()
-        .join(" ")
 }
 
 #[cfg(test)]

@@ -1,0 +1,79 @@
+-- Macros for the ids, types, documents and errors of messages.
+--
+-- Text is compared in the default collation, because patterns fail in a nondeterministic one.
+
+-- The id in a text, or null if it is not one.
+try_uuid($text) := substring($text FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid;
+
+-- The part of an error that whizbang reads. left() counts characters even in a short text, which is slow.
+error_start($text) :=
+    CASE WHEN octet_length($text) > max_error_length() THEN left($text, max_error_length()) ELSE $text END;
+
+-- The part of an error before its first frame.
+error_message($text) := split_part($text, chr(10) || '   ', 1);
+
+-- An error with a placeholder for each copy of its message.
+error_stack($text) := replace($text, error_message($text), chr(1));
+
+-- Whether a message's metadata may name a schedule. The hops are most of it, and never do.
+may_be_occurrence($metadata) :=
+    CASE WHEN jsonb_typeof($metadata) = 'object'
+         THEN lower((($metadata) - 'Hops')::text COLLATE "C") LIKE '%scheduleid%' END;
+
+-- Like `envelope::payload`, but null without an envelope.
+payload_of($body) := coalesce($body -> 'p', $body -> 'Payload');
+
+-- The library stores JSON null where it has no value, and other writers store SQL NULL (facts §17.1).
+is_same_json($left, $right) := coalesce($left, 'null') = coalesce($right, 'null');
+
+-- The scope of the last current hop that has one. A hop of type 1 only describes what caused the message.
+scope_in_hops($hops) :=
+    SELECT hop.value #> '{sc,v,Sc}'
+    FROM jsonb_array_elements(CASE WHEN jsonb_typeof($hops) = 'array' THEN $hops ELSE '[]' END)
+        WITH ORDINALITY AS hop (value, place)
+    WHERE hop.value -> 'ty' IS DISTINCT FROM '1' AND jsonb_typeof(hop.value #> '{sc,v,Sc}') = 'object'
+    ORDER BY hop.place DESC
+    LIMIT 1;
+
+-- Like `MessageType::without_version`. A regular expression is slow, and only a generic type needs one.
+unversioned_type($name) :=
+    CASE WHEN strpos($name COLLATE "default", '[') = 0 THEN split_part($name COLLATE "default", ', Version=', 1)
+         ELSE regexp_replace($name COLLATE "default", ', ?(Version|Culture|PublicKeyToken)=[^],]*', '', 'g') END;
+
+type_without_assembly($name) := split_part($name COLLATE "default", ',', 1);
+
+-- `Created` for `Shop.Orders+Created, Shop`.
+innermost_type($name) := split_part(translate(type_without_assembly($name), '+', '.'), '.', -1);
+
+-- `Batch` for `Batch<OrderPlaced>`, and null for a type that is not generic.
+generic_type_name($name) :=
+    CASE WHEN strpos($name COLLATE "default", '`') > 0
+         THEN split_part(split_part($name COLLATE "default", '`', 1), '.', -1) END;
+
+-- Like `MessageType::short`, and null for a type that is not generic. It drops the assemblies and the namespaces, and
+-- then turns the brackets into angle brackets, except those of arrays.
+short_generic_type($name) :=
+    CASE WHEN strpos($name COLLATE "default", '[') > 0 THEN
+        replace(replace(replace(replace(replace(
+            regexp_replace(regexp_replace($name COLLATE "default", ',[^][]*(?=]|$)', '', 'g'),
+                           '[^][,]*[.]|`[0-9]*', '', 'g'),
+        '[]', '{}'), '],[', ','), '[[', '<'), ']]', '>'), '{}', '[]')
+    END;
+
+-- Whether a LIKE pattern matches any form of a type's name.
+type_is_like($name, $patterns) :=
+    unversioned_type($name) LIKE ANY ($patterns)
+    OR innermost_type($name) LIKE ANY ($patterns)
+    OR generic_type_name($name) LIKE ANY ($patterns)
+    OR short_generic_type($name) LIKE ANY ($patterns)
+    OR type_without_assembly($name) LIKE ANY ($patterns)
+    OR $name COLLATE "default" LIKE ANY ($patterns);
+
+-- Whether a message only refers to a body that was offloaded (facts §15.4).
+is_claim_type($name) := $name COLLATE "default" LIKE '%Whizbang.Core.Offloads.BodyClaimEnvelopePayload%';
+
+-- Whether a dead letter's type may wrap that of its message. `dead_letters_as_sent` unwraps it.
+is_wrapper_type($name) := $name COLLATE "default" LIKE '%MessageEnvelope`1[[%' OR is_claim_type($name);
+
+-- Whether a stored type says nothing about the message.
+is_unknown_type($name) := lower(coalesce($name COLLATE "default", '')) IN ('', 'unknown') OR is_claim_type($name);
