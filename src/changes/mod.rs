@@ -84,11 +84,7 @@ pub trait Verb {
 
     /// When the service would make the same change by itself, if it would. The prompt mentions this
     /// when it asks about a risk.
-    fn happens_anyway_at(
-        &self,
-        _item: &PlannedItem<Self::Facts>,
-        _capabilities: &Capabilities,
-    ) -> Option<Instant> {
+    fn happens_anyway_at(&self, _item: &PlannedItem<Self::Facts>) -> Option<Instant> {
         None
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::judgement::ErrorClass;
 use super::signature::ErrorGroupKey;
-use super::status::RecoveryStatus;
+use super::status_filter::StatusFilter;
 use crate::base::duration;
 use crate::base::instant::Instant;
 
@@ -15,7 +15,7 @@ use crate::base::instant::Instant;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FailedMessages {
     DeadLetters {
-        status: RecoveryStatus,
+        status: StatusFilter,
         /// Only those that are at most this old.
         within: Option<Duration>,
     },

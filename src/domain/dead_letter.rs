@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use super::dead_letter_state::DeadLetterState;
 use super::failure_reason::FailureReason;
 use super::status::{Disposition, RecoveryStatus};
 use super::tables::{SourceTable, WorkTable};
@@ -50,6 +51,8 @@ pub struct DeadLetter {
     /// The generation of the service when the message was dead-lettered.
     pub generation: String,
     pub disposition: Disposition,
+    pub state: DeadLetterState,
+    pub next_recovery: NextRecovery,
     /// The service has requeued the message, and then held this dead letter, so that nothing will
     /// close it (facts §16.2).
     pub is_detached: bool,
@@ -128,50 +131,24 @@ impl DeadLetter {
     pub fn chronological_key(&self) -> (Instant, Uuid) {
         (self.dead_lettered_at, self.dead_letter_id)
     }
-
-    /// Predicts the next step in this dead letter's recovery, under its service's rules.
-    pub fn next_recovery(&self, rules: RecoveryRules) -> NextRecovery {
-        NextRecovery::from_columns(
-            self.recovery_status,
-            self.disposition,
-            self.recovered_at.is_some(),
-            &self.source_table,
-            self.next_recovery_at,
-            rules,
-        )
-    }
 }
 
 impl NextRecovery {
-    /// Like [`DeadLetter::next_recovery`], from the individual columns.
-    pub fn from_columns(
-        status: RecoveryStatus,
-        disposition: Disposition,
-        is_recovered: bool,
-        source_table: &str,
-        next_recovery_at: Option<Instant>,
-        rules: RecoveryRules,
-    ) -> Self {
-        if is_recovered || status == RecoveryStatus::RECOVERED {
-            return Self::Done;
-        }
-
-        match (status, disposition) {
-            (RecoveryStatus::GIVEN_UP, _) => Self::GivenUp,
-            // The message is queued and will run, whatever the disposition.
-            (RecoveryStatus::RECOVERING, _) if rules.follows_message => Self::InQueue,
-            (_, Disposition::HOLD_INDEFINITELY) => Self::Held,
-            // The sweep releases it, but the service's fetch still skips it (facts §6.8).
-            (_, Disposition::MARK_PERMANENTLY_FAILED) => Self::GivenUp,
-            (RecoveryStatus::HELD, _) if rules.sweep_keeps_held => Self::HeldUntilCampaign,
-            (RecoveryStatus::HELD, _) => Self::HeldUntilDeploy,
-            // If the service does not know this table, it cannot recover the message (facts §3.1).
-            // A newer service may know it.
-            _ if SourceTable::from_wh_name(source_table).is_none() => Self::Unknown,
-            (RecoveryStatus::PENDING, _) => Self::Service(next_recovery_at),
-            (RecoveryStatus::RECOVERING, _) => Self::Interrupted,
-            _ => Self::Unknown,
-        }
+    /// Reads the result of the SQL macro `next_recovery_of`. `due_at` is the dead letter's
+    /// `next_recovery_at`.
+    pub fn from_name(name: &str, due_at: Option<Instant>) -> Self {
+        let known = [
+            Self::Service(due_at),
+            Self::Held,
+            Self::HeldUntilDeploy,
+            Self::HeldUntilCampaign,
+            Self::Interrupted,
+            Self::InQueue,
+            Self::GivenUp,
+            Self::Done,
+        ];
+        let found = known.into_iter().find(|next| next.name() == name);
+        found.unwrap_or(Self::Unknown)
     }
 
     /// Whether the service will or may recover the message: at a scan, after a deploy, in a

@@ -1,11 +1,10 @@
 //! The states of a dead letter as people see them. Every screen uses these words and counts.
 
-use super::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
-use super::recovery_policy::policy_for;
+use super::dead_letter::{DeadLetter, NextRecovery};
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 
-/// Who acts next on a dead letter. This must agree with `needs_decision.sql`, which counts them.
+/// Who acts next on a dead letter. The SQL macro `state_of` decides this.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeadLetterState {
     /// Nobody has decided about it, and the service won't retry it.
@@ -21,37 +20,42 @@ pub enum DeadLetterState {
 }
 
 impl DeadLetter {
-    pub fn state(&self, rules: RecoveryRules) -> DeadLetterState {
-        let has_retries_left =
-            self.recovery_attempts < policy_for(self.failure_reason).max_attempts;
-
-        match self.next_recovery(rules) {
-            NextRecovery::Service(at) if has_retries_left => DeadLetterState::WillBeRetried(at),
-            _ if self.replaced_by.is_some() => DeadLetterState::Replaced,
-            _ if self.is_detached => DeadLetterState::Requeued,
-            NextRecovery::Held => DeadLetterState::OnHold,
-            NextRecovery::InQueue | NextRecovery::Done => DeadLetterState::Requeued,
-            NextRecovery::GivenUp => DeadLetterState::GivenUp,
-            NextRecovery::Service(_)
-            | NextRecovery::HeldUntilDeploy
-            | NextRecovery::HeldUntilCampaign
-            | NextRecovery::Interrupted
-            | NextRecovery::Unknown => DeadLetterState::NeedsDecision,
-        }
-    }
-
     /// Whether the service will or may requeue the message from this dead letter by itself.
-    pub fn may_be_requeued(&self, rules: RecoveryRules) -> bool {
-        match self.next_recovery(rules) {
-            NextRecovery::Service(_) => {
-                matches!(self.state(rules), DeadLetterState::WillBeRetried(_))
-            }
+    pub fn may_be_requeued(&self) -> bool {
+        match self.next_recovery {
+            NextRecovery::Service(_) => matches!(self.state, DeadLetterState::WillBeRetried(_)),
             next => next.may_be_recovered(),
         }
     }
 }
 
+impl TryFrom<String> for DeadLetterState {
+    type Error = String;
+
+    /// Reads the result of `state_of`, which has no time for a retry.
+    fn try_from(name: String) -> Result<Self, String> {
+        Ok(match name.as_str() {
+            "needs-decision" => Self::NeedsDecision,
+            "will-be-retried" => Self::WillBeRetried(None),
+            "on-hold" => Self::OnHold,
+            "requeued" => Self::Requeued,
+            "replaced" => Self::Replaced,
+            "given-up" => Self::GivenUp,
+            _ => return Err(format!("{name} is not a state of a dead letter")),
+        })
+    }
+}
+
 impl DeadLetterState {
+    /// Sets the time of the retry, if there will be one.
+    #[must_use]
+    pub fn due_at(self, time: Option<Instant>) -> Self {
+        match self {
+            Self::WillBeRetried(_) => Self::WillBeRetried(time),
+            other => other,
+        }
+    }
+
     /// The words for a table. The time of a retry follows them.
     pub fn label(self) -> &'static str {
         match self {
@@ -82,6 +86,10 @@ pub struct DeadLetterTotals {
 
 impl DeadLetterTotals {
     pub fn add(&mut self, state: DeadLetterState) {
+        self.add_many(state, 1);
+    }
+
+    pub fn add_many(&mut self, state: DeadLetterState, count: u64) {
         *match state {
             DeadLetterState::NeedsDecision => &mut self.needs_decision,
             DeadLetterState::WillBeRetried(_) => &mut self.will_be_retried,
@@ -89,7 +97,7 @@ impl DeadLetterTotals {
             DeadLetterState::Requeued | DeadLetterState::Replaced | DeadLetterState::GivenUp => {
                 &mut self.closed
             }
-        } += 1;
+        } += count;
     }
 
     pub fn merge(&mut self, other: Self) {

@@ -10,7 +10,7 @@ use super::exclusion::{ExclusionKind, Exclusions};
 use super::failure_reason::FailureReason;
 use super::judgement::{ClassFilter, Judge, Judgement};
 use super::signature::GroupSelector;
-use super::status::RecoveryStatus;
+use super::status_filter::StatusFilter;
 use super::tables::{SourceTable, WorkTable};
 use crate::base::glob::Glob;
 use crate::base::json_path::WhereClause;
@@ -143,7 +143,7 @@ impl MessageFilter {
 pub struct DeadLetterFilter {
     pub messages: MessageFilter,
     pub tables: Vec<SourceTable>,
-    pub statuses: Vec<RecoveryStatus>,
+    pub statuses: Vec<StatusFilter>,
     /// The builds of the service under which the messages were dead-lettered.
     pub generations: Vec<String>,
 }

@@ -48,6 +48,7 @@ pub mod signature;
 pub mod sort_order;
 pub mod standby;
 pub mod status;
+pub mod status_filter;
 pub mod tables;
 pub mod text_search;
 pub mod trace;

@@ -55,7 +55,7 @@ impl CodeNames {
     }
 }
 
-fn normalize(name: &str) -> String {
+pub(super) fn normalize(name: &str) -> String {
     name.chars()
         .filter(|c| !matches!(c, '-' | '_' | ' '))
         .map(|c| c.to_ascii_lowercase())
@@ -68,6 +68,16 @@ fn normalize(name: &str) -> String {
 pub struct UnknownName {
     noun: &'static str,
     names: Vec<&'static str>,
+}
+
+impl UnknownName {
+    /// Lists these names as the allowed ones instead.
+    pub(super) fn with_names(self, names: impl Iterator<Item = &'static str>) -> Self {
+        Self {
+            names: names.collect(),
+            ..self
+        }
+    }
 }
 
 /// Implements the conversions for a newtype over a named integer. `$names` is its [`CodeNames`].

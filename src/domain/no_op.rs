@@ -5,6 +5,7 @@
 //! reach its limits, or fail because it changed nothing.
 
 use super::status::RecoveryStatus;
+use super::status_filter::StatusFilter;
 use crate::base::sentences::list_in_prose;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -49,16 +50,21 @@ impl NoOp {
 
     /// Whether `--status` explicitly selects dead letters in this state. They are then kept, so
     /// that each one is either changed or refused with a reason.
-    pub fn is_selected_by(self, statuses: &[RecoveryStatus]) -> bool {
+    pub fn is_selected_by(self, statuses: &[StatusFilter]) -> bool {
         let has_any = |wanted: &[_]| wanted.iter().any(|status| statuses.contains(status));
 
         match self {
-            Self::Recovered => has_any(&[RecoveryStatus::RECOVERED, RecoveryStatus::REQUEUED]),
-            Self::GivenUp | Self::GivenUpByService => statuses.contains(&RecoveryStatus::GIVEN_UP),
+            Self::Recovered => has_any(&[
+                StatusFilter::Stored(RecoveryStatus::RECOVERED),
+                StatusFilter::Requeued,
+            ]),
+            Self::GivenUp | Self::GivenUpByService => statuses
+                .iter()
+                .any(|status| status.stored_status() == Some(RecoveryStatus::GIVEN_UP)),
             Self::Requeued => has_any(&[
-                RecoveryStatus::RECOVERING,
-                RecoveryStatus::DETACHED,
-                RecoveryStatus::REQUEUED,
+                StatusFilter::Stored(RecoveryStatus::RECOVERING),
+                StatusFilter::Detached,
+                StatusFilter::Requeued,
             ]),
             _ => false,
         }

@@ -89,20 +89,6 @@ static RECOVERY_STATUS_NAMES: CodeNames = CodeNames {
         (2, "held"),
         (3, "recovered"),
         (4, "given-up"),
-        // Only for filters. The SQL fragment that filters dead letters defines these.
-        (-1, "undecided"),
-        (-2, "needs-decision"),
-        (-3, "held-by-operator"),
-        (-4, "on-hold"),
-        (-5, "replaced"),
-        (-6, "detached"),
-        (-7, "requeued"),
-        (-8, "will-be-retried"),
-        (-9, "sent-damaged"),
-        (-10, "closed"),
-        // The spellings of the STATUS column.
-        (-2, "needs-a-decision"),
-        (-8, "retry"),
     ],
 };
 
@@ -120,21 +106,6 @@ impl RecoveryStatus {
     pub const RECOVERED: Self = Self(3);
     /// 4: given up permanently.
     pub const GIVEN_UP: Self = Self(4);
-    /// Only for filters, never stored: held by an operator. Unlike `held-by-operator`, this leaves
-    /// out the dead letters that the service has replaced, whose columns look the same.
-    pub const ON_HOLD: Self = Self(-4);
-    /// Only for filters, never stored: held by the service after its message was requeued.
-    pub const DETACHED: Self = Self(-6);
-    /// Only for filters, never stored: the service's retry has damaged its message, and sent it.
-    pub const SENT_DAMAGED: Self = Self(-9);
-    /// Only for filters, never stored: undecided, and the service will retry it.
-    pub const WILL_BE_RETRIED: Self = Self(-8);
-    /// Only for filters, never stored: back in its queue, or handled since.
-    pub const REQUEUED: Self = Self(-7);
-    /// Only for filters, never stored: not recovered, not given up, and not held by an operator.
-    pub const UNDECIDED: Self = Self(-1);
-    /// Only for filters, never stored: undecided, and the service won't retry it.
-    pub const NEEDS_DECISION: Self = Self(-2);
 }
 
 /// The `operator_disposition` of a dead letter.

@@ -18,7 +18,7 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{AttemptBounds, DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::judgement::{ClassFilter, Judge};
 use crate::domain::signature::{ErrorGroupKey, GroupSelector};
-use crate::domain::status::RecoveryStatus;
+use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::{Error, Result};
 use crate::invocation::suggest::quote;
@@ -306,10 +306,10 @@ pub struct DeadLetterFilterArgs {
     #[arg(
         long = "status",
         value_name = "STATUS",
-        value_parser = NamedValueParser::<RecoveryStatus>::new(RecoveryStatus::names()),
+        value_parser = NamedValueParser::<StatusFilter>::new(StatusFilter::names()),
         hide_possible_values = true
     )]
-    statuses: Vec<RecoveryStatus>,
+    statuses: Vec<StatusFilter>,
     /// Service version that was running when the message was dead-lettered
     #[arg(long = "generation", value_name = "TAG")]
     generations: Vec<String>,

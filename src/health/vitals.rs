@@ -237,15 +237,7 @@ impl ServiceVitals {
             return None;
         }
 
-        let totals = self.dead_letters.as_ref()?;
-        let total: i64 = totals.by_status().iter().map(|status| status.count).sum();
-        let on_hold = totals.on_hold().map_or(0, |(count, _)| count);
-        Some(DeadLetterTotals {
-            needs_decision: totals.needs_decision_count().unsigned_abs(),
-            will_be_retried: totals.retried_automatically().unsigned_abs(),
-            on_hold: on_hold.unsigned_abs(),
-            closed: (total - totals.undecided_count() - on_hold).unsigned_abs(),
-        })
+        Some(self.dead_letters.as_ref()?.by_state())
     }
 
     /// When the table's oldest claimable row was stored.

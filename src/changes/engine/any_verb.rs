@@ -145,7 +145,7 @@ impl<V: Verb> AnyVerb for V {
             let mut confirmable = BTreeMap::new();
             for (item, is_ready) in planned.iter().zip(is_ready) {
                 if !is_ready && item.is_ready(&overrides) {
-                    let time = self.happens_anyway_at(item, tx.capabilities());
+                    let time = self.happens_anyway_at(item);
                     confirmable.insert(item.requested_id, time);
                 }
             }

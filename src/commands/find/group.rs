@@ -127,7 +127,6 @@ async fn read_dead_letter_statuses(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, HitStatus>> {
-    let recovery = tx.capabilities().recovery_rules();
     let letters: Vec<_> = dead_letters::resolve_ids(tx, ids)
         .await?
         .into_values()
@@ -141,8 +140,8 @@ async fn read_dead_letter_statuses(
         let (name, state) = if never_ran.contains(&letter.dead_letter_id) {
             ("never ran", HitState::NeverRan)
         } else {
-            let state = HitState::DeadLetter(letter.state(recovery));
-            (letter.next_recovery(recovery).label(), state)
+            let state = HitState::DeadLetter(letter.state);
+            (letter.next_recovery.label(), state)
         };
         statuses.insert(
             letter.dead_letter_id,

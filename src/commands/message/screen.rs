@@ -110,14 +110,9 @@ fn list_places(message: &InService<MessageDetails>, layout: &Layout) -> Vec<Mess
         .work_rows
         .iter()
         .map(|row| queue_place(row, trace.queue_outlook(row, message.now), &message.service));
-    let letters = trace.unrecovered_dead_letters().map(|letter| {
-        dead_letter_place(
-            letter,
-            letter.state(trace.recovery_rules),
-            &message.service,
-            layout,
-        )
-    });
+    let letters = trace
+        .unrecovered_dead_letters()
+        .map(|letter| dead_letter_place(letter, letter.state, &message.service, layout));
 
     let mut places: Vec<MessagePlace> = queues.chain(letters).collect();
     places.sort_by_key(|place| place.urgency);

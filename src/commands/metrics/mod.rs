@@ -15,6 +15,7 @@ use crate::base::message_type::MessageType;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::cause::CountsByValue;
 use crate::domain::filter::DeadLetterFilter;
+use crate::domain::status_filter::StatusFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::health::CheckOptions;
@@ -211,8 +212,9 @@ impl MetricsArgs {
     }
 
     async fn count_types(&self, tx: &mut ReadTx<'_>) -> Result<TypeCounts> {
+        let statuses = unrecovered_statuses(tx.capabilities().recovery_rules());
         let filter = DeadLetterFilter {
-            statuses: unrecovered_statuses(tx.capabilities().recovery_rules()),
+            statuses: statuses.into_iter().map(StatusFilter::Stored).collect(),
             ..DeadLetterFilter::default()
         };
 

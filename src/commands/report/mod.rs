@@ -31,7 +31,7 @@ use crate::domain::cause::FailedMessages;
 use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::Redactor;
-use crate::domain::status::RecoveryStatus;
+use crate::domain::status_filter::StatusFilter;
 use crate::error::{ExitStatus, Result};
 use crate::output::format::{Format, Layout, RecordedReport, Screen, Summary};
 use crate::output::terminal::{AtomicFile, Console};
@@ -263,7 +263,7 @@ fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
 fn failed_messages(check: &str) -> Option<FailedMessages> {
     match check {
         "dead-letters" => Some(FailedMessages::DeadLetters {
-            status: RecoveryStatus::NEEDS_DECISION,
+            status: StatusFilter::NeedsDecision,
             within: None,
         }),
         "poison" => Some(FailedMessages::PoisonCandidates {

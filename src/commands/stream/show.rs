@@ -11,7 +11,7 @@ use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::base::text::counted;
-use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
 use crate::domain::diagnosis::{
     ServiceCircumstances, WaitCause, WaitLabel, diagnose_row, is_blocking,
@@ -276,15 +276,11 @@ enum EntryProgress {
 }
 
 impl EntryProgress {
-    fn of(
-        entry: &StreamTimelineEntry,
-        circumstances: &ServiceCircumstances,
-        recovery: RecoveryRules,
-    ) -> Option<Self> {
+    fn of(entry: &StreamTimelineEntry, circumstances: &ServiceCircumstances) -> Option<Self> {
         let facts = match entry.content.as_ref()?.as_read()? {
             EntryContent::Row(facts) => facts,
             EntryContent::DeadLetter(letter) => {
-                return Some(Self::DeadLetter(letter.state(recovery)));
+                return Some(Self::DeadLetter(letter.state));
             }
         };
 
@@ -331,13 +327,6 @@ impl ExplainedEntry {
     /// statements, in which case only its stream is shown.
     pub fn content(&self) -> Option<&EntryContent> {
         self.entry.content.as_ref()?.as_read()
-    }
-
-    pub fn dead_letter_state(&self) -> Option<DeadLetterState> {
-        match self.progress {
-            Some(EntryProgress::DeadLetter(state)) => Some(state),
-            _ => None,
-        }
     }
 
     fn work_row(&self) -> Option<&WorkRow> {
@@ -458,7 +447,7 @@ impl listing::PagedList for StreamRows {
         let rows = entries.into_iter().map(|entry| ExplainedEntry {
             service: capabilities.service.clone(),
             status: entry_status(&entry, &circumstances),
-            progress: EntryProgress::of(&entry, &circumstances, capabilities.recovery_rules()),
+            progress: EntryProgress::of(&entry, &circumstances),
             names_stream: self.id.is_none(),
             entry,
         });

@@ -34,8 +34,7 @@ impl MessageTrace {
     /// The newest dead letter from which the message could be requeued.
     pub fn open_dead_letter(&self) -> Option<Uuid> {
         let letter = self.unrecovered_dead_letters().next()?;
-        (letter.next_recovery(self.recovery_rules) != NextRecovery::InQueue)
-            .then_some(letter.dead_letter_id)
+        (letter.next_recovery != NextRecovery::InQueue).then_some(letter.dead_letter_id)
     }
 
     /// The dead letters that were neither requeued for good nor replaced, newest first.

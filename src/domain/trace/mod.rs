@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use super::dead_letter::RecoveryRules;
 use super::incarnation::Incarnation;
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
@@ -146,7 +145,6 @@ pub struct MessageTrace {
     pub operations: Vec<OperationItem>,
     /// The live instances. They are only fetched if a work row is leased.
     pub live_instances: BTreeSet<Uuid>,
-    pub recovery_rules: RecoveryRules,
     /// Whether the service has a dead-letter table. Without one, it retries indefinitely.
     pub keeps_dead_letters: bool,
     /// A sentence for each work row that could not be read.

@@ -64,7 +64,7 @@ impl MessageTrace {
         }
 
         for letter in self.unrecovered_dead_letters() {
-            let next = letter.next_recovery(self.recovery_rules);
+            let next = letter.next_recovery;
             let outlook = letter.describe_outlook(next, Some(service));
             let id = letter.dead_letter_id;
             sentences.push(as_sentence(&format!("Dead letter {id}: {outlook}")));

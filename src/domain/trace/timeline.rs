@@ -149,7 +149,7 @@ impl MessageTrace {
             entries.push(entry.with_id(id).captioned(caption.to_owned()));
         }
 
-        let next = letter.next_recovery(self.recovery_rules);
+        let next = letter.next_recovery;
         if let NextRecovery::Service(at) = next {
             let time = at.unwrap_or(letter.dead_lettered_at);
             entries.push(

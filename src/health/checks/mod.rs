@@ -29,7 +29,7 @@ use crate::base::text::counted;
 use crate::domain::cause::FailedMessages;
 use crate::domain::check::{MeasuredValue, MeasurementUnit};
 use crate::domain::diagnosis::HealthProblem;
-use crate::domain::status::RecoveryStatus;
+use crate::domain::status_filter::StatusFilter;
 use crate::error::Result;
 use crate::store::service::partial_reads::TablePart;
 use crate::store::{ReadTx, Statement};
@@ -94,7 +94,7 @@ impl HealthCheck {
     pub fn failed_messages(&self, options: &CheckOptions) -> Option<FailedMessages> {
         match self.name {
             "dead-letters" => Some(FailedMessages::DeadLetters {
-                status: RecoveryStatus::UNDECIDED,
+                status: StatusFilter::Undecided,
                 within: options.new_within,
             }),
             "poison" => Some(FailedMessages::PoisonCandidates {

@@ -19,7 +19,7 @@ use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::{Verb, apply_as_part};
 use crate::domain::change::ChangeAction;
-use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::dead_letter::DeadLetter;
 use crate::domain::saga::repair::SagaRepair;
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::domain::tables::{SourceTable, WorkTable};
@@ -89,7 +89,6 @@ async fn read_pending(
     }
 
     let now = tx.now();
-    let recovery = tx.capabilities().recovery_rules();
     let mut pending = PendingSagaMessages::default();
     for entry in search.entries {
         match entry.content {
@@ -106,7 +105,7 @@ async fn read_pending(
                 pending.message_ids.push(entry.message_id);
             }
             Some(DecodedRow::Read(EntryContent::DeadLetter(letter)))
-                if may_be_requeued(&letter, recovery) =>
+                if may_be_requeued(&letter) =>
             {
                 pending.dead_letter_ids.push(letter.dead_letter_id);
                 pending.message_ids.push(entry.message_id);
@@ -132,9 +131,9 @@ fn advances_saga(row: &WorkRow) -> bool {
 }
 
 /// Whether the service may requeue a dead letter automatically.
-fn may_be_requeued(letter: &DeadLetter, recovery: RecoveryRules) -> bool {
+fn may_be_requeued(letter: &DeadLetter) -> bool {
     let source = SourceTable::from_wh_name(&letter.source_table);
-    source != Some(SourceTable::Perspective) && letter.next_recovery(recovery).may_be_recovered()
+    source != Some(SourceTable::Perspective) && letter.next_recovery.may_be_recovered()
 }
 
 /// The operations that hold the messages of a saga, the last one first.

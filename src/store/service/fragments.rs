@@ -4,8 +4,6 @@
 pub const FILTERED_DEAD_LETTERS: &str = include_str!("fragments/passing.sql");
 /// Follows [`FILTERED_DEAD_LETTERS`], and adds the scope of each dead letter.
 pub const SCOPED: &str = include_str!("fragments/scoped.sql");
-/// Follows [`FILTERED_DEAD_LETTERS`], and adds whether a dead letter needs a decision.
-pub const NEEDS_DECISION: &str = include_str!("fragments/needs_decision.sql");
 /// Follows [`FILTERED_DEAD_LETTERS`], and defines `matching`: what a change selects.
 pub const MATCHING: &str = include_str!("fragments/matching_dead_letters.sql");
 /// Selects the messages that the given dead letter ids or message ids refer to.

@@ -71,8 +71,7 @@ impl Assessment {
         self.member_groups = groups;
 
         if action == ChangeAction::Replay {
-            let rules = tx.capabilities().recovery_rules();
-            self.status_counts = bulk::status_warnings(&summary.kinds, rules);
+            self.status_counts = bulk::status_warnings(&summary.kinds);
         }
         Ok(())
     }

@@ -8,7 +8,7 @@ use crate::base::instant::Instant;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
-use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
+use crate::domain::dead_letter::NextRecovery;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::recovery_policy::next_step;
@@ -53,7 +53,6 @@ impl DeadLetterRule for UnholdVerb {
         found: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<HeldLetter>>> {
         let now = tx.now();
-        let recovery = tx.capabilities().recovery_rules();
         let dead_letter_ids: Vec<Uuid> = found
             .iter()
             .filter_map(|item| Some(item.facts.as_ref()?.letter.dead_letter_id))
@@ -78,7 +77,7 @@ impl DeadLetterRule for UnholdVerb {
             if let Some(held) = &item.facts {
                 item.objections
                     .extend(dead_letters::object_if_given_up(&held.resolved.letter));
-                item.objections.extend(held.object_if_not_held(recovery));
+                item.objections.extend(held.object_if_not_held());
                 item.effect = held.describe_effect().into();
             }
             planned.push(item);
@@ -119,9 +118,9 @@ impl DeadLetterRule for UnholdVerb {
 }
 
 impl HeldLetter {
-    fn object_if_not_held(&self, recovery: RecoveryRules) -> Option<Objection> {
-        let message = match self.resolved.letter.next_recovery(recovery) {
-            NextRecovery::Service(_) if !self.resolved.letter.may_be_requeued(recovery) => {
+    fn object_if_not_held(&self) -> Option<Objection> {
+        let message = match self.resolved.letter.next_recovery {
+            NextRecovery::Service(_) if !self.resolved.letter.may_be_requeued() => {
                 "It is not held."
             }
             NextRecovery::Service(_) => {

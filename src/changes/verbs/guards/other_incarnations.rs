@@ -24,7 +24,6 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter
     };
     let message_ids: BTreeSet<Uuid> = letters().map(|letter| letter.source_id).collect();
     let decided_ids: BTreeSet<Uuid> = letters().map(|letter| letter.dead_letter_id).collect();
-    let recovery = tx.capabilities().recovery_rules();
     let by_message = dead_letters::resolve_ids(tx, &Vec::from_iter(message_ids)).await?;
 
     for item in planned {
@@ -43,12 +42,12 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter
             let may_be_requeued = other.source_id == letter.source_id
                 && !decided_ids.contains(&other.dead_letter_id)
                 && replay_table(other) == replay_table(letter)
-                && other.may_be_requeued(recovery);
+                && other.may_be_requeued();
             if may_be_requeued {
                 item.warnings.push(Warning::new(
                     format!(
                         "The service {} requeue the message from its other dead letter {}.",
-                        other.next_recovery(recovery).will_or_may(),
+                        other.next_recovery.will_or_may(),
                         other.dead_letter_id
                     ),
                     ABOUT_MANY,

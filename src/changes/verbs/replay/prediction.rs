@@ -136,7 +136,7 @@ pub async fn predict_replays(
             let planned = verb.plan(tx, ItemBatch::from_ids(&dead_letter_ids)).await?;
 
             let predict = |item: &PlannedItem<ReplayItem>| {
-                let due_at = verb.happens_anyway_at(item, tx.capabilities());
+                let due_at = verb.happens_anyway_at(item);
                 let is_due = due_at.is_some_and(|at| at <= tx.now());
                 (item.requested_id, ReplayOutlook::new(item, is_due))
             };

@@ -197,13 +197,9 @@ impl Verb for ReplayVerb {
         }
     }
 
-    fn happens_anyway_at(
-        &self,
-        item: &PlannedItem<ReplayItem>,
-        capabilities: &Capabilities,
-    ) -> Option<Instant> {
+    fn happens_anyway_at(&self, item: &PlannedItem<ReplayItem>) -> Option<Instant> {
         let letter = &item.facts.as_ref()?.message.choice.chosen.letter;
-        match letter.state(capabilities.recovery_rules()) {
+        match letter.state {
             DeadLetterState::WillBeRetried(Some(Instant::Infinity)) => None,
             DeadLetterState::WillBeRetried(at) => Some(at.unwrap_or(Instant::NegInfinity)),
             _ => None,

@@ -261,11 +261,7 @@ async fn unknown_generation_error(tx: &mut ReadTx<'_>) -> Result<Error> {
 }
 
 /// Warns about the earlier dead letters from which the service may requeue the message.
-fn earlier_dead_letter_warnings(
-    row: &WorkRow,
-    earlier: &LetterMatches,
-    recovery: RecoveryRules,
-) -> Vec<Warning> {
+fn earlier_dead_letter_warnings(row: &WorkRow, earlier: &LetterMatches) -> Vec<Warning> {
     let about_many =
         "The service may requeue them from their earlier dead letters, unless you also hold those.";
 
@@ -284,10 +280,10 @@ fn earlier_dead_letter_warnings(
         let source = SourceTable::from_wh_name(&letter.source_table);
         let may_be_requeued = letter.source_id == row.message_id
             && source.is_some_and(|source| source.replay_table() == row.table)
-            && letter.may_be_requeued(recovery);
+            && letter.may_be_requeued();
         if may_be_requeued {
             let id = letter.dead_letter_id;
-            let certainty = letter.next_recovery(recovery).will_or_may();
+            let certainty = letter.next_recovery.will_or_may();
             warnings.push(Warning::new(
                 format!(
                     "The service {certainty} requeue it from its earlier dead letter {id}, unless \
@@ -417,7 +413,7 @@ impl WorkRowRule for PromoteRule {
             let unreplayable = unreplayable_reason(row, &missing_events);
             if let Some(earlier) = earlier.remove(&row.message_id) {
                 item.warnings
-                    .extend(earlier_dead_letter_warnings(row, &earlier, recovery));
+                    .extend(earlier_dead_letter_warnings(row, &earlier));
             }
 
             self.check_row(item, recovery);

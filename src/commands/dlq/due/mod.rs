@@ -10,12 +10,13 @@ use self::table::{DueTotals, TABLE};
 use crate::base::cursor::CursorKey;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
-use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
+use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::incarnation::{recovery_batch_note, recovery_scan_note};
 use crate::domain::judgement::Judgement;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::RecoveryStatus;
+use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::short_table_name;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -73,10 +74,10 @@ impl DlqDueArgs {
 
 /// The statuses that `--status` accepts here. The service fetches pending and recovering dead
 /// letters (facts §3.1), and the filter `undecided` includes them.
-const DUE_STATUSES: [RecoveryStatus; 3] = [
-    RecoveryStatus::PENDING,
-    RecoveryStatus::RECOVERING,
-    RecoveryStatus::UNDECIDED,
+const DUE_STATUSES: [StatusFilter; 3] = [
+    StatusFilter::Stored(RecoveryStatus::PENDING),
+    StatusFilter::Stored(RecoveryStatus::RECOVERING),
+    StatusFilter::Undecided,
 ];
 
 /// The number of recent campaigns that are checked for a running one.
@@ -120,7 +121,7 @@ pub struct DueDeadLetterRow {
 }
 
 impl DueDeadLetterRow {
-    fn new(letter: DeadLetter, rules: RecoveryRules, now: Instant) -> Self {
+    fn new(letter: DeadLetter, now: Instant) -> Self {
         // A dead letter without a recovery time is due at once, even if its dead-letter time is in
         // the future.
         let due_at = letter
@@ -128,7 +129,7 @@ impl DueDeadLetterRow {
             .unwrap_or(letter.dead_lettered_at.min(now));
         Self {
             due_at,
-            next: letter.next_recovery(rules),
+            next: letter.next_recovery,
             letter,
         }
     }
@@ -195,9 +196,10 @@ impl listing::PagedList for DueListing {
         let needs_verdicts = !self.filter.messages.classes.is_empty();
         let judgements =
             judge_dead_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
-        let rows = rows.into_iter().zip(judgements).map(|(row, judgement)| {
-            row.map(|row| (DueDeadLetterRow::new(row, rules, now), judgement))
-        });
+        let rows = rows
+            .into_iter()
+            .zip(judgements)
+            .map(|(row, judgement)| row.map(|row| (DueDeadLetterRow::new(row, now), judgement)));
 
         Ok(positions.into_iter().zip(rows).collect())
     }

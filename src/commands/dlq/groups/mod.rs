@@ -20,7 +20,7 @@ use crate::base::text::counted;
 use crate::domain::dead_letter_state::DeadLetterTotals;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::signature::{ErrorSignature, signature};
-use crate::domain::status::RecoveryStatus;
+use crate::domain::status_filter::StatusFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::output::format::{Cell, ColumnLookup, Format, InService, Layout, Summary};
@@ -91,10 +91,7 @@ impl DlqGroupsArgs {
         if shows_decisions {
             // A group counts those that will be retried too, because `--group` selects them.
             let undecided = DeadLetterFilter {
-                statuses: vec![
-                    RecoveryStatus::NEEDS_DECISION,
-                    RecoveryStatus::WILL_BE_RETRIED,
-                ],
+                statuses: vec![StatusFilter::NeedsDecision, StatusFilter::WillBeRetried],
                 ..filter.clone()
             };
             list = self.fetch_list(context, &undecided, details).await?;

@@ -16,6 +16,7 @@ use crate::domain::filter::DeadLetterFilter;
 use crate::domain::judgement::Judgement;
 use crate::domain::sort_order::{DeadLetterPosition, TimeOrder, TimePosition};
 use crate::domain::status::RecoveryStatus;
+use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::short_table_name;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -73,7 +74,9 @@ impl DlqListArgs {
 
         let filter_flags = self.filter.format_flags(&[]);
         let filter = self.filter.into_filter(&context.settings)?;
-        if filter.statuses.contains(&RecoveryStatus::HELD)
+        if filter
+            .statuses
+            .contains(&StatusFilter::Stored(RecoveryStatus::HELD))
             && context.console.layout().shows_screen()
         {
             context.console.note(
@@ -180,8 +183,6 @@ impl DeadLetterListing {
 /// A dead letter and what happens to it next.
 pub struct DeadLetterListRow {
     pub letter: DeadLetter,
-    next: NextRecovery,
-    pub state: DeadLetterState,
     judgement: Option<Judgement>,
     tenant: Option<String>,
 }
@@ -205,7 +206,6 @@ impl listing::PagedList for DeadLetterListing {
         columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         let after = after.map(|after| (*after.key.key(), after.inclusive));
-        let recovery = tx.capabilities().recovery_rules();
         let listed = dead_letters::list(tx, &self.filter, self.order, after, limit).await?;
         let (positions, rows): (Vec<_>, Vec<_>) = listed.into_iter().unzip();
 
@@ -226,8 +226,6 @@ impl listing::PagedList for DeadLetterListing {
 
         let letters = rows.into_iter().zip(judgements).map(|(row, judgement)| {
             row.map(|letter| DeadLetterListRow {
-                next: letter.next_recovery(recovery),
-                state: letter.state(recovery),
                 tenant: tenants.remove(&letter.dead_letter_id),
                 letter,
                 judgement,
@@ -261,7 +259,7 @@ impl listing::PagedList for DeadLetterListing {
     fn on_row_shown(&mut self, (position, row): &Self::Row) {
         self.shown_ids.push(position.id);
         if let Some(row) = row.as_read() {
-            self.shown_totals.add(row.state);
+            self.shown_totals.add(row.letter.state);
         }
     }
 
@@ -281,17 +279,17 @@ impl listing::PagedList for DeadLetterListing {
 
     fn needs_attention(&self, (_, row): &Self::Row) -> bool {
         row.as_read()
-            .is_some_and(|row| row.state == DeadLetterState::NeedsDecision)
+            .is_some_and(|row| row.letter.state == DeadLetterState::NeedsDecision)
     }
 
     fn next_steps(&self, (_, first): &Self::Row, service: &str) -> Vec<NextStep> {
-        let Some(DeadLetterListRow { letter, state, .. }) = first.as_read() else {
+        let Some(DeadLetterListRow { letter, .. }) = first.as_read() else {
             return Vec::new();
         };
 
         let group = command!("dlq groups{}", self.filter_flags).in_whole_fleet();
         let show = command!("dlq show {}", letter.dead_letter_id).for_service(service);
-        let purpose = match state {
+        let purpose = match letter.state {
             DeadLetterState::NeedsDecision => "look at one that needs a decision",
             _ => "look at the first one",
         };
@@ -343,7 +341,7 @@ const TABLE: &[Field<InService<DeadLetterListRow>>] = &[
         .medium_priority()
         .with_cell(|row| Cell::Age(row.letter.dead_lettered_at)),
     MESSAGE.with_cell(|row| row.letter.subject_name().into()),
-    Column::titled("Status").with_cell(|row| dead_letter_state_cell(row.state)),
+    Column::titled("Status").with_cell(|row| dead_letter_state_cell(row.letter.state)),
     ERROR.with_cell(|row| error_cell(row.letter.error_text.as_deref())),
 ];
 
@@ -378,13 +376,13 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
              held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery \
              started but did not finish), given-up, done or unknown",
         )
-        .with_cell(|row| next_cell(row.next)),
+        .with_cell(|row| next_cell(row.letter.next_recovery)),
         Column::new(
             "next_at",
             "when the service will recover it; if next is service, null means at the next scan",
         )
         .future_time()
-        .with_cell(|row| next_at(row.next).into()),
+        .with_cell(|row| next_at(row.letter.next_recovery).into()),
         Column::new("signature", "error signature")
             .with_cell(|row| signature_cell(row.letter.error_text.as_deref())),
         Column::new("error", "first 4,000 characters of the error")

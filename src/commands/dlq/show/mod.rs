@@ -392,7 +392,7 @@ impl DeadLetterDetails {
         replay: Option<&ReplayOutlook>,
     ) -> Self {
         let id = incarnation.letter.dead_letter_id;
-        let state = incarnation.letter.state(letters.recovery);
+        let state = incarnation.letter.state;
         let stack = incarnation
             .stack_id
             .as_ref()
@@ -404,7 +404,7 @@ impl DeadLetterDetails {
 
         Self {
             read_from: letters.service.clone(),
-            next: incarnation.letter.next_recovery(letters.recovery),
+            next: incarnation.letter.next_recovery,
             is_damaged_by_retry: letters.recovery.damages(&incarnation.letter.source_table)
                 && matches!(state, DeadLetterState::WillBeRetried(_)),
             was_damaged_by_retry: letters.damaged.contains(&id),

@@ -250,9 +250,9 @@ async fn load_message_entries(
         let messages =
             sagas::messages::fetch_for_saga(tx, location, saga, SagaItemScope::FirstInTrouble)
                 .await?;
-        Ok((messages, circumstances, tx.capabilities().recovery_rules()))
+        Ok((messages, circumstances))
     };
-    let (messages, circumstances, recovery) = context.store.read(read).await?;
+    let (messages, circumstances) = context.store.read(read).await?;
     for omitted in &messages.omissions {
         notes.push(format!("Saga {} is shown without {omitted}.", saga.saga_id));
     }
@@ -261,7 +261,6 @@ async fn load_message_entries(
     Ok(timeline::message_entries(
         &messages,
         &circumstances,
-        recovery,
         is_running,
     ))
 }

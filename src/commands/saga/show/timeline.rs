@@ -6,7 +6,7 @@ use crate::base::instant::Instant;
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::commands::stream::show::entry_status;
-use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::diagnosis::{ServiceCircumstances, diagnose_row};
 use crate::domain::finding::{FindingChange, InvariantFinding};
@@ -206,12 +206,11 @@ pub fn repair_entries(repairs: &[RecordedRepair]) -> Vec<SagaTimelineEntry> {
 pub fn message_entries(
     messages: &SagaMessages,
     circumstances: &ServiceCircumstances,
-    recovery: RecoveryRules,
     is_running: bool,
 ) -> Vec<SagaTimelineEntry> {
     let entries = messages.entries.iter().map(|entry| SagaTimelineEntry {
         remedy: suggest_remedy(entry, circumstances, is_running),
-        ..message_entry(entry, circumstances, recovery)
+        ..message_entry(entry, circumstances)
     });
     entries
         .chain(messages.events.iter().map(event_entry))
@@ -266,13 +265,12 @@ fn event_entry(event: &SagaEvent) -> SagaTimelineEntry {
 fn message_entry(
     entry: &streams::StreamTimelineEntry,
     circumstances: &ServiceCircumstances,
-    recovery: RecoveryRules,
 ) -> SagaTimelineEntry {
     let state = entry_status(entry, circumstances).state;
     let described = match &entry.content {
         Some(DecodedRow::Read(EntryContent::Row(facts))) => work_row_entry(&facts.row, &state),
         Some(DecodedRow::Read(EntryContent::DeadLetter(dead_letter))) => {
-            dead_letter_entry(dead_letter, &state, recovery)
+            dead_letter_entry(dead_letter, &state)
         }
         Some(DecodedRow::Unreadable(unreadable)) => {
             SagaTimelineEntry::new(Some(entry.key.at), "unreadable", unreadable.to_string())
@@ -323,11 +321,7 @@ fn work_row_entry(row: &WorkRow, state: &str) -> SagaTimelineEntry {
         .with_remark(row.error.as_deref().map(short_headline))
 }
 
-fn dead_letter_entry(
-    dead_letter: &DeadLetter,
-    state: &str,
-    recovery: RecoveryRules,
-) -> SagaTimelineEntry {
+fn dead_letter_entry(dead_letter: &DeadLetter, state: &str) -> SagaTimelineEntry {
     let name = dead_letter
         .perspective_name
         .as_deref()
@@ -338,7 +332,7 @@ fn dead_letter_entry(
         short_table_name(&dead_letter.source_table),
         error_suffix(dead_letter.error_text.as_deref())
     );
-    let status = match dead_letter.state(recovery) {
+    let status = match dead_letter.state {
         DeadLetterState::WillBeRetried(_) => "will be retried",
         state => state.label(),
     };

@@ -7,7 +7,4 @@ SELECT $operation::uuid AS operation_id,
        )::int - 1 AS ordinal,
        d.dead_letter_id AS id, d.source_table, d.source_id AS message_id, d.stream_id
 FROM passing AS d
-WHERE d.recovered_at IS NULL
-  AND d.recovery_status <> ALL ($skipped_statuses::int[])
-  AND d.operator_disposition <> 2
-  AND $generation <> ALL (d.retried_on_generations)
+WHERE is_sweepable(d, $generation)

@@ -14,7 +14,6 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, MATCHING, around_work_rows};
-use crate::store::service::writes::dispositions;
 
 const INSERT_MEMBERS: &str = include_str!("insert_members.sql");
 
@@ -309,11 +308,9 @@ async fn selection_statement(
         }
         MemberSelection::Swept(filter, generation) => {
             let query = mode.pick(SELECT_SWEPT, STORE_SWEPT);
-            let skipped_statuses = dispositions::statuses_skipped_by_sweep(tx);
             bind_filter(tx, query, filter, admitted)
                 .param("operation", operation)
                 .param("generation", generation.clone())
-                .param("skipped_statuses", skipped_statuses)
         }
         MemberSelection::Finished(filter) => {
             let query = mode.pick(SELECT_FINISHED, STORE_FINISHED);

@@ -55,11 +55,7 @@ pub struct MemberKind {
     pub message_type: Option<String>,
     // The remaining fields apply only to dead letters.
     #[sqlx(default)]
-    pub(super) recovery_status: i32,
-    #[sqlx(default)]
-    pub(super) disposition: i32,
-    #[sqlx(default)]
-    pub(super) recovered: bool,
+    pub(super) next_recovery: String,
     #[sqlx(default)]
     pub(super) due: bool,
 }

@@ -8,8 +8,7 @@ use uuid::Uuid;
 use super::{MemberKinds, MemberList};
 use crate::base::instant::Instant;
 use crate::base::text::counted;
-use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
-use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::dead_letter::NextRecovery;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -41,22 +40,11 @@ struct MemberCount {
 }
 
 /// Counts the dead letters of these kinds by what would happen to them without a replay.
-pub fn status_warnings(kinds: &MemberKinds, recovery: RecoveryRules) -> PlanWarnings {
+pub fn status_warnings(kinds: &MemberKinds) -> PlanWarnings {
     let mut counts: BTreeMap<&'static str, i64> = BTreeMap::new();
     for (kind, span) in kinds {
-        let status = RecoveryStatus::from_i32(kind.recovery_status);
-        let disposition = Disposition::from_i32(kind.disposition);
         let due_at = (!kind.due).then_some(Instant::Infinity);
-        let next = NextRecovery::from_columns(
-            status,
-            disposition,
-            kind.recovered,
-            &kind.source_table,
-            due_at,
-            recovery,
-        );
-
-        let description = match next {
+        let description = match NextRecovery::from_name(&kind.next_recovery, due_at) {
             NextRecovery::Service(None) => "due for automatic recovery now",
             NextRecovery::Service(_) => "due for automatic recovery later",
             NextRecovery::HeldUntilDeploy => {

@@ -1,12 +1,8 @@
 -- Reads dead letters by their own ids or by those of their messages, newest first. The source tables are listed because
 -- the index of messages begins with that column.
 SELECT CASE WHEN $by_message THEN d.source_id ELSE d.dead_letter_id END AS named,
-       d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
-       d.destination, d.perspective_name,
-       d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
-       d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
-       d.recovered_at, d.generation, d.operator_disposition AS disposition,
-       is_detached(d) AS is_detached, successor_of(d) AS replaced_by, d.error_fingerprint::text,
+       dead_letter_columns(d), coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
+       error_start(d.error_text) AS error_text,
        CASE WHEN concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'
                THEN jsonb_build_array(d.metadata, d.envelope -> 'metadata') END AS schedule,
        coalesce(d.envelope ->> 'scheduled_for' = 'infinity', false) AS parked,

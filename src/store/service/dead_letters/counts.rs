@@ -3,20 +3,21 @@
 use sqlx::FromRow;
 
 use crate::base::instant::Instant;
-use crate::domain::dead_letter_state::DeadLetterTotals;
+use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::age_bounds;
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 use crate::store::service::filters::{self, FilterContext, verdict_filter};
-use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, NEEDS_DECISION};
+use crate::store::service::fragments::FILTERED_DEAD_LETTERS;
 use crate::store::service::partial_reads;
 
 queries! {
-    HISTOGRAM = [FILTERED_DEAD_LETTERS, NEEDS_DECISION, include_str!("counts/histogram.sql")],
+    HISTOGRAM = [FILTERED_DEAD_LETTERS, include_str!("counts/histogram.sql")],
         needs: ["wh_dead_letters"];
-    STATES = [FILTERED_DEAD_LETTERS, NEEDS_DECISION, include_str!("counts/states.sql")],
+    STATES = [FILTERED_DEAD_LETTERS, "
+        SELECT state_of(d) AS state, count(*) AS count FROM passing AS d GROUP BY 1"],
         needs: ["wh_dead_letters"];
 }
 
@@ -86,12 +87,11 @@ pub async fn count(
         .await
 }
 
-#[derive(Default, FromRow)]
-struct StateCountsRow {
-    total: i64,
-    needs_decision: i64,
-    on_hold: i64,
-    closed: i64,
+#[derive(FromRow)]
+struct StateCount {
+    #[sqlx(try_from = "String")]
+    state: DeadLetterState,
+    count: i64,
 }
 
 /// Counts the matching dead letters in each state. This reads the whole table.
@@ -104,14 +104,11 @@ pub async fn count_states(
 
     let query =
         filters::bind_dead_letter_filter(STATES, filter, &admitted, FilterContext::from_tx(tx));
-    let row: Option<StateCountsRow> = tx.fetch_optional("count the dead letters", query).await?;
-    let row = row.unwrap_or_default();
+    let counts: Vec<StateCount> = tx.fetch_all("count the dead letters", query).await?;
 
-    let will_be_retried = row.total - row.needs_decision - row.on_hold - row.closed;
-    Ok(DeadLetterTotals {
-        needs_decision: row.needs_decision.unsigned_abs(),
-        will_be_retried: will_be_retried.unsigned_abs(),
-        on_hold: row.on_hold.unsigned_abs(),
-        closed: row.closed.unsigned_abs(),
-    })
+    let mut totals = DeadLetterTotals::default();
+    for StateCount { state, count } in counts {
+        totals.add_many(state, count.unsigned_abs());
+    }
+    Ok(totals)
 }

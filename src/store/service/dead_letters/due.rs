@@ -6,6 +6,7 @@ use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::status::RecoveryStatus;
+use crate::domain::status_filter::StatusFilter;
 use crate::error::Result;
 use crate::store::postgres::read::{DecodedRow, ReadTx, columns};
 use crate::store::service::filters::verdict_filter::AdmittedRows;
@@ -46,7 +47,9 @@ pub async fn list(
     // stricter filter is used only to choose which part of a very large table to read.
     let mut open_filter = filter.clone();
     if open_filter.statuses.is_empty() {
-        open_filter.statuses = vec![RecoveryStatus::PENDING, RecoveryStatus::RECOVERING];
+        open_filter.statuses = [RecoveryStatus::PENDING, RecoveryStatus::RECOVERING]
+            .map(StatusFilter::Stored)
+            .into();
     }
     let is_partial = partial_reads::narrow_dead_letters(tx, &open_filter).await?;
     if is_partial {

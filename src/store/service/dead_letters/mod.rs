@@ -25,7 +25,8 @@ use super::fragments::{FILTERED_DEAD_LETTERS, REQUESTED_MESSAGES};
 use super::partial_reads;
 use super::writes::rows;
 use crate::base::instant::Instant;
-use crate::domain::dead_letter::DeadLetter;
+use crate::domain::dead_letter::{DeadLetter, NextRecovery};
+use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::message;
@@ -396,8 +397,16 @@ pub async fn find_never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Resu
     tx.fetch_ids("read the dead letters' notes", query).await
 }
 
+/// Decodes the `state` column.
+fn decode_state(row: &PgRow) -> Result<DeadLetterState, sqlx::Error> {
+    let name: String = row.try_get("state")?;
+    DeadLetterState::try_from(name).map_err(|error| sqlx::Error::Decode(error.into()))
+}
+
 impl FromRow<'_, PgRow> for DeadLetter {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        let next_recovery_at = row.try_get("next_recovery_at")?;
+
         Ok(Self {
             dead_letter_id: row.try_get("dead_letter_id")?,
             source_table: row.try_get("source_table")?,
@@ -413,10 +422,12 @@ impl FromRow<'_, PgRow> for DeadLetter {
             dead_lettered_by: row.try_get("dead_lettered_by")?,
             recovery_status: RecoveryStatus::from_i32(row.try_get("recovery_status")?),
             recovery_attempts: row.try_get("recovery_attempts")?,
-            next_recovery_at: row.try_get("next_recovery_at")?,
+            next_recovery_at,
             recovered_at: row.try_get("recovered_at")?,
             generation: row.try_get("generation")?,
             disposition: Disposition::from_i32(row.try_get("disposition")?),
+            state: decode_state(row)?.due_at(next_recovery_at),
+            next_recovery: NextRecovery::from_name(row.try_get("next_recovery")?, next_recovery_at),
             is_detached: row.try_get("is_detached")?,
             replaced_by: row.try_get("replaced_by")?,
             error_fingerprint: row.try_get("error_fingerprint")?,

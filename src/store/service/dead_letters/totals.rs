@@ -9,10 +9,10 @@ use sqlx::postgres::types::PgInterval;
 use sqlx::{FromRow, Row};
 
 use crate::base::instant::Instant;
-use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
+use crate::domain::dead_letter::RecoveryRules;
+use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::recovery_policy::{PolicyStep, next_step};
-use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
@@ -26,21 +26,25 @@ queries! {
 /// How many hours the hourly counts cover.
 pub const HOURS: usize = 24;
 
-/// Dead letters that share all attributes that determine what happens to them next.
-#[derive(Clone, Copy, Debug)]
+/// Dead letters that share all attributes by which they are counted.
+#[derive(Clone, Debug)]
 struct TotalsBucket {
+    state: DeadLetterState,
+    is_undecided: bool,
+    could_run_again: bool,
     status: RecoveryStatus,
     reason: FailureReason,
-    next: NextRecovery,
-    is_replaced: bool,
-    is_detached: bool,
-    /// Whether the service recovers them at its first scan after the time in [`NextRecovery`].
-    retried_automatically: bool,
-    is_damaged_by_recovery: bool,
+    source_table: String,
     hours_ago: Option<usize>,
     count: i64,
     oldest: Instant,
     newest: Instant,
+}
+
+impl TotalsBucket {
+    fn will_be_retried(&self) -> bool {
+        matches!(self.state, DeadLetterState::WillBeRetried(_))
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -70,13 +74,11 @@ pub async fn count(
     let [rows] = tx
         .batch(ERROR_CONTEXT, [count_query(tx, within, by_hour)])
         .await?;
-    let rules = tx.capabilities().recovery_rules();
-    let buckets = read::<TotalsBucketRow>(ERROR_CONTEXT, &rows)?
-        .into_iter()
-        .map(|row| row.into_bucket(rules))
-        .collect();
 
-    Ok(DeadLetterVitals { buckets, rules })
+    Ok(DeadLetterVitals {
+        buckets: read(ERROR_CONTEXT, &rows)?,
+        rules: tx.capabilities().recovery_rules(),
+    })
 }
 
 /// The query behind [`count`], for batching.
@@ -130,38 +132,41 @@ impl DeadLetterVitals {
         counts
     }
 
+    pub fn by_state(&self) -> DeadLetterTotals {
+        let mut totals = DeadLetterTotals::default();
+        for bucket in &self.buckets {
+            totals.add_many(bucket.state, bucket.count.unsigned_abs());
+        }
+        totals
+    }
+
     /// Counts the dead letters that `--status undecided` matches.
     pub fn undecided_count(&self) -> i64 {
-        self.sum(|bucket| is_undecided(bucket.next))
+        self.sum(|bucket| bucket.is_undecided)
     }
 
     /// Counts the undecided dead letters that the service will recover automatically.
     pub fn retried_automatically(&self) -> i64 {
-        self.sum(|bucket| bucket.retried_automatically)
+        self.sum(TotalsBucket::will_be_retried)
     }
 
     /// Counts the dead letters that the service will recover automatically, and damage in doing so.
     pub fn damaged_by_retry(&self) -> i64 {
-        self.sum(|bucket| bucket.retried_automatically && bucket.is_damaged_by_recovery)
+        self.sum(|bucket| bucket.will_be_retried() && self.rules.damages(&bucket.source_table))
     }
 
-    /// Counts the dead letters that `--status needs-decision` matches.
     pub fn needs_decision_count(&self) -> i64 {
-        let requeued =
-            self.sum(|bucket| bucket.is_detached && bucket.status == RecoveryStatus::HELD);
-        self.undecided_count() - self.retried_automatically() - requeued
+        self.sum(|bucket| bucket.state == DeadLetterState::NeedsDecision)
     }
 
     /// Counts the dead letters that `--status detached` matches.
     pub fn detached_count(&self) -> i64 {
-        self.sum(|bucket| bucket.is_detached)
+        self.sum(|bucket| bucket.could_run_again)
     }
 
-    /// Returns how many dead letters `--status on-hold` matches, and when the oldest of
-    /// them was dead-lettered.
+    /// Returns how many dead letters are on hold, and when the oldest of them was dead-lettered.
     pub fn on_hold(&self) -> Option<(i64, Instant)> {
-        let is_held =
-            |bucket: &TotalsBucket| bucket.next == NextRecovery::Held && !bucket.is_replaced;
+        let is_held = |bucket: &TotalsBucket| bucket.state == DeadLetterState::OnHold;
         let oldest = self
             .buckets
             .iter()
@@ -208,78 +213,21 @@ pub fn unrecovered_statuses(rules: RecoveryRules) -> Vec<RecoveryStatus> {
     statuses
 }
 
-/// Whether a dead letter is undecided. This must agree with the SQL in
-/// [`FILTERED_DEAD_LETTERS`](crate::store::service::fragments::FILTERED_DEAD_LETTERS).
-fn is_undecided(next: NextRecovery) -> bool {
-    !matches!(
-        next,
-        NextRecovery::Held | NextRecovery::GivenUp | NextRecovery::InQueue | NextRecovery::Done
-    )
-}
-
-struct TotalsBucketRow {
-    status: RecoveryStatus,
-    disposition: Disposition,
-    recovered: bool,
-    replaced: bool,
-    detached: bool,
-    reason: FailureReason,
-    recovery_attempts: i32,
-    source_table: String,
-    hours_ago: Option<i32>,
-    count: i64,
-    oldest: Instant,
-    newest: Instant,
-}
-
-impl FromRow<'_, PgRow> for TotalsBucketRow {
+impl FromRow<'_, PgRow> for TotalsBucket {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        let hours_ago: Option<i32> = row.try_get("hours_ago")?;
+
         Ok(Self {
+            state: super::decode_state(row)?,
+            is_undecided: row.try_get("is_undecided")?,
+            could_run_again: row.try_get("could_run_again")?,
             status: RecoveryStatus::from_i32(row.try_get("recovery_status")?),
-            disposition: Disposition::from_i32(row.try_get("disposition")?),
-            recovered: row.try_get("recovered")?,
-            replaced: row.try_get("replaced")?,
-            detached: row.try_get("detached")?,
             reason: FailureReason::from_i32(row.try_get("failure_reason")?),
-            recovery_attempts: row.try_get("recovery_attempts")?,
             source_table: row.try_get("source_table")?,
-            hours_ago: row.try_get("hours_ago")?,
+            hours_ago: hours_ago.and_then(|ago| usize::try_from(ago).ok()),
             count: row.try_get("count")?,
             oldest: row.try_get("oldest")?,
             newest: row.try_get("newest")?,
         })
-    }
-}
-
-impl TotalsBucketRow {
-    fn into_bucket(self, rules: RecoveryRules) -> TotalsBucket {
-        let next = NextRecovery::from_columns(
-            self.status,
-            self.disposition,
-            self.recovered,
-            &self.source_table,
-            None,
-            rules,
-        );
-
-        let step = next_step(self.reason, self.recovery_attempts);
-        let retried_automatically = matches!(
-            (next, step),
-            (NextRecovery::Service(_), PolicyStep::Recover { .. })
-        );
-        TotalsBucket {
-            status: self.status,
-            reason: self.reason,
-            next,
-            is_replaced: self.replaced,
-            is_detached: self.detached
-                && (rules.follows_message || self.status == RecoveryStatus::HELD),
-            retried_automatically,
-            is_damaged_by_recovery: rules.damages(&self.source_table),
-            hours_ago: self.hours_ago.and_then(|ago| usize::try_from(ago).ok()),
-            count: self.count,
-            oldest: self.oldest,
-            newest: self.newest,
-        }
     }
 }

@@ -14,11 +14,10 @@ use super::partial_reads::{self, TablePart};
 use crate::base::glob::Glob;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
-use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::exclusion::Exclusions;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::recovery_policy::max_attempts_by_reason;
 use crate::domain::status::RecoveryStatus;
+use crate::domain::status_filter::StatusFilter;
 use crate::error::Result;
 use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::query::Query;
@@ -30,7 +29,6 @@ use crate::store::postgres::statement::{Statement, statement};
 pub(in crate::store) struct FilterContext {
     /// The server's clock.
     now: Instant,
-    recovery: RecoveryRules,
     cutoff: Option<ScanCutoff>,
 }
 
@@ -38,7 +36,6 @@ impl FilterContext {
     pub(in crate::store) fn from_tx(tx: &ReadTx<'_>) -> Self {
         Self {
             now: tx.now(),
-            recovery: tx.capabilities().recovery_rules(),
             cutoff: partial_reads::scan_cutoff(tx, TablePart::DeadLetters),
         }
     }
@@ -47,9 +44,7 @@ impl FilterContext {
 /// Fails if the role can't read what the filter depends on, because nothing would seem to match.
 pub fn require_evaluable(tx: &ReadTx<'_>, filter: &DeadLetterFilter) -> Result<()> {
     let capabilities = tx.capabilities();
-    if capabilities.has_damaging_retries()
-        && filter.statuses.contains(&RecoveryStatus::SENT_DAMAGED)
-    {
+    if capabilities.has_damaging_retries() && filter.statuses.contains(&StatusFilter::SentDamaged) {
         capabilities.forbid_hidden_audit_log()?;
     }
     Ok(())
@@ -64,19 +59,19 @@ pub(in crate::store) fn bind_dead_letter_filter(
     context: FilterContext,
 ) -> Statement {
     let tables = filter.tables.iter().map(|table| table.wh_name()).collect();
-    let statuses = filter
-        .statuses
-        .iter()
-        .map(|status| status.as_i32())
+    let statuses = || filter.statuses.iter().copied();
+    let stored_statuses = statuses()
+        .filter_map(StatusFilter::stored_status)
+        .map(RecoveryStatus::as_i32)
         .collect();
+    let named_statuses = statuses().flat_map(StatusFilter::sql_names).collect();
 
     let statement = bind_message_filter(query, &filter.messages, context.now, context.cutoff)
         .param("tables", non_empty(tables))
-        .param("statuses", non_empty(statuses))
+        .param("stored_statuses", non_empty(stored_statuses))
+        .param("named_statuses", non_empty(named_statuses))
         .param("generations", non_empty(filter.generations.clone()))
-        .param("admitted_ids", admitted.dead_letter_ids())
-        .param("follows_message", context.recovery.follows_message)
-        .param("max_recoveries", max_attempts_by_reason());
+        .param("admitted_ids", admitted.dead_letter_ids());
     bind_exclusions(statement, &filter.messages.exclusions)
 }
 

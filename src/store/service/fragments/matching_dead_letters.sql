@@ -1,65 +1,51 @@
--- Follows passing.sql, and defines `matching`: the dead letters that a filter selects for a change. "no_op" names the
--- state in which the change has nothing to do (domain/no_op.rs), if any.
+-- Follows passing.sql, and defines `matching`: the dead letters that a filter selects for a change. "no_op" is the
+-- first of $no_op_states (domain/no_op.rs) that a dead letter is in, which leaves the change nothing to do.
 --
--- A change of messages takes one dead letter for each: the newest unrecovered one or, if recovered messages are
--- included, the newest. A dead letter that the service holds because a newer one arrived counts as recovered
--- (facts §6.32).
+-- With $one_per_message, the newest unrecovered dead letter stands for its message, or else the newest.
 , matching AS NOT MATERIALIZED (
     SELECT DISTINCT ON (CASE WHEN $one_per_message::boolean THEN d.source_id ELSE d.dead_letter_id END, d.source_table)
            d.*,
            CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' END AS event_id,
+           sent_stream_of(d) AS sent_stream_id,
            CASE
-               WHEN d.stream_id IS NULL AND d.source_table IN ('wh_inbox', 'broker')
-               THEN (SELECT s.sent_stream_id FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id)
-               ELSE d.stream_id
-           END AS sent_stream_id,
-           CASE
-               WHEN state.recovered THEN CASE WHEN 'recovered' = ANY ($no_op_states::text[]) THEN 'recovered' END
+               WHEN is_recovered(d) THEN CASE WHEN 'recovered' = ANY ($no_op_states::text[]) THEN 'recovered' END
                WHEN 'replaced' = ANY ($no_op_states) AND is_replaced(d) THEN 'replaced'
-               WHEN 'requeued' = ANY ($no_op_states) AND $follows_message AND d.recovery_status = 1 AND (
+               WHEN 'requeued' = ANY ($no_op_states) AND is_back_in_queue(d) AND (
                    SELECT true FROM work AS w
-                   WHERE w.id = d.source_id AND w.processed_at IS NULL AND w.name = CASE d.source_table
-                       WHEN 'wh_outbox' THEN 'outbox' WHEN 'wh_perspective_events' THEN 'perspective' ELSE 'inbox' END
+                   WHERE w.name = work_name_of(d) AND w.id = d.source_id AND w.processed_at IS NULL
                ) THEN 'requeued'
                WHEN 'requeued' = ANY ($no_op_states) AND is_detached(d) THEN 'requeued'
-               WHEN 'given-up' = ANY ($no_op_states) AND (d.recovery_status = 4 OR d.operator_disposition = 3)
-                   THEN 'given-up'
-               WHEN 'given-up-by-operator' = ANY ($no_op_states) AND d.recovery_status = 4
-                   AND d.operator_disposition = 3
-                   THEN 'given-up-by-operator'
-               WHEN 'given-up-by-service' = ANY ($no_op_states) AND d.recovery_status = 4
-                   AND d.operator_disposition <> 3
-                   THEN 'given-up-by-service'
-               -- domain/replay/holder.rs reads the notes in the same way.
-               WHEN 'on-hold' = ANY ($no_op_states) AND d.recovery_status = 2 AND d.operator_disposition = 2
-                   AND coalesce(
-                   substring(d.operator_notes COLLATE "default" FROM '^.*: (hold:|promote:|reserved for operation) '), 'hold:'
-               ) = 'hold:' THEN 'on-hold'
-               WHEN 'held-by-operator' = ANY ($no_op_states) AND d.recovery_status = 2 AND d.operator_disposition = 2
-                   AND NOT state.reserved
+               WHEN 'given-up' = ANY ($no_op_states) AND is_given_up(d) THEN 'given-up'
+               WHEN 'given-up-by-operator' = ANY ($no_op_states) AND has_status(d, 'given-up')
+                    AND has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-operator'
+               WHEN 'given-up-by-service' = ANY ($no_op_states) AND has_status(d, 'given-up')
+                    AND NOT has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-service'
+               WHEN 'on-hold' = ANY ($no_op_states) AND is_held_indefinitely(d) AND notes.held_by = 'hold:'
+                   THEN 'on-hold'
+               WHEN 'held-by-operator' = ANY ($no_op_states) AND is_held_indefinitely(d) AND NOT notes.is_reserved
                    THEN 'held-by-operator'
-               WHEN 'held-by-service' = ANY ($no_op_states) AND d.recovery_status = 2 AND d.operator_disposition = 0
-                   AND NOT state.reserved
-                   THEN 'held-by-service'
-               WHEN 'not-held' = ANY ($no_op_states) AND d.recovery_status = 0 AND d.operator_disposition NOT IN (2, 3)
-                   AND d.source_table IN ('wh_outbox', 'wh_inbox', 'wh_perspective_events', 'broker')
-                   THEN 'not-held'
+               WHEN 'held-by-service' = ANY ($no_op_states) AND has_status(d, 'held') AND has_disposition(d, 'none')
+                    AND NOT notes.is_reserved THEN 'held-by-service'
+               WHEN 'not-held' = ANY ($no_op_states) AND next_recovery_of(d) = 'service' THEN 'not-held'
            END AS no_op
     FROM passing AS d
     CROSS JOIN LATERAL (
-        SELECT d.recovered_at IS NOT NULL OR d.recovery_status = 3 AS recovered,
-               coalesce(d.operator_notes COLLATE "default" LIKE '%: reserved for operation %', false) AS reserved
-    ) AS state
+        -- The last note that holds the dead letter counts, as in domain/replay/holder.rs.
+        SELECT coalesce(substring(d.operator_notes COLLATE "default"
+                                  FROM '^.*: (hold:|promote:|reserved for operation) '), 'hold:') AS held_by,
+               coalesce(d.operator_notes COLLATE "default" LIKE '%: reserved for operation %', false) AS is_reserved
+    ) AS notes
     CROSS JOIN LATERAL (
-        SELECT NOT state.recovered AND NOT ($one_per_message AND $follows_message AND d.recovery_status = 2
-                                            AND d.operator_disposition = 2 AND d.dead_lettered_at < (
-            SELECT max(other.dead_lettered_at)
-            FROM wh_dead_letters AS other
-            WHERE other.source_table = d.source_table AND other.source_id = d.source_id
-        ))
-    ) AS latest (is_open)
-    WHERE $include_recovered OR latest.is_open
+        -- The service holds a dead letter when a newer one of its message arrives (facts §6.32).
+        SELECT is_recovered(d)
+            OR $one_per_message AND recovery_follows_message() AND is_held_indefinitely(d) AND d.dead_lettered_at < (
+                SELECT max(other.dead_lettered_at)
+                FROM wh_dead_letters AS other
+                WHERE other.source_table = d.source_table AND other.source_id = d.source_id
+            )
+    ) AS outcome (counts_as_recovered)
+    WHERE $include_recovered OR NOT outcome.counts_as_recovered
     -- Sorting is much faster if the first key is distinctive.
     ORDER BY CASE WHEN $one_per_message::boolean THEN d.source_id ELSE d.dead_letter_id END, d.source_table,
-             latest.is_open DESC, d.dead_lettered_at DESC, d.dead_letter_id DESC
+             outcome.counts_as_recovered, d.dead_lettered_at DESC, d.dead_letter_id DESC
 )

@@ -38,29 +38,9 @@ WITH passing AS NOT MATERIALIZED (
             AND CASE wanted.path[1] WHEN 'scope' THEN effective.scope END #>> wanted.path[2:] IS DISTINCT FROM wanted.value
       ))
       AND ($tables::text[] IS NULL OR d.source_table = ANY ($tables))
-      AND ($statuses::int[] IS NULL OR d.recovery_status = ANY ($statuses)
-          OR -5 = ANY ($statuses) AND is_replaced(d)
-          OR -6 = ANY ($statuses) AND (is_detached(d) OR $follows_message::boolean AND was_swept_after_requeue(d))
-          OR -9 = ANY ($statuses) AND d.dead_letter_id IN (SELECT sent.dead_letter_id FROM damaged_deliveries AS sent)
-          OR -10 = ANY ($statuses) AND (d.recovery_status = 4 OR d.operator_disposition = 3 OR is_replaced(d))
-          OR $statuses && '{-7,-10}' AND NOT is_replaced(d)
-             AND (d.recovered_at IS NOT NULL OR d.recovery_status = 3 OR d.recovery_status = 1 AND $follows_message
-                  OR is_detached(d))
-          OR $statuses && '{-1,-2,-3,-4,-8}' AND d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4)
-             AND (d.recovery_status <> 1 OR NOT $follows_message)
-             AND CASE d.operator_disposition
-                 WHEN 2 THEN -3 = ANY ($statuses) OR -4 = ANY ($statuses) AND NOT is_replaced(d)
-                 WHEN 3 THEN false
-                 -- needs_decision.sql has the same condition.
-                 ELSE -1 = ANY ($statuses) OR CASE
-                     WHEN d.recovery_status <> 0
-                       OR d.source_table NOT IN ('wh_outbox', 'wh_inbox', 'wh_perspective_events', 'broker')
-                       OR d.recovery_attempts >= coalesce(($max_recoveries::int[])[d.failure_reason + 1],
-                           ($max_recoveries)[cardinality($max_recoveries)])
-                     THEN -2 = ANY ($statuses) AND NOT is_detached(d)
-                     ELSE -8 = ANY ($statuses)
-                 END
-             END)
+      AND ($stored_statuses::int[] IS NULL AND $named_statuses::text[] IS NULL
+           OR $stored_statuses IS NOT NULL AND d.recovery_status = ANY ($stored_statuses)
+           OR $named_statuses IS NOT NULL AND has_named_status(d, $named_statuses))
       AND ($generations::text[] IS NULL OR d.generation = ANY ($generations))
       AND ($admitted_ids::uuid[] IS NULL OR d.dead_letter_id = ANY ($admitted_ids))
       AND ($excluded_type_patterns::text[] IS NULL OR (

@@ -5,7 +5,7 @@ use sqlx::FromRow;
 
 use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::domain::filter::DeadLetterFilter;
-use crate::domain::status::RecoveryStatus;
+use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
@@ -125,7 +125,7 @@ pub async fn list_affected_customers(
 pub async fn count_held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>> {
     tx.capabilities().require_dead_letters()?;
     let filter = DeadLetterFilter {
-        statuses: vec![RecoveryStatus::ON_HOLD],
+        statuses: vec![StatusFilter::OnHold],
         ..DeadLetterFilter::default()
     };
     let count = filters::bind_dead_letter_filter(

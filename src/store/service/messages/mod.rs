@@ -88,7 +88,6 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         cursors: Vec::new(),
         operations: Vec::new(),
         live_instances: BTreeSet::new(),
-        recovery_rules: tx.capabilities().recovery_rules(),
         keeps_dead_letters: tx.capabilities().has_dead_letters(),
         work_row_errors: Vec::new(),
         dead_letter_errors: Vec::new(),

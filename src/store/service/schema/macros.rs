@@ -23,9 +23,10 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::work_row::{MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 use crate::store::postgres::sql_text::{replace_parameters, strip_comments};
 
-const FILES: [&str; 3] = [
+const FILES: [&str; 4] = [
     include_str!("macros/dead_letters.sql"),
     include_str!("macros/messages.sql"),
+    include_str!("macros/states.sql"),
     include_str!("macros/work_rows.sql"),
 ];
 
@@ -88,6 +89,9 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "max_idle_wait" => |_, _| Some(format!("interval '{} s'", MAX_IDLE_WAIT.as_secs())),
         "recovery_follows_message" => {
             |_, schema| Some(schema.recovery_rules().follows_message.to_string())
+        }
+        "sweep_keeps_held" => {
+            |_, schema| Some(schema.recovery_rules().sweep_keeps_held.to_string())
         }
         _ => return None,
     })

@@ -165,17 +165,6 @@ pub async fn add_note(
     update_dead_letters(tx, "add the note", noted).await
 }
 
-/// The statuses that the service's generation sweep skips. Versions with campaigns also skip held
-/// dead letters.
-pub(in crate::store) fn statuses_skipped_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
-    let mut statuses = Vec::new();
-    if tx.capabilities().recovery_rules().sweep_keeps_held {
-        statuses.push(RecoveryStatus::HELD.as_i32());
-    }
-    statuses.push(RecoveryStatus::GIVEN_UP.as_i32());
-    statuses
-}
-
 /// Finds the dead letters among `ids` that the service's sweep for `generation` would retry.
 pub async fn find_sweepable(
     tx: &mut ReadTx<'_>,
@@ -184,8 +173,7 @@ pub async fn find_sweepable(
 ) -> Result<BTreeSet<Uuid>> {
     let query = statement(SWEEPABLE)
         .param("ids", ids.to_vec())
-        .param("generation", generation.to_owned())
-        .param("skipped_statuses", statuses_skipped_by_sweep(tx));
+        .param("generation", generation.to_owned());
     tx.fetch_ids("preview the sweep", query).await
 }
 
@@ -200,7 +188,6 @@ pub async fn sweep(
     let swept = statement(SWEPT)
         .param("ids", ids.to_vec())
         .param("generation", generation.to_owned())
-        .param("skipped_statuses", statuses_skipped_by_sweep(tx))
         .param("actor", note.actor.clone())
         .param("note", note.text.clone());
     update_dead_letters(tx, "sweep the dead letters", swept).await

@@ -13,11 +13,10 @@ use crate::commands::dlq::groups::table::cause;
 use crate::commands::saga::columns::canonical_uuid;
 use crate::commands::saga::stuck::StuckSaga;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::finding::InvariantFinding;
 use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::domain::signature::{ErrorGroupKey, ErrorSignature, normalize_error};
-use crate::domain::status::RecoveryStatus;
+use crate::domain::status_filter::StatusFilter;
 use crate::domain::work_row::WorkRow;
 use crate::output::format::Cell;
 use crate::store::operator::activity::OpenOperation;
@@ -52,10 +51,10 @@ pub enum GroupedLetters {
 }
 
 impl GroupedLetters {
-    pub const fn status(self) -> RecoveryStatus {
+    pub const fn status(self) -> StatusFilter {
         match self {
-            Self::NeedingDecision => RecoveryStatus::NEEDS_DECISION,
-            Self::OnHold => RecoveryStatus::ON_HOLD,
+            Self::NeedingDecision => StatusFilter::NeedsDecision,
+            Self::OnHold => StatusFilter::OnHold,
         }
     }
 }
@@ -141,7 +140,6 @@ impl QueuedMessage {
 #[derive(Clone)]
 pub struct ListedLetter {
     pub letter: DeadLetter,
-    pub state: DeadLetterState,
     pub tenant: Option<String>,
 }
 

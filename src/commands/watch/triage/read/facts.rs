@@ -170,7 +170,7 @@ async fn fetch_hold_note(
     context: &mut Context<'_>,
     listed: &ListedLetter,
 ) -> Result<Option<String>> {
-    if !matches!(listed.state, DeadLetterState::OnHold) {
+    if !matches!(listed.letter.state, DeadLetterState::OnHold) {
         return Ok(None);
     }
 

@@ -18,7 +18,7 @@ use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::saga::SagaStatus;
 use crate::domain::signature::{ErrorGroupKey, GroupSelector, signature};
-use crate::domain::status::RecoveryStatus;
+use crate::domain::status_filter::StatusFilter;
 use crate::error::{ExitStatus, Result};
 use crate::reporting::listing::FirstLines;
 use crate::session::context::Context;
@@ -111,14 +111,14 @@ async fn failing_messages(context: &mut Context<'_>, min_attempts: i32) -> Resul
 async fn automatic_retries(context: &mut Context<'_>) -> Result<ItemList> {
     let mut list = stream_heads(context, StreamKind::Resuming).await?;
 
-    let filter = letter_filter(context, RecoveryStatus::UNDECIDED);
+    let filter = letter_filter(context, StatusFilter::Undecided);
     let letters = match newest_letters(context, filter, MAX_ITEMS).await {
         // The service keeps no dead letters.
         Err(error) if error.status() == ExitStatus::Schema => return Ok(list),
         letters => letters?,
     };
     let retried = to_list(letters, |listed| {
-        matches!(listed.state, DeadLetterState::WillBeRetried(_))
+        matches!(listed.letter.state, DeadLetterState::WillBeRetried(_))
             .then_some(Item::DeadLetter(listed))
     });
 
@@ -137,14 +137,13 @@ async fn stream_entries(context: &mut Context<'_>, message: Uuid) -> Result<Item
             }
             EntryContent::DeadLetter(letter) => Item::DeadLetter(ListedLetter {
                 letter: DeadLetter::clone(letter),
-                state: entry.dead_letter_state()?,
                 tenant: None,
             }),
         })
     }))
 }
 
-fn letter_filter(context: &Context<'_>, status: RecoveryStatus) -> DeadLetterFilter {
+fn letter_filter(context: &Context<'_>, status: StatusFilter) -> DeadLetterFilter {
     DeadLetterFilter {
         messages: MessageFilter {
             judge: Arc::clone(context.settings.judge.or_default()),
@@ -170,7 +169,6 @@ async fn newest_letters(
     let letters = newest.lines.into_iter().map(|row| ListedLetter {
         tenant: tenants.remove(&row.letter.dead_letter_id),
         letter: row.letter,
-        state: row.state,
     });
     Ok(FirstLines {
         lines: letters.collect(),

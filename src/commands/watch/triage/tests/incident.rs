@@ -17,7 +17,7 @@ use crate::commands::watch::triage::model::problem::{
     ItemSource, Problem, ProblemFigure, ProblemId, ProblemStanding,
 };
 use crate::commands::watch::triage::read::ReadResult;
-use crate::domain::dead_letter::DeadLetter;
+use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{ErrorClass, Verdict};
@@ -192,6 +192,8 @@ fn member(number: u128, message_type: &str, error: Option<&str>) -> ListedLetter
         recovered_at: None,
         generation: "1.42.0".to_owned(),
         disposition: Disposition::NONE,
+        state: DeadLetterState::NeedsDecision,
+        next_recovery: NextRecovery::HeldUntilCampaign,
         is_detached: false,
         replaced_by: None,
         error_fingerprint: None,
@@ -199,7 +201,6 @@ fn member(number: u128, message_type: &str, error: Option<&str>) -> ListedLetter
 
     ListedLetter {
         letter,
-        state: DeadLetterState::NeedsDecision,
         tenant: Some("nordwind".to_owned()),
     }
 }

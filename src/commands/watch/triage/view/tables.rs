@@ -166,7 +166,7 @@ fn age_cell(item: &Item) -> Cell {
 fn status_cell(item: &Item) -> Cell {
     match item {
         Item::Message(message) => message.status.clone(),
-        Item::DeadLetter(listed) => dead_letter_state_cell(listed.state),
+        Item::DeadLetter(listed) => dead_letter_state_cell(listed.letter.state),
         _ => Cell::None,
     }
 }

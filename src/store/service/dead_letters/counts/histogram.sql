@@ -10,7 +10,7 @@ FROM (
            min(k.dead_lettered_at) AS oldest, max(k.dead_lettered_at) AS newest
     FROM (
         SELECT
-            d.dead_lettered_at, d.needs_decision,
+            d.dead_lettered_at, state_of(d) = 'needs-decision' AS needs_decision,
             CASE $group_by
                 WHEN 'reason' THEN d.failure_reason
                 WHEN 'status' THEN d.recovery_status
@@ -33,7 +33,7 @@ FROM (
                 )::text
                 WHEN 'error' THEN error_start(d.error_text)
             END AS word
-        FROM letters AS d
+        FROM passing AS d
     ) AS k
     GROUP BY k.number, k.word
 ) AS g

@@ -4,12 +4,8 @@
 SELECT row.*
 FROM (SELECT NULL::text AS stack_id) AS absent
 CROSS JOIN LATERAL (
-    SELECT d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
-           d.destination, d.perspective_name,
-           d.failure_reason, error_start(d.error_text) AS error_text, d.attempts_when_dlq AS attempts,
-           d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
-           d.recovered_at, d.generation, d.operator_disposition AS disposition,
-           is_detached(d) AS is_detached, successor_of(d) AS replaced_by, d.error_fingerprint::text,
+    SELECT dead_letter_columns(d), coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
+           error_start(d.error_text) AS error_text,
            CASE WHEN $with_whole_error
                THEN d.error_text END AS whole_error, d.last_recovery_at, d.retried_on_generations,
            d.operator_notes, d.operator_actor,

@@ -1,8 +1,7 @@
--- Counts dead letters by the attributes that determine what happens to them next, and by hour of dead-lettering within the last
--- day.
-SELECT d.recovery_status, d.operator_disposition AS disposition, d.recovered_at IS NOT NULL AS recovered,
-       is_replaced(d) AS replaced, is_detached(d) OR was_swept_after_requeue(d) AS detached,
-       d.failure_reason, d.recovery_attempts, d.source_table, hour.ago AS hours_ago,
+-- Counts dead letters by their state and by what the reports break it down into. With $by_hour, which doubles the run
+-- time, those of the last day are also counted by the hour in which they were dead-lettered.
+SELECT state_of(d) AS state, is_undecided(d) AS is_undecided, could_run_again(d) AS could_run_again,
+       d.recovery_status, d.failure_reason, d.source_table, hour.ago AS hours_ago,
        count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
 FROM dead_letters_part AS d
 CROSS JOIN LATERAL (
@@ -12,5 +11,4 @@ CROSS JOIN LATERAL (
     END AS ago
 ) AS hour
 WHERE $within::interval IS NULL OR d.dead_lettered_at > now() - $within::interval
-GROUP BY d.recovery_status, d.operator_disposition, d.recovered_at IS NOT NULL, replaced, detached, d.failure_reason,
-         d.recovery_attempts, d.source_table, hour.ago
+GROUP BY 1, 2, 3, d.recovery_status, d.failure_reason, d.source_table, hour.ago

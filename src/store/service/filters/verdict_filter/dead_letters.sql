@@ -11,14 +11,14 @@ FROM (
     FROM (
         SELECT d.dead_letter_id AS id, d.source_table, d.source_id AS message_id, d.failure_reason, d.attempts_when_dlq AS attempts,
                coalesce(d.perspective_name, d.message_type) AS message_type, d.generation, d.dead_lettered_at, d.stream_id,
-               d.error_fingerprint::text AS fingerprint, d.needs_decision,
-               d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AS is_open,
+               d.error_fingerprint::text AS fingerprint, state_of(d) = 'needs-decision' AS needs_decision,
+               NOT is_finished(d) AS is_open,
                -- Occurrences of schedules only go through the outbox.
                CASE WHEN $needs_verdicts AND d.source_table = 'wh_outbox' THEN d.metadata END AS metadata,
                CASE WHEN $needs_verdicts AND d.source_table = 'wh_outbox'
                    THEN d.envelope -> 'metadata' END AS saved_metadata,
                error_start(d.error_text) COLLATE "C" || '' AS text
-        FROM letters AS d
+        FROM passing AS d
         OFFSET 0
     ) AS d
     OFFSET 0

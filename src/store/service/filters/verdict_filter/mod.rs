@@ -24,11 +24,11 @@ use crate::error::Result;
 use crate::store::postgres::lenient::{DeepJson, LossyText};
 use crate::store::postgres::read::ReadTx;
 use crate::store::service::filters;
-use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, NEEDS_DECISION, on_work_rows};
+use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, on_work_rows};
 use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
-    DEAD_LETTERS = [FILTERED_DEAD_LETTERS, NEEDS_DECISION, include_str!("dead_letters.sql")],
+    DEAD_LETTERS = [FILTERED_DEAD_LETTERS, include_str!("dead_letters.sql")],
         needs: ["wh_dead_letters"];
 
     // Lists the rows of one work table for whizbang to judge. The service parks an occurrence that

@@ -10,8 +10,5 @@ WITH given AS MATERIALIZED (
     ) AS image
     FROM wh_dead_letters AS d
     WHERE d.dead_letter_id = ANY ($ids)
-      AND d.recovered_at IS NULL
-      AND d.recovery_status <> ALL ($skipped_statuses::int[])
-      AND d.operator_disposition <> 2
-      AND $generation <> ALL (d.retried_on_generations)
+      AND is_sweepable(d, $generation)
 )

@@ -31,7 +31,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
         ..Details::default()
     };
 
-    let state = match listed.state {
+    let state = match listed.letter.state {
         DeadLetterState::NeedsDecision => "It needs a decision.".to_owned(),
         DeadLetterState::WillBeRetried(Some(at)) if at > layout.now => {
             format!("The service will retry it {}.", layout.format_due(at))
@@ -53,7 +53,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
     details.field("Note", hold_note(input));
     details.field("Tenant", listed.tenant.as_ref().map(Text::data));
 
-    if !listed.state.is_closed() {
+    if !listed.letter.state.is_closed() {
         details.advice = advice::on_errors(input);
     }
     details.appendix.fields([

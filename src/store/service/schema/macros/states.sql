@@ -1,0 +1,128 @@
+-- Macros for the state of a dead letter. Filters, counts and screens all take it from here.
+
+-- What the service does next (facts §3.1), in the words of `NextRecovery`.
+next_recovery_of($letter) :=
+    CASE
+        WHEN is_recovered($letter) THEN 'done'
+        WHEN has_status($letter, 'given-up') THEN 'given-up'
+        -- The message will run, whatever the disposition.
+        WHEN is_back_in_queue($letter) THEN 'in-queue'
+        WHEN has_disposition($letter, 'hold-indefinitely') THEN 'held'
+        -- A sweep may release it, but the service's scan still skips it (facts §6.8).
+        WHEN has_disposition($letter, 'mark-permanently-failed') THEN 'given-up'
+        WHEN has_status($letter, 'held') AND sweep_keeps_held() THEN 'held-until-campaign'
+        WHEN has_status($letter, 'held') THEN 'held-until-deploy'
+        -- A newer service may know the table.
+        WHEN $letter.source_table <> ALL (source_tables()) THEN 'unknown'
+        WHEN has_status($letter, 'pending') THEN 'service'
+        WHEN has_status($letter, 'recovering') THEN 'interrupted'
+        ELSE 'unknown'
+    END;
+
+-- Who acts next, in the words of `DeadLetterState`.
+state_of($letter) :=
+    CASE
+        WHEN is_replaced($letter) THEN 'replaced'
+        WHEN is_detached($letter) THEN 'requeued'
+        ELSE CASE next_recovery_of($letter)
+            WHEN 'done' THEN 'requeued'
+            WHEN 'in-queue' THEN 'requeued'
+            WHEN 'given-up' THEN 'given-up'
+            WHEN 'held' THEN 'on-hold'
+            WHEN 'service' THEN CASE WHEN has_retries_left($letter) THEN 'will-be-retried' ELSE 'needs-decision' END
+            ELSE 'needs-decision'
+        END
+    END;
+
+-- Whether nobody has decided about it yet.
+is_undecided($letter) := next_recovery_of($letter) NOT IN ('done', 'in-queue', 'given-up', 'held');
+
+-- Whether the message has yet to be requeued from it or given up.
+is_open($letter) := next_recovery_of($letter) NOT IN ('done', 'in-queue', 'given-up');
+
+is_recovered($letter) := $letter.recovered_at IS NOT NULL OR has_status($letter, 'recovered');
+
+-- Whether the service is done with it, so that it may be purged.
+is_finished($letter) := $letter.recovered_at IS NOT NULL OR has_status($letter, 'recovered', 'given-up');
+
+is_given_up($letter) := has_status($letter, 'given-up') OR has_disposition($letter, 'mark-permanently-failed');
+
+-- Whether it is neither recovered nor given up. Unlike is_open, this ignores where the message is.
+is_unsettled($letter) := NOT is_recovered($letter) AND NOT is_given_up($letter);
+
+-- A newer service keeps a dead letter in the status "recovering" while its message is queued (facts §6.31).
+is_back_in_queue($letter) := recovery_follows_message() AND has_status($letter, 'recovering');
+
+has_retries_left($letter) := $letter.recovery_attempts < max_recoveries($letter.failure_reason);
+
+-- The service's scan and its campaigns skip such a dead letter (facts §2).
+has_operator_decision($letter) := has_disposition($letter, 'hold-indefinitely', 'mark-permanently-failed');
+
+-- Whether it is stored as an operator's hold. Replaced and reserved dead letters are too.
+is_held_indefinitely($letter) := has_status($letter, 'held') AND has_disposition($letter, 'hold-indefinitely');
+
+-- Whether a canary campaign could release it.
+is_in_cohort($letter) :=
+    $letter.recovered_at IS NULL AND has_status($letter, 'held') AND NOT has_operator_decision($letter);
+
+-- Whether the service's sweep for this generation would make it due (facts §3.1).
+is_sweepable($letter, $generation) :=
+    $letter.recovered_at IS NULL AND NOT has_status($letter, 'given-up')
+    AND NOT (sweep_keeps_held() AND has_status($letter, 'held'))
+    AND NOT has_disposition($letter, 'hold-indefinitely')
+    AND $generation <> ALL ($letter.retried_on_generations);
+
+-- The id of the dead letter that replaced this one, or null (facts §6.32).
+--
+-- The service leaves such a dead letter in the same state as an operator's hold, so only its note tells them apart. It
+-- stays replaced if it is given up, but is on hold again if an operator has released it and held it since. The plain
+-- search spares most holds the regular expression.
+successor_of($letter) :=
+    CASE WHEN has_status($letter, 'held', 'given-up') AND has_operator_decision($letter)
+          AND strpos($letter.operator_notes COLLATE "C", 'dead-lettered again as') > 0
+         THEN substring($letter.operator_notes COLLATE "default"
+                        FROM '^.*dead-lettered again as ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})(?!.*: hold: )')::uuid
+    END;
+
+is_replaced($letter) := successor_of($letter) IS NOT NULL;
+
+-- Whether the service has requeued the message, and its scan has held the dead letter afterwards (facts §16.2).
+is_detached($letter) :=
+    (has_status($letter, 'held') AND has_disposition($letter, 'none', 'retry-now')
+     AND was_requeued_by_service($letter)) IS TRUE;
+
+-- Whether it is detached, or was until a sweep made it due again.
+could_run_again($letter) :=
+    is_detached($letter)
+    OR (recovery_follows_message() AND has_status($letter, 'pending') AND has_disposition($letter, 'none')
+        AND was_requeued_by_service($letter)) IS TRUE;
+
+-- The service leaves a note if a requeued message didn't run.
+was_requeued_by_service($letter) :=
+    $letter.last_recovery_at IS NOT NULL
+    AND ($letter.operator_notes COLLATE "default" ~ 'recovery (did not complete|cannot re-enter)') IS NOT TRUE;
+
+-- Maintenance marks some dead letters as recovered although their messages never ran (facts §1.17).
+was_settled_by_maintenance($notes) := ($notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') IS TRUE;
+
+-- Whether the message was recovered from this dead letter, or from those that replaced it.
+was_recovered($letter) :=
+    CASE WHEN is_replaced($letter) THEN (
+        SELECT true FROM wh_dead_letters AS newer
+        WHERE newer.source_table = $letter.source_table AND newer.source_id = $letter.source_id
+          AND NOT is_recovered(newer) AND NOT is_replaced(newer)
+        LIMIT 1
+    ) IS NULL
+    ELSE is_recovered($letter) AND NOT was_settled_by_maintenance($letter.operator_notes)
+    END;
+
+-- Whether one of these values of `--status` selects it. The planner would expect a bare `= ANY` to hold for almost no
+-- row, and then sort the whole table instead of walking an index.
+has_named_status($letter, $names) :=
+    'undecided' = ANY ($names) AND is_undecided($letter)
+    OR 'held-by-operator' = ANY ($names) AND next_recovery_of($letter) = 'held'
+    OR 'detached' = ANY ($names) AND could_run_again($letter)
+    OR 'sent-damaged' = ANY ($names)
+       AND $letter.dead_letter_id IN (SELECT sent.dead_letter_id FROM damaged_deliveries AS sent)
+    OR $names && '{needs-decision,will-be-retried,on-hold,requeued,replaced,given-up}'
+       AND coalesce(state_of($letter) = ANY ($names), false);
