@@ -167,12 +167,17 @@ async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db:
 async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
     insert_work_rows(&db).await;
 
-    for (name, parameter) in [
-        ("other_ids::MESSAGES", "ids"),
-        ("rows::IN_SEVERAL_TABLES", "ids"),
-        ("dead_letters::BACK_IN_WORK", "dead_letters"),
+    for (name, ids) in [
+        (
+            "other_ids::MESSAGES",
+            values!["ids" => array(&[Uuid::max()])],
+        ),
+        (
+            "rows::IN_SEVERAL_TABLES",
+            values!["ids" => array(&[Uuid::max()])],
+        ),
+        ("resolve::RESOLVE", values!["id" => Uuid::max()]),
     ] {
-        let ids = || vec![(parameter, array(&[Uuid::max()]))];
         let on_shapes = find_query(name);
         let text = on_shapes.text().replace("inbox_rows", "wh_inbox");
         assert_ne!(on_shapes.text(), text);
@@ -191,13 +196,13 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
                 .map(|(scan, _)| scan.rsplit_once(' ').unwrap().0.to_owned())
                 .collect()
         };
-        let expected = scans(explain_query(&db, on_the_table, ids()).await);
+        let expected = scans(explain_query(&db, on_the_table, ids.clone()).await);
         assert!(
             expected.iter().any(|scan| scan.contains("wh_inbox")),
             "{expected:?}"
         );
         assert_eq!(
-            scans(explain_query(&db, on_shapes, ids()).await),
+            scans(explain_query(&db, on_shapes, ids).await),
             expected,
             "{name}"
         );

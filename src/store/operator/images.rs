@@ -21,8 +21,7 @@ queries! {
              before)
         SELECT $operation, item.ordinal, item.id::text, coalesce(item.source_table, d.source_table),
                d.source_id, d.dead_letter_id,
-               coalesce(d.stream_id, (SELECT s.sent_stream_id FROM streamless_letters AS s
-                                      WHERE s.dead_letter_id = d.dead_letter_id)),
+               sent_stream_of(d),
                to_jsonb(d)
         FROM unnest($ordinals::int[], $ids::uuid[], $source_tables::text[])
             AS item (ordinal, id, source_table)

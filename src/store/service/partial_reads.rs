@@ -33,8 +33,7 @@ queries! {
     DEAD_LETTERS = [FILTERED_DEAD_LETTERS, "
         (SELECT d.dead_letter_id FROM passing AS d
          WHERE $newest_first AND d.dead_letter_id <
-               rpad(lpad(to_hex((extract(epoch FROM now() + '1 day') * 1000)::bigint), 12, '0'),
-                    32, '0')::uuid
+               first_uuid_of_tomorrow()
          ORDER BY d.dead_letter_id DESC OFFSET $rows_to_skip::int LIMIT 1)
         UNION ALL
         (SELECT d.dead_letter_id FROM passing AS d WHERE NOT $newest_first

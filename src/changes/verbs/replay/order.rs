@@ -45,7 +45,7 @@ impl StreamOrder {
         let ids: BTreeSet<&Uuid> = dead_letter_ids.iter().collect();
         let requested = select_dead_letters(lookup, |id| ids.contains(id));
         let mut queries = vec![replay_facts::details_query(tx, lookup, dead_letter_ids)];
-        queries.extend(replay_order::stream_letters_query(tx, &requested));
+        queries.extend(replay_order::stream_letters_query(&requested));
         tx.prefetch("read the dead letters", queries).await;
 
         let (details, _) = replay_facts::fetch_details(tx, lookup, dead_letter_ids).await?;

@@ -7,7 +7,7 @@ WITH named AS MATERIALIZED (
 ), message AS (
     SELECT DISTINCT ON (g.ordinal) g.ordinal, coalesce(d.sent_stream_id, d.stream_id) AS stream_id
     FROM named AS g
-    CROSS JOIN (VALUES ('wh_outbox'), ('wh_inbox'), ('broker'), ('wh_perspective_events')) AS source (source_table)
+    CROSS JOIN unnest(source_tables()) AS source (source_table)
     JOIN dead_letters_as_sent AS d ON d.source_table = source.source_table AND d.source_id = g.id
     WHERE g.source_id IS NULL
     ORDER BY g.ordinal, d.recovered_at DESC NULLS FIRST

@@ -6,4 +6,4 @@ SELECT $operation::uuid AS operation_id,
        )::int - 1 AS ordinal,
        g.id, g.source_table, g.message_id, g.stream_id
 FROM given AS g
-LEFT JOIN wh_dead_letters AS d ON d.dead_letter_id = g.id AND g.source_table = 'wh_perspective_events'
+LEFT JOIN wh_dead_letters AS d ON d.dead_letter_id = g.id AND is_projection_item(g)

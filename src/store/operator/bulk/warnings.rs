@@ -21,7 +21,7 @@ queries! {
         SELECT count(*) AS count
         FROM wh_dead_letters AS d
         JOIN wh_message_deduplication AS seen ON seen.message_id = d.source_id
-        WHERE d.dead_letter_id = ANY ($dead_letters) AND d.source_table IN ('wh_inbox', 'broker')
+        WHERE d.dead_letter_id = ANY ($dead_letters) AND is_received(d)
           AND seen.observation_count >= $min_arrivals"],
         needs: ["wh_dead_letters", "wh_message_deduplication.observation_count"];
 

@@ -2,7 +2,7 @@
 INSERT INTO whizbang_operator.items
     (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id, result, message, before, after, chunk)
 SELECT $operation, item.ordinal, item.named, item.source_table, d.source_id, d.dead_letter_id,
-       coalesce(d.stream_id, (SELECT s.sent_stream_id FROM streamless_letters AS s WHERE s.dead_letter_id = d.dead_letter_id)),
+       sent_stream_of(d),
        'done', item.message, to_jsonb(d), item.after, $chunk
 FROM unnest($ordinals::int[], $dead_letters::uuid[], $requested_ids::text[], $source_tables::text[],
             $result_messages::text[], $after_images::jsonb[])

@@ -10,7 +10,7 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
        (SELECT true FROM damaged_letters AS r WHERE r.dead_letter_id = coalesce(again.dead_letter_id, i.dead_letter_id)) IS TRUE AS is_damaged,
        again.dead_letter_id, again.recovered_at IS NULL AS open, coalesce(again.incarnations, 0) AS incarnations,
        coalesce(again.recovery_status, own.recovery_status) AS recovery_status,
-       coalesce(again.operator_notes, own.operator_notes, '') COLLATE "default" ~ '(?n)^auto-settled by maintenance' AS never_ran,
+       was_settled_by_maintenance(coalesce(again.operator_notes, own.operator_notes)) AS never_ran,
        error_start(again.error_text) AS error,
        (SELECT coalesce(parent.action IN ('compensate', 'reconcile'), false)
         FROM whizbang_operator.items AS later

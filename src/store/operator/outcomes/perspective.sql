@@ -11,7 +11,7 @@ LEFT JOIN LATERAL (
     FROM wh_event_store AS e
     JOIN wh_perspective_cursors AS c ON c.stream_id = e.stream_id
     JOIN wh_event_store AS last ON last.event_id = c.last_event_id
-    WHERE e.event_id = CASE WHEN named.id ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN named.id::uuid END
+    WHERE e.event_id = try_uuid(named.id)
       AND c.perspective_name = i.before ->> 'perspective_name'
       AND c.processed_at >= o.started_at AND last.version >= e.version AND (c.status & 32) = 0
 ) AS past ON true

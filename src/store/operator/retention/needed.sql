@@ -19,7 +19,7 @@ WHERE (i.before IS NOT NULL OR jsonb_typeof(i.after) <> 'null')
       (SELECT true FROM perspective_rows AS w WHERE w.event_work_id = i.message_id LIMIT 1),
       (SELECT true FROM any_dead_letters AS d WHERE d.dead_letter_id = i.dead_letter_id AND d.recovered_at IS NULL),
       (SELECT true FROM any_dead_letters AS d
-       WHERE d.source_table IN ('wh_outbox', 'wh_inbox', 'wh_perspective_events', 'broker')
+       WHERE d.source_table = ANY (source_tables())
          AND d.source_id = i.message_id AND d.recovered_at IS NULL
        LIMIT 1)
   )

@@ -24,7 +24,7 @@ SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, 
        coalesce(i.before ->> 'created_at', i.before ->> 'received_at')::timestamptz AS created_at,
        (i.before ->> 'processed_at')::timestamptz AS processed_at,
        (i.before ->> 'partition_number')::int AS partition_number, i.before ->> 'coalesce_group' AS coalesce_group,
-       CASE WHEN i.before ->> 'metadata' ILIKE '%scheduleid%' THEN i.before -> 'metadata' END AS schedule,
+       schedule_metadata(i.before -> 'metadata') AS schedule,
        NOT i.before ? 'attempts' AS state_missing,
        i.before @> '{"is_event": true, "chain_emitted_at": null, "processed_at": null}' IS TRUE AND i.stream_id IS NOT NULL AS is_unstored
 FROM whizbang_operator.items AS i

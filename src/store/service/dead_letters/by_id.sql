@@ -3,8 +3,7 @@
 SELECT CASE WHEN $by_message THEN d.source_id ELSE d.dead_letter_id END AS named,
        dead_letter_columns(d), coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
        error_start(d.error_text) AS error_text,
-       CASE WHEN concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'
-               THEN jsonb_build_array(d.metadata, d.envelope -> 'metadata') END AS schedule,
+       schedule_metadata_of(d) AS schedule,
        coalesce(d.envelope ->> 'scheduled_for' = 'infinity', false) AS parked,
        -- The service's recovery takes a scope only from the dead letter's own key or from a stored event (facts §17.3).
        CASE WHEN d.source_table = 'wh_outbox' AND NOT d.envelope ?| '{is_event,scope}'
@@ -12,6 +11,6 @@ SELECT CASE WHEN $by_message THEN d.source_id ELSE d.dead_letter_id END AS named
        END IS TRUE AS scope_only_in_hops
 FROM dead_letters_as_sent AS d
 WHERE CASE WHEN $by_message
-    THEN d.source_id = ANY ($ids) AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')
+    THEN d.source_id = ANY ($ids) AND d.source_table = ANY (source_tables())
            ELSE d.dead_letter_id = ANY ($ids) END
 ORDER BY d.dead_lettered_at DESC, d.dead_letter_id DESC

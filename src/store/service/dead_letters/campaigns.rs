@@ -24,9 +24,7 @@ queries! {
         SELECT d.dead_letter_id, d.stream_id IS NOT NULL AND count(*) OVER (
                    PARTITION BY d.stream_id, d.source_table, d.perspective_name) > 1 AS shares_stream
         FROM wh_dead_letters AS d
-        WHERE d.error_fingerprint = $fingerprint::text AND d.recovered_at IS NULL
-          AND d.recovery_status = 2
-          AND d.operator_disposition NOT IN (2, 3)
+        WHERE d.error_fingerprint = $fingerprint::text AND is_in_cohort(d)
         ORDER BY d.dead_letter_id"],
         needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
 

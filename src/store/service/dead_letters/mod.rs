@@ -53,7 +53,7 @@ queries! {
         SELECT d.dead_letter_id AS id
         FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = ANY ($ids)
-          AND d.operator_notes COLLATE \"default\" ~ '(?n)^auto-settled by maintenance'"],
+          AND was_settled_by_maintenance(d.operator_notes)"],
         needs: ["wh_dead_letters"];
 }
 

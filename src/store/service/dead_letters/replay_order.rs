@@ -84,7 +84,7 @@ impl StreamLetterRow {
 
 /// The query behind [`fetch_stream_letters`], for prefetching. Returns `None` if no dead letter has
 /// a stream.
-pub fn stream_letters_query(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<Statement> {
+pub fn stream_letters_query(letters: &[&DeadLetter]) -> Option<Statement> {
     let streams: BTreeSet<Uuid> = letters
         .iter()
         .filter_map(|letter| letter.stream())
@@ -100,11 +100,7 @@ pub fn stream_letters_query(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<
     let query = statement(OPEN_LETTERS)
         .param("dead_letters", ids)
         .param("streams", Vec::from_iter(streams))
-        .param("any_received", any_for_inbox)
-        .param(
-            "follows_message",
-            tx.capabilities().recovery_rules().follows_message,
-        );
+        .param("any_received", any_for_inbox);
     Some(query)
 }
 
@@ -114,7 +110,7 @@ pub async fn fetch_stream_letters(
     tx: &mut ReadTx<'_>,
     letters: &[&DeadLetter],
 ) -> Result<Vec<StreamDeadLetter>> {
-    let Some(query) = stream_letters_query(tx, letters) else {
+    let Some(query) = stream_letters_query(letters) else {
         return Ok(Vec::new());
     };
 

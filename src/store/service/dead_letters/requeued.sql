@@ -10,14 +10,14 @@ CROSS JOIN LATERAL (
         FROM outbox_rows AS w WHERE d.source_table = 'wh_outbox' AND w.message_id = d.source_id
         UNION ALL
         SELECT w.message_id, w.recovered_from_dead_letter_id
-        FROM inbox_states AS w WHERE d.source_table IN ('wh_inbox', 'broker') AND w.message_id = d.source_id
+        FROM inbox_states AS w WHERE is_received(d) AND w.message_id = d.source_id
         UNION ALL
         SELECT w.event_work_id, w.recovered_from_dead_letter_id
-        FROM perspective_rows AS w WHERE d.source_table = 'wh_perspective_events' AND w.event_work_id = d.source_id
+        FROM perspective_rows AS w WHERE is_projection_item(d) AND w.event_work_id = d.source_id
     ) AS w ON true
 ) AS row
 WHERE d.dead_letter_id = ANY ($dead_letters) AND d.recovered_at IS NULL
-  AND (row.names_it OR (d.last_recovery_at IS NOT NULL OR d.recovery_status = 1) AND NOT row.there AND (
+  AND (row.names_it OR was_tried(d) AND NOT row.there AND (
       SELECT count(*) FROM wh_dead_letters AS newer
       WHERE newer.source_table = d.source_table AND newer.source_id = d.source_id
         AND newer.dead_letter_id <> d.dead_letter_id AND newer.dead_lettered_at >= coalesce(d.last_recovery_at, d.dead_lettered_at)

@@ -22,7 +22,7 @@ queries! {
           FROM recorded_items AS i JOIN recorded_operations AS o USING (operation_id)
          WHERE i.dead_letter_id = ANY ($dead_letters::uuid[]) AND o.action = 'purge'
            AND i.result = 'done'
-           AND i.before ->> 'recovery_status' = '4'"];
+           AND (i.before ->> 'recovery_status')::int = status_code('given-up')"];
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -27,7 +27,7 @@ queries! {
                d.attempts_when_dlq AS attempts
         FROM wh_dead_letters AS d
         WHERE d.source_id = ANY ($messages)
-          AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')"],
+          AND d.source_table = ANY (source_tables())"],
         needs: ["wh_dead_letters"];
 
     // Finds which of these dead letters belong to a schedule. The caller checks their metadata for

@@ -8,10 +8,10 @@ WITH exact AS MATERIALIZED (
     UNION
     SELECT CASE e.source_table WHEN 'broker' THEN 'wh_inbox' ELSE 'broker' END, e.source_id
     FROM exact AS e
-    WHERE e.source_table IN ('wh_inbox', 'broker')
+    WHERE is_received(e)
     UNION
     SELECT source.source_table, given.id
     FROM unnest($ids::uuid[]) AS given (id)
-    CROSS JOIN (VALUES ('wh_outbox'), ('wh_inbox'), ('broker'), ('wh_perspective_events')) AS source (source_table)
+    CROSS JOIN unnest(source_tables()) AS source (source_table)
     WHERE NOT EXISTS (SELECT FROM exact AS e WHERE e.dead_letter_id = given.id)
 )

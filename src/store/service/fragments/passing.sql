@@ -14,7 +14,7 @@ WITH passing AS NOT MATERIALIZED (
       AND ($destination_patterns::text[] IS NULL OR d.destination COLLATE "default" LIKE ANY ($destination_patterns))
       AND ($projection_patterns::text[] IS NULL OR d.perspective_name COLLATE "default" LIKE ANY ($projection_patterns))
       AND ($streams::uuid[] IS NULL OR d.stream_id = ANY ($streams)
-          OR d.stream_id IS NULL AND d.source_table IN ('wh_inbox', 'broker')
+          OR d.stream_id IS NULL AND is_received(d)
              AND (SELECT s.sent_stream_id FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id)
                  = ANY ($streams))
       AND ($error_patterns::text[] IS NULL OR d.error_text COLLATE "default" LIKE ANY ($error_patterns))

@@ -29,21 +29,12 @@ WITH replayed AS MATERIALIZED (
         SELECT jsonb_build_object(
             'envelope_type', format('Whizbang.Core.Observability.MessageEnvelope`1[[%s]], Whizbang.Core', d.sent_type),
             'is_event', false, 'flags', 0,
-            'scope', CASE WHEN NOT letter.has_columns THEN (
-                -- The last current hop with a scope. A hop of type 1 only describes what caused the message.
-                SELECT hop.value #> '{sc,v,Sc}'
-                FROM jsonb_array_elements(
-                    CASE WHEN jsonb_typeof(d.envelope #> '{event_data,h}') = 'array' THEN d.envelope #> '{event_data,h}' ELSE '[]' END
-                ) WITH ORDINALITY AS hop (value, place)
-                WHERE hop.value -> 'ty' IS DISTINCT FROM '1' AND jsonb_typeof(hop.value #> '{sc,v,Sc}') = 'object'
-                ORDER BY hop.place DESC
-                LIMIT 1
-            ) END,
+            'scope', CASE WHEN NOT letter.has_columns THEN scope_in_hops(d.envelope #> '{event_data,h}') END,
             'priority', CASE WHEN NOT letter.has_columns OR d.envelope ->> 'priority' IS NULL
                 THEN coalesce(substring(d.envelope #>> '{event_data,pri}' FROM '^\d{1,9}$'), '150')::int END
-        ) || CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN jsonb_build_object(
+        ) || CASE WHEN is_received(d) THEN jsonb_build_object(
             'handler_name', left(substring(regexp_replace(d.sent_type, '[`,[].*$', '') FROM '[^.+]+$'), 493) || 'Handler',
-            'source_service_id', substring(d.envelope #>> '{event_data,sid}' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$'),
+            'source_service_id', try_uuid(d.envelope #>> '{event_data,sid}'),
             'source_commit_sequence', coalesce(substring(d.envelope #>> '{event_data,sseq}' FROM '^\d{1,18}$'), '0')::bigint
         ) ELSE '{}' END AS columns
     ) AS stated

@@ -36,7 +36,7 @@ queries! {
         FROM wh_dead_letters AS d
         WHERE d.stream_id = ANY (ARRAY(SELECT e.stream_id FROM wh_event_store AS e
                                        WHERE e.event_id = ANY ($messages::uuid[])))
-          AND d.source_table = 'wh_perspective_events'
+          AND is_projection_item(d)
           AND d.envelope ->> 'event_id' = ANY ($messages::uuid[]::text[])"],
         needs: ["wh_dead_letters"];
 }

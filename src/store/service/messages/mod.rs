@@ -41,7 +41,7 @@ queries! {
     PROJECTION_DEAD_LETTERS = ["
         SELECT DISTINCT d.source_id AS id
         FROM wh_dead_letters AS d
-        WHERE d.stream_id = $stream AND d.source_table = 'wh_perspective_events'
+        WHERE d.stream_id = $stream AND is_projection_item(d)
           AND d.envelope ->> 'event_id' = $event::uuid::text"],
         needs: ["wh_dead_letters"];
 

@@ -3,10 +3,10 @@ SELECT
     EXISTS (SELECT FROM wh_active_streams AS a WHERE a.stream_id = $stream)
         OR dead.count > 0 AS is_stream,
     dead.unrecovered AS dead_letters,
-    EXISTS (SELECT FROM any_dead_letters AS d WHERE d.generation <> 'whizbang/event-store-copy') AS any_dead_letter,
+    EXISTS (SELECT FROM any_dead_letters AS d WHERE is_from_build(d)) AS any_dead_letter,
     pg_relation_size('wh_inbox') > 2000 * current_setting('block_size')::bigint AS large_inbox
 FROM (
-    SELECT count(*) AS count, count(*) FILTER (WHERE d.recovered_at IS NULL AND NOT is_replaced(d)) AS unrecovered
+    SELECT count(*) AS count, count(*) FILTER (WHERE stands_for_message(d)) AS unrecovered
     FROM any_dead_letters AS d
     WHERE d.stream_id = $stream
 ) AS dead

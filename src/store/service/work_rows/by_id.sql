@@ -4,7 +4,7 @@ SELECT
     NULL::text AS handler_name, NULL::text AS perspective_name, NULL::uuid AS event_id,
     w.status, w.attempts, NULL::int AS failures, error_start(w.error) AS error, w.failure_reason,
     w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, w.partition_number,
-    w.coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, false AS state_missing, false AS is_unstored
+    w.coalesce_group, schedule_metadata(w.metadata) AS schedule, false AS state_missing, false AS is_unstored
 FROM outbox_rows AS w
 WHERE w.message_id = ANY ($ids)
 UNION ALL
@@ -14,7 +14,8 @@ SELECT
     w.status, w.attempts, NULL::int AS failures,
     error_start(w.error) AS error, w.failure_reason,
     w.instance_id, w.lease_expiry, w.scheduled_for, w.received_at AS created_at, w.processed_at,
-    w.partition_number, NULL::text AS coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, w.state_missing, w.is_unstored
+    w.partition_number, NULL::text AS coalesce_group, schedule_metadata(w.metadata) AS schedule, w.state_missing,
+    w.is_unstored
 FROM inbox_rows AS w
 WHERE w.message_id = ANY ($ids)
 UNION ALL

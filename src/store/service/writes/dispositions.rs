@@ -107,14 +107,12 @@ pub async fn decide(
     let function = decision.function();
     let called: Vec<Uuid> = tx.fetch_ids(&format!("call {function}"), call).await?;
 
-    let follows_message = tx.capabilities().recovery_rules().follows_message;
     let decided = statement(DISPOSITIONS_DECIDED)
         .param("ids", called.clone())
         .param("status", decision.status().as_i32())
         .param("disposition", disposition.as_i32())
         .param("actor", note.actor.clone())
-        .param("note", note.text.clone())
-        .param("follows_message", follows_message);
+        .param("note", note.text.clone());
     let changed =
         update_dead_letters(tx, "record the decision on the dead letters", decided).await?;
 

@@ -21,7 +21,7 @@ queries! {
     GENERATION_OF_OWN = ["
         SELECT d.generation FROM wh_dead_letters AS d
         WHERE d.dead_lettered_by IN (SELECT i.instance_id FROM wh_service_instances AS i)
-          AND d.generation <> 'whizbang/event-store-copy'
+          AND is_from_build(d)
         ORDER BY d.dead_letter_id DESC LIMIT 1"],
         needs: ["wh_dead_letters"];
 
@@ -30,7 +30,7 @@ queries! {
     // (facts §1.9, §1.17).
     GENERATION = ["
         SELECT d.generation FROM wh_dead_letters AS d
-        WHERE d.generation <> 'whizbang/event-store-copy'
+        WHERE is_from_build(d)
         ORDER BY d.dead_letter_id DESC LIMIT 1"],
         needs: ["wh_dead_letters"];
 
@@ -273,10 +273,6 @@ const ERROR_COLUMNS: [&str; 3] = [
 pub async fn verify(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let query = statement(DEVIATIONS)
         .param("operation", tx.operation_id())
-        .param("dead_letters", dead_letter_ids.to_vec())
-        .param(
-            "follows_message",
-            tx.capabilities().recovery_rules().follows_message,
-        );
+        .param("dead_letters", dead_letter_ids.to_vec());
     result_check::expect_no_deviations(tx, [query]).await
 }

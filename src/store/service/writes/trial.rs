@@ -32,7 +32,8 @@ queries! {
 
     // Moves the trial's row to the dead letters.
     MOVE = ["
-        SELECT move_to_dead_letters($dead_letter, 'wh_outbox', $message, 99, 'trial', NULL,
+        SELECT move_to_dead_letters($dead_letter, 'wh_outbox', $message, reason_code('unknown'),
+                                    'trial', NULL,
                                     'trial') IS NOT NULL
                AS done"],
         needs: ["function move_to_dead_letters"];

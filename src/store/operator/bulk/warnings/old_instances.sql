@@ -4,7 +4,7 @@ SELECT newest.id
 FROM (
     SELECT DISTINCT ON (d.dead_lettered_by) d.dead_lettered_by AS id, d.generation
     FROM wh_dead_letters AS d
-    WHERE d.dead_lettered_by = ANY ($instances) AND d.generation <> 'whizbang/event-store-copy'
+    WHERE d.dead_lettered_by = ANY ($instances) AND is_from_build(d)
     ORDER BY d.dead_lettered_by, d.dead_lettered_at DESC
 ) AS newest
 WHERE newest.generation <> $newest_generation

@@ -4,7 +4,7 @@ WITH held AS (
     SELECT d.error_fingerprint::text AS fingerprint, count(*) AS held, max(d.dead_lettered_at) AS newest,
            (array_agg(d.dead_letter_id ORDER BY d.dead_lettered_at DESC, d.dead_letter_id))[1] AS sample
     FROM dead_letters_part AS d
-    WHERE d.recovered_at IS NULL AND d.recovery_status = 2 AND d.operator_disposition NOT IN (2, 3)
+    WHERE is_in_cohort(d)
       AND d.error_fingerprint IS NOT NULL
     GROUP BY d.error_fingerprint
 ), found AS (

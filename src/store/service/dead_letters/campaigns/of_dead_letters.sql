@@ -4,9 +4,8 @@ SELECT DISTINCT ON (d.dead_letter_id)
        c.probes_succeeded, c.probes_failed, c.verdict_at, c.wave, c.wave_started_at, d.dead_letter_id = ANY (c.probe_ids) AS probe,
        CASE
            WHEN $count_whole_cohort THEN (SELECT count(*) FROM wh_dead_letters AS h
-                         WHERE h.error_fingerprint = d.error_fingerprint AND h.recovered_at IS NULL AND h.recovery_status = 2
-                           AND h.operator_disposition NOT IN (2, 3))
-           ELSE (d.recovered_at IS NULL AND d.recovery_status = 2 AND d.operator_disposition NOT IN (2, 3))::int::bigint
+                         WHERE h.error_fingerprint = d.error_fingerprint AND is_in_cohort(h))
+           ELSE is_in_cohort(d)::int::bigint
        END AS held,
        NULL::text AS error
 FROM wh_dead_letters AS d

@@ -1,8 +1,8 @@
 -- Compares exported dead letters with existing rows of the same id, ignoring columns that operators and recovery change
 -- over time.
 SELECT r.dead_letter_id, r.source_table, r.source_id, r.stream_id,
-       r.recovered_at IS NULL AND r.recovery_status NOT IN (3, 4) AND r.operator_disposition <> 3 AS open,
-       r.recovered_at IS NULL AND r.recovery_status IN (0, 1) AND r.operator_disposition NOT IN (2, 3) AS due,
+       is_unsettled(r) AS open,
+       is_fetchable(r) AS due,
        r.recovered_at IS NOT NULL AS recovered,
        CASE WHEN r.perspective_name = '__collective__' THEN (r.envelope ->> 'event_id')::uuid END AS collective_event,
        d.dead_letter_id IS NOT NULL AS there,

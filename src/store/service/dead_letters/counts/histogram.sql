@@ -18,19 +18,13 @@ FROM (
             END AS number,
             CASE $group_by
                 WHEN 'type' THEN CASE
-                    WHEN is_wrapper_type(d.message_type)
-                    THEN (SELECT unversioned_type(s.sent_type) FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id)
+                    -- unversioned_type evaluates its argument twice, so most rows avoid sent_type_of.
+                    WHEN is_wrapper_type(d.message_type) THEN unversioned_type(sent_type_of(d))
                     ELSE unversioned_type(d.message_type)
                 END
-                WHEN 'versioned-type' THEN CASE
-                    WHEN is_wrapper_type(d.message_type)
-                    THEN (SELECT s.sent_type FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id)
-                    ELSE d.message_type COLLATE "default"
-                END
+                WHEN 'versioned-type' THEN sent_type_of(d)
                 WHEN 'generation' THEN d.generation
-                WHEN 'stream' THEN coalesce(
-                    d.stream_id, (SELECT s.sent_stream_id FROM streamless_letters AS s WHERE s.dead_letter_id = d.dead_letter_id)
-                )::text
+                WHEN 'stream' THEN sent_stream_of(d)::text
                 WHEN 'error' THEN error_start(d.error_text)
             END AS word
         FROM passing AS d

@@ -8,8 +8,7 @@ FROM passing AS d
 CROSS JOIN LATERAL (
     SELECT coalesce(d.next_recovery_at, CASE WHEN d.dead_lettered_at > now() THEN '-infinity' ELSE d.dead_lettered_at END) AS at
 ) AS due
-WHERE d.recovered_at IS NULL AND has_status(d, 'pending', 'recovering')
-  AND NOT is_back_in_queue(d) AND NOT has_operator_decision(d)
+WHERE is_fetchable(d) AND NOT is_back_in_queue(d)
   AND ($after_time::timestamptz IS NULL OR due.at >= $after_time)
   AND ($after_time::timestamptz IS NULL OR (due.at, d.dead_letter_id) > ($after_time, $after_id::uuid)
        OR ($inclusive AND d.dead_letter_id = $after_id))

@@ -9,15 +9,14 @@ CROSS JOIN LATERAL (
            CASE WHEN $with_whole_error
                THEN d.error_text END AS whole_error, d.last_recovery_at, d.retried_on_generations,
            d.operator_notes, d.operator_actor,
-           CASE WHEN d.source_table = 'wh_perspective_events' THEN d.envelope ->> 'event_id' END AS event_id,
-           CASE WHEN concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'
-               THEN jsonb_build_array(d.metadata, d.envelope -> 'metadata') END AS schedule,
+           CASE WHEN is_projection_item(d) THEN d.envelope ->> 'event_id' END AS event_id,
+           schedule_metadata_of(d) AS schedule,
            pg_column_size(d.envelope)::bigint AS body_bytes, stack_id::text
     FROM dead_letters_as_sent AS d
     WHERE d.dead_letter_id = ANY ($ids)
        OR (d.source_id = ANY (
             $ids::uuid[] || ARRAY(SELECT named.source_id FROM wh_dead_letters AS named
                                   WHERE named.dead_letter_id = ANY ($ids))
-        ) AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}'))
+        ) AND d.source_table = ANY (source_tables()))
 ) AS row
 ORDER BY row.dead_lettered_at DESC, row.dead_letter_id DESC

@@ -10,7 +10,7 @@ SELECT
     END AS body,
     -- Unpack the metadata only if it contains the word. The "C" collation is the fastest to search with.
     CASE
-        WHEN concat(d.metadata, d.envelope -> 'metadata', image.before -> 'metadata') COLLATE "C" ILIKE '%scheduleid%' THEN (
+        WHEN schedule_metadata_of(d) IS NOT NULL OR may_be_occurrence(image.before -> 'metadata') THEN (
             SELECT coalesce(jsonb_object_agg(pair.key, pair.value), '{}')
             FROM (VALUES (d.metadata), (d.envelope -> 'metadata'), (image.before -> 'metadata')) AS source (metadata)
             CROSS JOIN LATERAL jsonb_each(
@@ -21,30 +21,23 @@ SELECT
         ELSE '{}'
     END AS schedule,
     CASE
-        WHEN length(d.sent_type) > 500 AND d.source_table <> 'wh_perspective_events' THEN 'message_type'
+        WHEN length(d.sent_type) > 500 AND NOT is_projection_item(d) THEN 'message_type'
         -- The envelope type is the message type plus 64 characters (replayed.sql).
         WHEN length(d.sent_type) > 500 - 64 AND d.source_table = 'wh_outbox' AND image.before IS NULL THEN 'envelope_type'
         WHEN length(d.destination) > 500 AND d.source_table = 'wh_outbox' THEN 'destination'
-        WHEN length(d.perspective_name) > 200 AND d.source_table = 'wh_perspective_events' THEN 'perspective_name'
+        WHEN length(d.perspective_name) > 200 AND is_projection_item(d) THEN 'perspective_name'
     END AS too_long,
-    -- Use scalar subqueries, because EXISTS may scan the whole table first.
-    CASE
-        WHEN d.source_table = 'wh_outbox' THEN (SELECT w.message_id FROM outbox_rows AS w WHERE w.message_id = d.source_id)
-        WHEN d.source_table IN ('wh_inbox', 'broker') THEN (SELECT w.message_id FROM inbox_rows AS w WHERE w.message_id = d.source_id)
-        ELSE (SELECT w.event_work_id FROM perspective_rows AS w WHERE w.event_work_id = d.source_id)
-    END IS NOT NULL AS present,
-    d.source_table IN ('wh_inbox', 'broker') AND (
-        SELECT true FROM inbox_states AS w WHERE w.message_id = d.source_id AND w.processed_at IS NOT NULL AND w.is_unstored
-    ) IS NOT NULL AS refused_row_remains,
+    is_in_work_table(d) AS present,
+    has_refused_row(d) AS refused_row_remains,
     -- The service's recovery used to make up most columns of a row (facts §1.9).
     coalesce(
-        image.before ->> 'envelope_type' = 'recovered' OR image.before ->> 'handler_name' IN ('recovered', 'broker-recovered'), false
+        image.before ->> 'envelope_type' = 'recovered' OR is_made_up_handler(image.before ->> 'handler_name'), false
     ) AS before_is_made_up,
     (
         SELECT w.event_work_id FROM perspective_rows AS w
-        WHERE d.source_table = 'wh_perspective_events'
+        WHERE is_projection_item(d)
           AND w.stream_id = d.stream_id
-          AND w.perspective_name = coalesce(d.perspective_name, d.envelope ->> 'perspective_name')
+          AND w.perspective_name = projection_of(d)
           AND w.event_id = asked.event_id
           AND w.event_work_id <> d.source_id
     ) AS unique_holder,
@@ -65,8 +58,8 @@ SELECT
         THEN (d.envelope ->> 'is_event')::boolean
     END AS saved_is_event,
     coalesce(jsonb_typeof(d.envelope #> '{event_data,h}') = 'array', false) AS has_hops,
-    (d.last_recovery_at IS NOT NULL OR d.recovery_status = 1) AS tried,
-    CASE WHEN d.recovery_status = 2 AND d.operator_disposition = 2 THEN coalesce(d.operator_notes, '') END AS held_notes,
+    was_tried(d) AS tried,
+    CASE WHEN is_held_indefinitely(d) THEN coalesce(d.operator_notes, '') END AS held_notes,
     CASE
         WHEN cursor.stream_id IS NULL THEN 'missing'
         WHEN cursor.last_event_id = asked.event_id THEN 'on'
@@ -89,7 +82,7 @@ SELECT
                 (
                     SELECT true FROM wh_dead_letters AS dead
                     WHERE dead.stream_id = d.stream_id AND dead.source_table = 'wh_outbox' AND dead.source_id = follower.id::uuid
-                      AND dead.recovered_at IS NULL AND NOT is_replaced(dead) AND NOT is_detached(dead)
+                      AND stands_for_message(dead) AND NOT is_detached(dead)
                     LIMIT 1
                 )
             ) IS NULL
@@ -125,8 +118,8 @@ LEFT JOIN LATERAL (
         SELECT observation_count FROM wh_message_deduplication AS m WHERE m.message_id = d.source_id
     ) AS seen
     OFFSET 0
-) AS seen ON d.source_table IN ('wh_inbox', 'broker')
+) AS seen ON is_received(d)
 LEFT JOIN wh_perspective_cursors AS cursor
-    ON d.source_table = 'wh_perspective_events'
+    ON is_projection_item(d)
    AND cursor.stream_id = d.stream_id
-   AND cursor.perspective_name = coalesce(d.perspective_name, d.envelope ->> 'perspective_name')
+   AND cursor.perspective_name = projection_of(d)

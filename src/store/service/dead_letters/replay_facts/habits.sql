@@ -6,7 +6,7 @@ WITH sample AS (
         SELECT unversioned_type(w.message_type) AS message_type, w.is_event, w.flags, w.message_id
         FROM (SELECT * FROM inbox_rows AS w ORDER BY message_id DESC LIMIT $sample_size) AS w
         WHERE unversioned_type(w.message_type) = ANY ($types)
-          AND w.handler_name NOT IN ('recovered', 'broker-recovered')
+          AND NOT is_made_up_handler(w.handler_name)
     )
     UNION ALL
     (

@@ -9,7 +9,7 @@ JOIN wh_dead_letters AS d ON d.dead_letter_id = asked.dead_letter_id
 LEFT JOIN LATERAL (
     SELECT * FROM perspective_rows AS w
     WHERE w.stream_id = d.stream_id
-      AND w.perspective_name = coalesce(d.perspective_name, d.envelope ->> 'perspective_name')
+      AND w.perspective_name = projection_of(d)
       AND coalesce(
           (
               SELECT later.version > own.version FROM event_rows AS later JOIN event_rows AS own ON own.event_id = asked.event_id
@@ -20,5 +20,5 @@ LEFT JOIN LATERAL (
       AND w.processed_at IS NULL
     OFFSET 0
 ) AS w ON true
-WHERE d.source_table = 'wh_perspective_events'
+WHERE is_projection_item(d)
 GROUP BY d.dead_letter_id

@@ -42,8 +42,7 @@ WITH dead AS MATERIALIZED (
             UNION ALL
             SELECT d.stream_id, d.source_id, false
             FROM wh_dead_letters AS d
-            WHERE d.stream_id = ANY ($streams) AND d.source_table = 'wh_outbox' AND d.recovered_at IS NULL
-              AND NOT is_replaced(d)
+            WHERE d.stream_id = ANY ($streams) AND d.source_table = 'wh_outbox' AND stands_for_message(d)
         ) AS member
         GROUP BY member.stream_id, member.id
     ) AS row
@@ -65,7 +64,7 @@ SELECT
         SELECT FROM pg_proc AS p
         WHERE p.proname = 'claim_orphaned_outbox' AND pg_function_is_visible(p.oid) AND 'p_run_length' = ANY (p.proargnames)
     ) AS ties_by_id,
-    coalesce(bool_or(substr(w.message_id::text, 15, 1) <> '7'), false) AS unordered,
+    coalesce(bool_or(NOT is_uuid_v7(w.message_id)), false) AS unordered,
     coalesce(bool_or(w.instance_id = ANY ($live_instances)) FILTER (WHERE later.leased), false) AS leased,
     coalesce(bool_or(w.instance_id <> ALL ($live_instances)) FILTER (WHERE later.leased), false) AS held,
     coalesce(bool_or(w.no_event), false) AS mixed,
@@ -84,7 +83,7 @@ SELECT
               WHERE dead.stream_id = later.stream_id
                 AND dead.source_table = 'wh_outbox'
                 AND dead.source_id = later.event_id
-                AND dead.recovered_at IS NULL AND NOT is_replaced(dead) AND NOT is_detached(dead)
+                AND stands_for_message(dead) AND NOT is_detached(dead)
           )
         LIMIT 1
     ) IS NOT NULL AS version_gone

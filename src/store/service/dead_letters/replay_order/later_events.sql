@@ -4,8 +4,8 @@ SELECT d.dead_letter_id, stored.any IS NOT NULL AS is_stored, requeued.any IS NO
 FROM unnest($dead_letters::uuid[], $arrival_times::timestamptz[]) AS asked (dead_letter_id, received_at)
 CROSS JOIN LATERAL (
     SELECT d.dead_letter_id, d.source_id, d.sent_stream_id, lower(d.envelope #>> '{event_data,sid}') AS origin,
-           nullif(substring(d.envelope #>> '{event_data,sseq}' FROM '^\d{1,18}$')::bigint, 0) AS sequence,
-           substr(d.source_id::text, 15, 1) = '7' AS has_ordered_id
+           origin_sequence_of(d.envelope -> 'event_data') AS sequence,
+           is_uuid_v7(d.source_id) AS has_ordered_id
     FROM dead_letters_as_sent AS d
     WHERE d.dead_letter_id = asked.dead_letter_id
     OFFSET 0
@@ -17,7 +17,7 @@ LEFT JOIN LATERAL (
     -- An event that was stored before this one arrived had not overtaken it.
     WHERE coalesce(e.created_at >= asked.received_at, true) AND coalesce(
         CASE WHEN e.origin_service_id::text = d.origin THEN nullif(e.origin_commit_sequence, 0) > d.sequence END,
-        d.has_ordered_id AND substr(e.event_id::text, 15, 1) = '7' AND e.event_id > d.source_id
+        d.has_ordered_id AND is_uuid_v7(e.event_id) AND e.event_id > d.source_id
     )
     LIMIT 1
 ) AS stored ON true
@@ -26,10 +26,10 @@ LEFT JOIN LATERAL (
     SELECT true AS any
     FROM inbox_states AS s
     WHERE s.stream_id = d.sent_stream_id AND s.processed_at IS NULL AND s.is_unstored AND s.received_at > asked.received_at
-      AND d.has_ordered_id AND substr(s.message_id::text, 15, 1) = '7' AND s.message_id < d.source_id
+      AND d.has_ordered_id AND is_uuid_v7(s.message_id) AND s.message_id < d.source_id
       AND (
           SELECT true FROM wh_dead_letters AS earlier
-          WHERE earlier.source_table IN ('wh_inbox', 'broker') AND earlier.source_id = s.message_id
+          WHERE is_received(earlier) AND earlier.source_id = s.message_id
           LIMIT 1
       )
     LIMIT 1

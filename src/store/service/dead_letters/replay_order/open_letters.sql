@@ -5,12 +5,11 @@
 WITH member AS (
     -- Era B has no index for looking up the other dead letters of a message, but they are in the same stream.
     SELECT d.dead_letter_id, d.stream_id, d.queue, d.perspective_name, d.ordering_id, d.source_id, d.kind,
-           (d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AND d.operator_disposition <> 3
-            AND NOT ($follows_message AND d.recovery_status = 1) AND NOT d.is_outdated
+           (d.is_open
             AND d.dead_lettered_at = max(d.dead_lettered_at) OVER (PARTITION BY d.queue, d.source_id)) IS NOT FALSE AS is_open
     FROM (
-        SELECT d.dead_letter_id, d.stream_id, d.source_id, d.perspective_name, d.recovered_at, d.recovery_status,
-               d.operator_disposition, is_replaced(d) OR is_detached(d) AS is_outdated, d.dead_lettered_at,
+        SELECT d.dead_letter_id, d.stream_id, d.source_id, d.perspective_name, d.dead_lettered_at,
+               is_open(d) AND NOT is_replaced(d) AND NOT is_detached(d) AS is_open,
                ARRAY[hashtext(d.message_type COLLATE "C"), d.failure_reason, d.recovery_status, d.recovery_attempts] AS kind,
                CASE d.source_table WHEN 'broker' THEN 'wh_inbox' ELSE d.source_table END AS queue,
                CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' ELSE d.source_id::text END
@@ -18,8 +17,8 @@ WITH member AS (
         FROM wh_dead_letters AS d
         WHERE d.stream_id = ANY ($streams)
         UNION ALL
-        SELECT d.dead_letter_id, d.sent_stream_id, d.source_id, NULL, d.recovered_at, d.recovery_status,
-               d.operator_disposition, is_replaced(d) OR is_detached(d), d.dead_lettered_at,
+        SELECT d.dead_letter_id, d.sent_stream_id, d.source_id, NULL, d.dead_lettered_at,
+               is_open(d) AND NOT is_replaced(d) AND NOT is_detached(d),
                ARRAY[hashtext(d.message_type COLLATE "C"), d.failure_reason, d.recovery_status, d.recovery_attempts],
                'wh_inbox', d.source_id::text
         FROM streamless_letters AS d
@@ -36,7 +35,8 @@ WITH member AS (
         FROM (
             SELECT m.*, m.dead_letter_id = ANY ($dead_letters) AS is_given,
                    -- Only the event store has the order of ids that contain no time.
-                   CASE WHEN substr(m.ordering_id, 15, 1) <> '7' THEN (SELECT e.version FROM event_rows AS e WHERE e.event_id = m.source_id) END AS version
+                   CASE WHEN NOT is_uuid_v7(m.ordering_id)
+                       THEN (SELECT e.version FROM event_rows AS e WHERE e.event_id = m.source_id) END AS version
             FROM member AS m
             WHERE m.is_open
         ) AS m
@@ -52,25 +52,27 @@ SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream
        coalesce(d.perspective_name, CASE WHEN kind.is_item THEN d.envelope ->> 'perspective_name' END) AS perspective_name,
        state.is_open, message.id AS ordering_id, event.version,
        CASE WHEN kind.is_received THEN d.envelope #>> '{event_data,sid}' END AS origin,
-       CASE WHEN kind.is_received THEN nullif(substring(d.envelope #>> '{event_data,sseq}' FROM '^\d{1,18}$')::bigint, 0) END AS origin_sequence,
+       CASE WHEN kind.is_received THEN origin_sequence_of(d.envelope -> 'event_data') END AS origin_sequence,
        (promoted.before ->> 'received_at')::timestamptz AS first_arrival,
        CASE
            WHEN NOT kind.is_received THEN NULL
-           WHEN event.version IS NOT NULL OR d.failure_reason IN (22, 25, 26, 27) THEN true
+           WHEN event.version IS NOT NULL OR was_refused_by_stream(d) THEN true
            ELSE (promoted.before ->> 'is_event')::boolean
        END AS is_event,
        event.version IS NOT NULL OR CASE
            WHEN promoted.before IS NOT NULL THEN promoted.before ->> 'chain_emitted_at' IS NOT NULL
            -- An event is stored at its first claim, unless its stream refuses it. It may have been removed since.
-           ELSE d.source_table = 'wh_inbox' AND d.attempts_when_dlq > 0 AND d.failure_reason NOT IN (22, 25, 26, 27)
+           ELSE d.source_table = 'wh_inbox' AND d.attempts_when_dlq > 0 AND NOT was_refused_by_stream(d)
        END IS TRUE AS was_stored,
-       coalesce(d.dead_lettered_at, 'infinity') AS dead_lettered_at, coalesce(d.failure_reason, 99) AS failure_reason,
+       coalesce(d.dead_lettered_at, 'infinity') AS dead_lettered_at,
+       coalesce(d.failure_reason, reason_code('unknown')) AS failure_reason,
        coalesce(d.recovery_attempts, 0) AS recovery_attempts,
-       (d.recovery_status = 0 AND d.operator_disposition IN (0, 1) AND coalesce(d.next_recovery_at <= now(), true)) IS TRUE AS is_due
+       (has_status(d, 'pending') AND has_disposition(d, 'none', 'retry-now')
+        AND coalesce(d.next_recovery_at <= now(), true)) IS TRUE AS is_due
 FROM chosen
 CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = chosen.dead_letter_id OFFSET 0) AS d
 CROSS JOIN LATERAL (
-    SELECT d.source_table = 'wh_perspective_events' AS is_item, d.source_table IN ('wh_inbox', 'broker') AS is_received
+    SELECT is_projection_item(d) AS is_item, is_received(d) AS is_received
 ) AS kind
 CROSS JOIN LATERAL (
     SELECT chosen.is_open AND CASE
@@ -81,10 +83,7 @@ CROSS JOIN LATERAL (
     OFFSET 0
 ) AS state (is_open)
 CROSS JOIN LATERAL (
-    SELECT CASE
-        WHEN kind.is_item THEN substring(d.envelope ->> 'event_id' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid
-        ELSE d.source_id
-    END
+    SELECT event_of(d)
     OFFSET 0
 ) AS message (id)
 LEFT JOIN LATERAL (SELECT e.version FROM event_rows AS e WHERE e.event_id = message.id OFFSET 0) AS event ON true
@@ -93,7 +92,7 @@ LEFT JOIN LATERAL (
     SELECT i.before FROM recorded_items AS i
     WHERE kind.is_received AND event.version IS NULL AND i.dead_letter_id = d.dead_letter_id AND i.result = 'done'
       AND (SELECT o.action FROM recorded_operations AS o WHERE o.operation_id = i.operation_id) <> 'undo'
-      AND i.before ->> 'handler_name' NOT IN ('recovered', 'broker-recovered')
+      AND NOT is_made_up_handler(i.before ->> 'handler_name')
     LIMIT 1
 ) AS promoted ON true
 WHERE (state.is_open OR d.dead_letter_id = ANY ($dead_letters)) AND d.source_table IS NOT NULL

@@ -2,7 +2,7 @@
 SELECT stream.id AS stream_id, s.message_id, s.received_at, w.source_service_id::text AS origin,
        nullif(w.source_commit_sequence, 0) AS origin_sequence,
        (
-           SELECT true FROM wh_dead_letters AS d WHERE d.source_table IN ('wh_inbox', 'broker') AND d.source_id = s.message_id LIMIT 1
+           SELECT true FROM wh_dead_letters AS d WHERE is_received(d) AND d.source_id = s.message_id LIMIT 1
        ) IS NOT NULL AS was_requeued
 FROM unnest($streams::uuid[]) AS stream (id)
 CROSS JOIN LATERAL (

@@ -10,20 +10,17 @@ SELECT
     -- Use scalar subqueries, because EXISTS may scan the whole table first.
     (
         SELECT m.message_id FROM wh_message_deduplication AS m
-        WHERE m.message_id = d.source_id AND d.source_table IN ('wh_inbox', 'broker')
+        WHERE m.message_id = d.source_id AND is_received(d)
     ) IS NOT NULL AS deduplicated,
     (
         SELECT e.event_id FROM wh_event_store AS e
         WHERE e.event_id = CASE
-            WHEN d.source_table = 'wh_perspective_events' THEN named.event_id ELSE d.source_id
+            WHEN is_projection_item(d) THEN named.event_id ELSE d.source_id
         END
     ) IS NOT NULL AS event_stored,
     named.event_id
 FROM wh_dead_letters AS d
-CROSS JOIN LATERAL (
-    SELECT CASE WHEN text.id ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN text.id::uuid END AS event_id
-    FROM (SELECT CASE WHEN d.source_table = 'wh_perspective_events' THEN d.envelope ->> 'event_id' END) AS text (id)
-) AS named
+CROSS JOIN LATERAL (SELECT projected_event_of(d) AS event_id) AS named
 LEFT JOIN LATERAL (
     SELECT o.service, i.operation_id, i.ordinal
     FROM (

@@ -5,7 +5,7 @@ WITH event_types AS MATERIALIZED (
 ), absent AS MATERIALIZED (
     SELECT d.dead_letter_id
     FROM dead_letters_part AS d
-    WHERE d.recovered_at IS NOT NULL AND d.source_table IN ('wh_inbox', 'broker') AND d.operator_disposition NOT IN (2, 3)
+    WHERE d.recovered_at IS NOT NULL AND is_received(d) AND NOT has_operator_decision(d)
       AND coalesce(d.operator_notes, '') COLLATE "default" NOT LIKE '%auto-discarded%'
       AND (SELECT true FROM event_rows AS e WHERE e.event_id = d.source_id) IS NULL
 ), unstored AS MATERIALIZED (
@@ -16,7 +16,7 @@ WITH event_types AS MATERIALIZED (
       AND (SELECT true FROM inbox_states AS w WHERE w.message_id = d.source_id AND w.processed_at IS NULL) IS NULL
       AND d.source_id NOT IN (
           SELECT other.source_id FROM wh_dead_letters AS other
-          WHERE other.source_table IN ('wh_inbox', 'broker') AND other.recovered_at IS NULL AND NOT is_replaced(other)
+          WHERE is_received(other) AND stands_for_message(other)
       )
       -- These streams have lost events that were stored.
       AND (SELECT true FROM purge_markers AS p WHERE p.stream_id = d.sent_stream_id LIMIT 1) IS NULL

@@ -6,5 +6,5 @@ SELECT w.message_id::text AS key,
 FROM outbox_rows AS w
 WHERE w.processed_at IS NULL AND w.scheduled_for = 'infinity' AND w.stream_id IS NOT NULL
   AND (w.coalesce_group IS NULL OR $grouped_rows_block)
-  AND w.metadata::text ILIKE '%scheduleid%'
+  AND may_be_occurrence(w.metadata)
 LIMIT $limit

@@ -9,11 +9,10 @@ SELECT d.source_id::text AS key,
        ) AS details
 FROM wh_dead_letters AS d
 CROSS JOIN LATERAL (
-    SELECT CASE WHEN d.envelope ->> 'event_id' ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$'
-        THEN (d.envelope ->> 'event_id')::uuid END AS event_id
+    SELECT try_uuid(d.envelope ->> 'event_id') AS event_id
 ) AS named
 LEFT JOIN wh_event_store AS e ON e.event_id = named.event_id
-WHERE d.recovered_at < now() - interval '5 minutes' AND d.source_table = 'wh_perspective_events'
+WHERE d.recovered_at < now() - interval '5 minutes' AND is_projection_item(d)
   AND d.perspective_name <> '__collective__'
   AND NOT EXISTS (SELECT FROM perspective_rows AS w WHERE w.event_work_id = d.source_id)
   AND NOT EXISTS (

@@ -6,7 +6,7 @@ SELECT d.source_id::text AS key,
            'source_table', d.source_table, 'dead_letter_ids', jsonb_agg(d.dead_letter_id ORDER BY d.dead_letter_id)
        ) AS details
 FROM wh_dead_letters AS d
-WHERE d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AND d.operator_disposition NOT IN (2, 3)
+WHERE NOT is_finished(d) AND NOT has_operator_decision(d)
 GROUP BY d.source_table, d.source_id
 HAVING count(*) > 1
 LIMIT $limit

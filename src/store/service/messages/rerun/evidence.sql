@@ -19,15 +19,15 @@ SELECT
             -- The table covers UUIDv7 ids of events from a certain time on. The time is the id's first 48 bits.
             (
                 SELECT false FROM handled_coverage AS c
-                WHERE known.is_event AND substr(m.source_id::text, 15, 1) = '7'
-                  AND to_timestamp(('x' || left(replace(m.source_id::text, '-', ''), 12))::bit(48)::bigint / 1000.0) >= c.covers_from
+                WHERE known.is_event AND is_uuid_v7(m.source_id)
+                  AND time_of_uuid(m.source_id) >= c.covers_from
                 LIMIT 1
             )
         )
         WHEN kind.is_item THEN coalesce(
             (
                 SELECT true FROM applied_events AS a
-                WHERE a.event_id = event.event_id AND a.perspective_name = coalesce(m.perspective_name, m.envelope ->> 'perspective_name')
+                WHERE a.event_id = event.event_id AND a.perspective_name = projection_of(m)
             ),
             -- Rows stay for an hour. An empty table proves nothing, because a service that fills it leaves its last row.
             (SELECT false FROM applied_events AS a WHERE m.last_recovery_at > now() - interval '55 minutes' LIMIT 1)
@@ -43,7 +43,7 @@ SELECT
     coalesce(CASE WHEN known.is_event AND NOT kind.is_item AND NOT EXISTS (SELECT FROM mixed_stream_allowances AS a) THEN (
         SELECT CASE
             WHEN NOT kind.is_received AND known.flags IS NOT NULL THEN known.flags & 16 = 0 AND known.flags & 8 <> newest.flags & 8
-            ELSE m.failure_reason = 22 AND event.event_id IS NULL
+            ELSE has_reason(m, 'mixed-stream-refused') AND event.event_id IS NULL
         END
         FROM event_rows AS newest
         WHERE newest.stream_id = m.stream_id AND newest.flags & 16 = 0
@@ -53,19 +53,17 @@ SELECT
     successor.event_id AS successor, successor.waits AS successor_waits
 FROM message AS m
 CROSS JOIN LATERAL (
-    SELECT m.source_table = 'wh_perspective_events' AS is_item, m.source_table IN ('wh_inbox', 'broker') AS is_received
+    SELECT is_projection_item(m) AS is_item, is_received(m) AS is_received
 ) AS kind
 LEFT JOIN LATERAL (
     SELECT e.event_id, e.version, e.flags, e.supersede_key, e.supersede_group
     FROM event_rows AS e
-    WHERE e.event_id = CASE
-        WHEN NOT kind.is_item THEN m.source_id
-        WHEN m.envelope ->> 'event_id' ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN (m.envelope ->> 'event_id')::uuid
-    END
+    WHERE e.event_id = event_of(m)
     OFFSET 0
 ) AS event ON true
 CROSS JOIN LATERAL (
-    SELECT event.event_id IS NOT NULL OR coalesce(m.failure_reason IN (22, 25, 26, 27) OR m.envelope -> 'is_event' = 'true', false) AS is_event,
+    SELECT event.event_id IS NOT NULL
+        OR coalesce(was_refused_by_stream(m) OR m.envelope -> 'is_event' = 'true', false) AS is_event,
            coalesce(event.supersede_key, m.metadata ->> 'sk', m.envelope #>> '{metadata,sk}') AS key,
            coalesce(substring(m.envelope ->> 'flags' FROM '^\d{1,9}$')::int, event.flags) AS flags
     OFFSET 0

@@ -13,6 +13,6 @@ WITH message AS (
         FROM inbox_rows AS w WHERE asked.source_table = 'wh_inbox' AND w.message_id = asked.id
         UNION ALL
         SELECT w.stream_id, NULL, w.perspective_name, NULL, jsonb_build_object('event_id', w.event_id)
-        FROM perspective_rows AS w WHERE asked.source_table = 'wh_perspective_events' AND w.event_work_id = asked.id
+        FROM perspective_rows AS w WHERE is_projection_item(asked) AND w.event_work_id = asked.id
     ) AS w
 )

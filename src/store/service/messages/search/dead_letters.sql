@@ -12,6 +12,5 @@ WITH place AS NOT MATERIALIZED (
            coalesce(nullif(d.envelope -> 'scope', 'null'), e.scope) AS scope
     FROM dead_letters_as_sent AS d
     LEFT JOIN events AS e
-        ON d.source_table = 'wh_perspective_events'
-        AND e.event_id = substring(d.envelope ->> 'event_id' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid
+        ON e.event_id = projected_event_of(d)
 )

@@ -3,7 +3,7 @@ SELECT owned.stream_id, s.id::text AS saga_id, coalesce(s.name, '') AS name, s.s
 FROM (
     SELECT stream_id, stream_id AS saga_id FROM unnest($streams::uuid[]) AS stream_id
     UNION ALL
-    SELECT i.id, substring(i.saga_id FROM '^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$')::uuid FROM item AS i
+    SELECT i.id, try_uuid(i.saga_id) FROM item AS i
     WHERE i.has_stream AND i.id = ANY ($streams)
 ) AS owned
 JOIN saga AS s ON s.id = owned.saga_id

@@ -2,7 +2,7 @@
 -- come first.
 SELECT w.stream_id AS id
 FROM (
-    SELECT d.stream_id, 0 AS rank FROM any_dead_letters AS d WHERE d.recovered_at IS NULL AND d.recovery_status <> 3 AND NOT is_replaced(d)
+    SELECT d.stream_id, 0 AS rank FROM any_dead_letters AS d WHERE NOT is_recovered(d) AND NOT is_replaced(d)
     UNION ALL
     SELECT w.stream_id, 1
     FROM (SELECT stream_id, status, scheduled_for, processed_at FROM outbox_rows AS t

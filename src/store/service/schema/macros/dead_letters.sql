@@ -25,8 +25,7 @@ dead_letter_scope($letter) :=
     coalesce(
         nullif($letter.envelope -> 'scope', 'null'),
         scope_in_hops($letter.envelope #> '{event_data,h}'),
-        (SELECT e.scope FROM wh_event_store AS e
-         WHERE $letter.source_table = 'wh_perspective_events' AND e.event_id = try_uuid($letter.envelope ->> 'event_id'))
+        (SELECT e.scope FROM wh_event_store AS e WHERE e.event_id = projected_event_of($letter))
     );
 
 -- Whether the message was received, so that it returns to the inbox.
@@ -43,3 +42,49 @@ sent_stream_of($letter) :=
                WHERE as_sent.dead_letter_id = $letter.dead_letter_id)
          ELSE $letter.stream_id
     END;
+
+-- Whether the message has a row in the table that it returns to. EXISTS might scan the whole table.
+is_in_work_table($letter) :=
+    CASE
+        WHEN $letter.source_table = 'wh_outbox'
+            THEN (SELECT w.message_id FROM outbox_rows AS w WHERE w.message_id = $letter.source_id)
+        WHEN is_received($letter)
+            THEN (SELECT w.message_id FROM inbox_rows AS w WHERE w.message_id = $letter.source_id)
+        ELSE (SELECT w.event_work_id FROM perspective_rows AS w WHERE w.event_work_id = $letter.source_id)
+    END IS NOT NULL;
+
+-- Whether the inbox still has the row of an event that its stream refused (facts §4).
+has_refused_row($letter) :=
+    is_received($letter) AND (
+        SELECT true FROM inbox_states AS w
+        WHERE w.message_id = $letter.source_id AND w.processed_at IS NOT NULL AND w.is_unstored
+    ) IS NOT NULL;
+
+-- Whether the event store refused the message, which only happens to events (facts §1.17).
+was_refused_by_stream($letter) :=
+    has_reason($letter, 'mixed-stream-refused', 'stream-sealed', 'stream-archived', 'awaiting-restore');
+
+-- Whether its generation names a build. The event store has a fixed one for what it refuses (facts §1.17).
+is_from_build($letter) := $letter.generation <> 'whizbang/event-store-copy';
+
+is_projection_item($letter) := $letter.source_table = 'wh_perspective_events';
+
+-- The event of a projection item, or null.
+projected_event_of($letter) :=
+    CASE WHEN is_projection_item($letter) THEN try_uuid($letter.envelope ->> 'event_id') END;
+
+-- The id under which the event store would have the message.
+event_of($letter) :=
+    CASE WHEN is_projection_item($letter) THEN try_uuid($letter.envelope ->> 'event_id') ELSE $letter.source_id END;
+
+projection_of($letter) := coalesce($letter.perspective_name, $letter.envelope ->> 'perspective_name');
+
+-- Both places for the message's metadata, if Rust has to look in them for a schedule.
+schedule_metadata_of($letter) :=
+    CASE WHEN may_be_occurrence($letter.metadata) OR may_be_occurrence($letter.envelope -> 'metadata')
+         THEN jsonb_build_array($letter.metadata, $letter.envelope -> 'metadata') END;
+
+-- Its notes with one more line. domain/replay/holder.rs reads this format.
+append_note($letter, $actor, $text) :=
+    coalesce($letter.operator_notes || E'\n', '')
+    || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || $actor || ': ' || $text;

@@ -5,6 +5,19 @@
 -- The id in a text, or null if it is not one.
 try_uuid($text) := substring($text FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid;
 
+-- Old producers write this id for "no stream" (facts §6.17).
+nil_uuid() := '00000000-0000-0000-0000-000000000000'::uuid;
+
+-- Whether an id begins with a time. Its version is the 15th character.
+is_uuid_v7($id) := substr($id::text, 15, 1) = '7';
+
+-- The time in the first 48 bits of a UUIDv7.
+time_of_uuid($id) := to_timestamp(('x' || left(replace($id::text, '-', ''), 12))::bit(48)::bigint / 1000.0);
+
+-- An id that sorts after every UUIDv7 so far, and before nearly all random ids.
+first_uuid_of_tomorrow() :=
+    rpad(lpad(to_hex((extract(epoch FROM now() + interval '1 day') * 1000)::bigint), 12, '0'), 32, '0')::uuid;
+
 -- The part of an error that whizbang reads. left() counts characters even in a short text, which is slow.
 error_start($text) :=
     CASE WHEN octet_length($text) > max_error_length() THEN left($text, max_error_length()) ELSE $text END;
@@ -17,8 +30,17 @@ error_stack($text) := replace($text, error_message($text), chr(1));
 
 -- Whether a message's metadata may name a schedule. The hops are most of it, and never do.
 may_be_occurrence($metadata) :=
-    CASE WHEN jsonb_typeof($metadata) = 'object'
+    CASE WHEN jsonb_typeof($metadata) IN ('object', 'array')
          THEN lower((($metadata) - 'Hops')::text COLLATE "C") LIKE '%scheduleid%' END;
+
+-- The metadata, if Rust has to look in it for a schedule.
+schedule_metadata($metadata) := CASE WHEN may_be_occurrence($metadata) THEN $metadata END;
+
+-- The sequence number that the sending service gave to the event in an envelope, or null.
+origin_sequence_of($body) := nullif(substring($body ->> 'sseq' FROM '^\d{1,18}$')::bigint, 0);
+
+-- Whether a handler's name is one that the service's recovery made up (facts §6.1).
+is_made_up_handler($name) := $name IN ('recovered', 'broker-recovered');
 
 -- Like `envelope::payload`, but null without an envelope.
 payload_of($body) := coalesce($body -> 'p', $body -> 'Payload');

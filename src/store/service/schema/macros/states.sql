@@ -53,6 +53,20 @@ is_unsettled($letter) := NOT is_recovered($letter) AND NOT is_given_up($letter);
 -- A newer service keeps a dead letter in the status "recovering" while its message is queued (facts §6.31).
 is_back_in_queue($letter) := recovery_follows_message() AND has_status($letter, 'recovering');
 
+-- Whether a requeued message and its dead letter still refer to each other.
+is_linked($letter) := has_status($letter, 'recovering') AND $letter.recovered_at IS NULL;
+
+-- Whether the service has begun to recover it at some time.
+was_tried($letter) := $letter.last_recovery_at IS NOT NULL OR has_status($letter, 'recovering');
+
+-- Whether it stands for a message that hasn't been recovered, even if it was given up.
+stands_for_message($letter) := $letter.recovered_at IS NULL AND NOT is_replaced($letter);
+
+-- Whether an older service's scan would fetch it at its time (facts §3.1). A newer one skips those that are queued.
+is_fetchable($letter) :=
+    $letter.recovered_at IS NULL AND has_status($letter, 'pending', 'recovering')
+        AND NOT has_operator_decision($letter);
+
 has_retries_left($letter) := $letter.recovery_attempts < max_recoveries($letter.failure_reason);
 
 -- The service's scan and its campaigns skip such a dead letter (facts §2).

@@ -5,7 +5,7 @@
 -- inbox inherits both faults if the service recovers an import and the message fails again. An offloaded message has the
 -- type of its claim, whose payload names the original envelope (facts §15.4).
 SELECT d.*,
-       CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN coalesce(
+       CASE WHEN is_received(d) THEN coalesce(
            substring(
                coalesce(CASE WHEN is_claim_type(d.message_type) THEN d.envelope #>> '{event_data,p,OriginalTypeName}' END, d.message_type)
                    COLLATE "default"
@@ -14,13 +14,13 @@ SELECT d.*,
            d.message_type COLLATE "default"
        ) ELSE d.message_type COLLATE "default" END AS sent_type,
        CASE
-           WHEN d.source_table = 'wh_perspective_events' THEN d.stream_id
+           WHEN is_projection_item(d) THEN d.stream_id
            -- Old producers write the all-zero id for "no stream".
-           WHEN d.stream_id <> '00000000-0000-0000-0000-000000000000' THEN d.stream_id
-           WHEN d.source_table IN ('wh_inbox', 'broker') THEN coalesce(
+           WHEN d.stream_id <> nil_uuid() THEN d.stream_id
+           WHEN is_received(d) THEN coalesce(
                nullif(
-                   substring(d.envelope #>> '{event_data,h,0,md,AggregateId}' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid,
-                   '00000000-0000-0000-0000-000000000000'
+                   try_uuid(d.envelope #>> '{event_data,h,0,md,AggregateId}'),
+                   nil_uuid()
                ),
                -- Era B has neither imports nor an index for this lookup.
                CASE WHEN (SELECT true FROM wh_dead_letters AS import WHERE import.source_table = 'broker' LIMIT 1) THEN (

@@ -35,10 +35,10 @@ WITH stuck AS (
     FROM found
     WHERE (found.stalled OR NOT $stalled_only)
       AND ($after_since::timestamptz IS NULL
-           OR (since, 'wh_inbox' COLLATE "C", coalesce(stream_id, '00000000-0000-0000-0000-000000000000'),
+           OR (since, 'wh_inbox' COLLATE "C", coalesce(stream_id, nil_uuid()),
                perspective_name, message_id)
                    > ($after_since, $after_table, $after_stream, $after_projection, $after_head)
-           OR ($inclusive AND (since, 'wh_inbox', coalesce(stream_id, '00000000-0000-0000-0000-000000000000'),
+           OR ($inclusive AND (since, 'wh_inbox', coalesce(stream_id, nil_uuid()),
                perspective_name, message_id)
                    = ($after_since, $after_table, $after_stream, $after_projection, $after_head)))
     ORDER BY since, stream_id NULLS FIRST, message_id

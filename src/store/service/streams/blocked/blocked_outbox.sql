@@ -34,9 +34,9 @@ WITH waiting AS MATERIALIZED (
     FROM found
     WHERE (found.stalled OR NOT $stalled_only)
       AND ($after_since::timestamptz IS NULL
-           OR (since, 'wh_outbox' COLLATE "C", coalesce(stream_id, '00000000-0000-0000-0000-000000000000'),
+           OR (since, 'wh_outbox' COLLATE "C", coalesce(stream_id, nil_uuid()),
                '' COLLATE "C", message_id) > ($after_since, $after_table, $after_stream, $after_projection, $after_head)
-           OR ($inclusive AND (since, 'wh_outbox', coalesce(stream_id, '00000000-0000-0000-0000-000000000000'),
+           OR ($inclusive AND (since, 'wh_outbox', coalesce(stream_id, nil_uuid()),
                '' COLLATE "C", message_id)
                    = ($after_since, $after_table, $after_stream, $after_projection, $after_head)))
     ORDER BY since, stream_id NULLS FIRST, message_id

@@ -7,7 +7,7 @@ SELECT
         OR EXISTS (SELECT FROM outbox_rows AS o WHERE o.stream_id = $id AND o.scheduled_for IS NOT NULL) AS is_stream,
     found.source_table, found.stream_id, found.message_id, found.dead_letter_id,
     (SELECT count(*) FROM any_dead_letters AS d WHERE d.stream_id = coalesce(found.stream_id, $id)
-     AND d.recovered_at IS NULL AND NOT is_replaced(d)) AS dead_letters
+     AND stands_for_message(d)) AS dead_letters
 FROM (SELECT) AS one
 LEFT JOIN LATERAL (
     SELECT 'wh_outbox' AS source_table, o.stream_id, o.message_id, NULL::uuid AS dead_letter_id

@@ -16,7 +16,8 @@ FROM (
         w.status, w.attempts, NULL::int AS failures,
         error_start(w.error) AS error, w.failure_reason,
         w.instance_id, w.lease_expiry, w.scheduled_for, w.received_at AS created_at, w.processed_at,
-        w.partition_number, NULL::text AS coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, w.state_missing, w.is_unstored, NULL::timestamptz AS claimed_at,
+        w.partition_number, NULL::text AS coalesce_group, schedule_metadata(w.metadata) AS schedule, w.state_missing,
+        w.is_unstored, NULL::timestamptz AS claimed_at,
         w.is_event AND w.instance_id IS NULL AND is_idle_work(w.priority, w.received_at) AS is_idle
     FROM inbox_rows AS w
     WHERE w.message_id = ANY ($ids)

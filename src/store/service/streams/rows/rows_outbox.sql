@@ -15,7 +15,8 @@ FROM (
         NULL::text AS handler_name, NULL::text AS perspective_name, NULL::uuid AS event_id,
         w.status, w.attempts, NULL::int AS failures, error_start(w.error) AS error, w.failure_reason,
         w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, w.partition_number,
-        w.coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, false AS state_missing, false AS is_unstored, NULL::timestamptz AS claimed_at,
+        w.coalesce_group, schedule_metadata(w.metadata) AS schedule, false AS state_missing, false AS is_unstored,
+        NULL::timestamptz AS claimed_at,
         false AS is_idle
     FROM outbox_rows AS w
     WHERE w.message_id = ANY ($ids)

@@ -6,16 +6,11 @@ FROM (
            CASE d.source_table WHEN 'wh_outbox' THEN 1 WHEN 'wh_perspective_events' THEN 3 ELSE 2 END AS place,
            coalesce(CASE d.source_table WHEN 'wh_perspective_events' THEN d.perspective_name END, '') COLLATE "C" AS perspective,
            CASE
-               WHEN d.source_table = 'wh_perspective_events' THEN '-infinity'::timestamptz
-               WHEN substr(d.source_id::text, 15, 1) = '7' THEN to_timestamp(
-                   ('x' || left(replace(d.source_id::text, '-', ''), 12))::bit(48)::bigint / 1000.0)
+               WHEN is_projection_item(d) THEN '-infinity'::timestamptz
+               WHEN is_uuid_v7(d.source_id) THEN time_of_uuid(d.source_id)
                ELSE d.dead_lettered_at
            END AS at,
-           CASE
-               WHEN d.source_table = 'wh_perspective_events' AND d.envelope ->> 'event_id' ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$'
-               THEN (d.envelope ->> 'event_id')::uuid
-               ELSE d.source_id
-           END AS tie,
+           coalesce(projected_event_of(d), d.source_id) AS tie,
            d.source_id AS message_id, d.dead_letter_id
     FROM (
         SELECT * FROM dead_letters_as_sent AS d WHERE d.stream_id = ANY ($streams)

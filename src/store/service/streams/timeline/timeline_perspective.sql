@@ -1,6 +1,6 @@
 -- The projection items of streams in the order of their events; "before" as in perspective_lanes.sql.
 SELECT placed.stream_id, 3 AS place, placed.perspective, placed.at, placed.tie, placed.message_id,
-       '00000000-0000-0000-0000-000000000000'::uuid AS dead_letter_id, placed.position, placed.before
+       nil_uuid() AS dead_letter_id, placed.position, placed.before
 FROM (
     SELECT item.*,
            CASE WHEN open THEN count(*) FILTER (WHERE open) OVER in_order END AS position,
@@ -17,9 +17,9 @@ FROM (
 ) AS placed
 WHERE ($only_messages::uuid[] IS NULL OR message_id = ANY ($only_messages))
   AND ($after_stream::uuid IS NULL
-       OR (stream_id, 3, perspective, at, tie, '00000000-0000-0000-0000-000000000000'::uuid)
+       OR (stream_id, 3, perspective, at, tie, nil_uuid())
            > ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)
-       OR ($inclusive AND (stream_id, 3, perspective, at, tie, '00000000-0000-0000-0000-000000000000'::uuid)
+       OR ($inclusive AND (stream_id, 3, perspective, at, tie, nil_uuid())
            = ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)))
 ORDER BY stream_id, perspective, tie
 LIMIT $limit

@@ -1,12 +1,13 @@
 -- Like outbox.sql, for the events of these streams that are not stored yet (facts §4). One that an instance holds while
--- it waits for an earlier event (reason 30) runs as soon as that one is out of the way.
+-- it waits for an earlier event runs as soon as that one is out of the way.
 SELECT line.message_id, line.stream_id, NULL::text AS perspective_name,
        rank() OVER (PARTITION BY line.stream_id ORDER BY line.received_at, line.message_id) AS place,
        true AS waiting, line.blocks, line.scheduled_for AS until, NOT line.blocks AND NOT line.runs AS due
 FROM (
     SELECT w.message_id, w.stream_id, w.received_at, w.scheduled_for,
            coalesce(w.scheduled_for > now(), false) OR w.instance_id IS NOT NULL AND w.lease_expiry IS NULL AS blocks,
-           w.instance_id IS NOT NULL AND coalesce(w.lease_expiry >= now(), true) AND w.failure_reason <> 30 AS runs
+           w.instance_id IS NOT NULL AND coalesce(w.lease_expiry >= now(), true)
+               AND NOT has_reason(w, 'awaiting-stream-head') AS runs
     FROM inbox_states AS w
     WHERE w.stream_id = ANY ($streams) AND w.processed_at IS NULL AND w.is_unstored
     LIMIT $limit

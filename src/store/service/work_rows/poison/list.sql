@@ -4,7 +4,7 @@ SELECT row.source_table, row.tries, row.message_id, row.stream_id, row.message_t
        row.handler_name, row.perspective_name, row.event_id, row.status, row.attempts, row.failures,
        error_start(row.error) AS error, row.failure_reason, row.instance_id, row.lease_expiry, row.scheduled_for,
        row.created_at, row.processed_at, row.partition_number, row.coalesce_group,
-       CASE WHEN row.metadata::text ILIKE '%scheduleid%' THEN row.metadata END AS schedule, row.state_missing
+       schedule_metadata(row.metadata) AS schedule, row.state_missing
 FROM (
     SELECT p.*
     FROM passing AS p

@@ -21,7 +21,7 @@ SELECT DISTINCT ON (i.dead_letter_id)
 FROM decided AS i
 JOIN wh_dead_letters AS d ON d.dead_letter_id = i.dead_letter_id
 WHERE i.action IN ('hold', 'give-up')
-  AND i.before ->> 'recovery_status' IN ('0', '1')
+  AND (i.before ->> 'recovery_status')::int IN (status_code('pending'), status_code('recovering'))
   AND (i.before ->> 'recovery_attempts')::int = d.recovery_attempts
   AND i.before -> 'retried_on_generations' = to_jsonb(d.retried_on_generations)
   AND NOT EXISTS (

@@ -2,8 +2,7 @@
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(
         'operator_actor', $actor::text,
-        'operator_notes', coalesce(d.operator_notes || E'\n', '')
-            || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || $actor || ': ' || $note::text
+        'operator_notes', append_note(d, $actor, $note::text)
     ) AS image
     FROM wh_dead_letters AS d
     WHERE d.dead_letter_id = ANY ($ids)

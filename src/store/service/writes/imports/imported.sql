@@ -2,12 +2,11 @@
 -- instance of the service, which would then recover them.
 WITH given AS (
     SELECT r.dead_letter_id AS id, to_jsonb(r) || CASE
-        WHEN $hold AND r.recovered_at IS NULL AND r.recovery_status NOT IN (3, 4) AND r.operator_disposition <> 3
+        WHEN $hold AND is_unsettled(r)
         THEN jsonb_build_object(
-            'recovery_status', 2, 'operator_disposition', 2, 'next_recovery_at', NULL, 'operator_actor', $actor::text,
-            'operator_notes', coalesce(r.operator_notes || E'\n', '')
-                || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || $actor || ': '
-                    || $note::text)
+            'recovery_status', status_code('held'), 'operator_disposition', disposition_code('hold-indefinitely'),
+            'next_recovery_at', NULL, 'operator_actor', $actor::text,
+            'operator_notes', append_note(r, $actor, $note::text))
         ELSE '{}'
     END AS image
     FROM unnest($lines::text[]) AS l (line)

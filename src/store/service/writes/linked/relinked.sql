@@ -3,5 +3,5 @@ WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, image.was AS image
     FROM unnest($images::jsonb[]) AS image (was)
     JOIN wh_dead_letters AS d ON d.dead_letter_id = (image.was ->> 'dead_letter_id')::uuid
-    WHERE d.recovery_status = 2 AND d.operator_disposition = 2 AND d.recovered_at IS NULL
+    WHERE is_held_indefinitely(d) AND d.recovered_at IS NULL
 )

@@ -2,26 +2,19 @@
 SELECT found.id, found.wrong
 FROM (
     SELECT d.dead_letter_id AS id, CASE
-        WHEN w.left_behind IS NOT NULL THEN 'the message is still in its table'
+        WHEN is_in_work_table(d) THEN 'the message is still in its table'
         WHEN d.stream_id IS DISTINCT FROM (d.before ->> 'stream_id')::uuid THEN 'stream_id'
         WHEN d.before ->> 'event_id' IS DISTINCT FROM d.envelope ->> 'event_id' THEN 'event_id'
         WHEN NOT is_same_json(d.before -> 'event_data', d.envelope -> 'event_data') THEN 'event_data'
         WHEN NOT is_same_json(d.before -> 'metadata', d.envelope -> 'metadata') THEN 'metadata'
         WHEN d.before ->> 'message_type' <> d.message_type THEN 'message_type'
         WHEN d.before ->> 'destination' IS DISTINCT FROM d.destination THEN 'destination'
-        WHEN $follows_message AND (
+        WHEN recovery_follows_message() AND (
             SELECT count(*) FROM wh_dead_letters AS o
             WHERE o.source_table = d.source_table AND o.source_id = d.source_id AND o.dead_letter_id <> d.dead_letter_id
-              AND o.recovery_status = 1
+              AND has_status(o, 'recovering')
         ) > 0 THEN 'an older dead letter of it is still linked to the message'
     END AS wrong
     FROM promoted AS d
-    CROSS JOIN LATERAL (
-        SELECT CASE d.source_table
-            WHEN 'wh_outbox' THEN (SELECT w.message_id FROM outbox_rows AS w WHERE w.message_id = d.source_id)
-            WHEN 'wh_inbox' THEN (SELECT w.message_id FROM inbox_rows AS w WHERE w.message_id = d.source_id)
-            ELSE (SELECT w.event_work_id FROM perspective_rows AS w WHERE w.event_work_id = d.source_id)
-        END AS left_behind
-    ) AS w
 ) AS found
 WHERE found.wrong IS NOT NULL

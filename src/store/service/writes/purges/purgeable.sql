@@ -3,6 +3,6 @@
 SELECT d.dead_letter_id AS id
 FROM wh_dead_letters AS d
 WHERE d.dead_letter_id = ANY ($ids)
-  AND (d.recovered_at IS NOT NULL OR d.recovery_status IN (3, 4))
+  AND is_finished(d)
   AND jsonb_typeof(d.envelope) <> 'null'
   AND jsonb_typeof(d.metadata) <> 'null'

@@ -3,7 +3,7 @@ SELECT found.id, found.wrong
 FROM (
     SELECT r.dead_letter_id AS id, CASE
         WHEN s.recovered_from_dead_letter_id IS DISTINCT FROM r.dead_letter_id THEN 'its message names another dead letter'
-        WHEN d.recovery_status <> 1 OR d.recovered_at IS NOT NULL THEN 'the dead letter is not linked to its message'
+        WHEN NOT is_linked(d) THEN 'the dead letter is not linked to its message'
         WHEN w.handler_name IS DISTINCT FROM r.known ->> 'handler_name' THEN 'handler_name'
         WHEN w.is_event <> (r.known ->> 'is_event')::boolean THEN 'is_event'
         WHEN NOT is_same_json(w.scope, r.known -> 'scope') THEN 'scope'

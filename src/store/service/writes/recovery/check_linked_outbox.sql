@@ -3,7 +3,7 @@ SELECT found.id, found.wrong
 FROM (
     SELECT d.dead_letter_id AS id, CASE
         WHEN w.recovered_from_dead_letter_id IS DISTINCT FROM d.dead_letter_id THEN 'its message names another dead letter'
-        WHEN d.recovery_status <> 1 OR d.recovered_at IS NOT NULL THEN 'the dead letter is not linked to its message'
+        WHEN NOT is_linked(d) THEN 'the dead letter is not linked to its message'
         WHEN w.envelope_type IS DISTINCT FROM d.envelope ->> 'envelope_type' THEN 'envelope_type'
         WHEN NOT is_same_json(w.scope, d.envelope -> 'scope') THEN 'scope'
         WHEN w.is_event <> (d.envelope ->> 'is_event')::boolean THEN 'is_event'

@@ -3,7 +3,7 @@ SELECT found.id, found.wrong
 FROM (
     SELECT d.dead_letter_id AS id, CASE
         WHEN w.recovered_from_dead_letter_id IS DISTINCT FROM d.dead_letter_id THEN 'its item names another dead letter'
-        WHEN d.recovery_status <> 1 OR d.recovered_at IS NOT NULL THEN 'the dead letter is not linked to its item'
+        WHEN NOT is_linked(d) THEN 'the dead letter is not linked to its item'
     END AS wrong
     FROM unnest($dead_letters::uuid[]) AS item (dead_letter_id)
     CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d

@@ -11,7 +11,7 @@ WITH newest AS (
                THEN d.retried_on_generations[cardinality(d.retried_on_generations)] END AS last_sweep
     FROM wh_dead_letters AS d
     -- Most ids are UUIDv7s. Random ones would nearly all sort after those.
-    WHERE d.dead_letter_id < rpad(lpad(to_hex((extract(epoch FROM now() + interval '1 day') * 1000)::bigint), 12, '0'), 32, '0')::uuid
+    WHERE d.dead_letter_id < first_uuid_of_tomorrow()
     ORDER BY d.dead_letter_id DESC
     LIMIT 200
 ), recent (generation) AS (

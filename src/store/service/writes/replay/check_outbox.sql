@@ -5,7 +5,7 @@ FROM (
     SELECT d.dead_letter_id AS id, CASE
         WHEN w.message_id IS NULL AND is_replaced(d) THEN 'the service dead-lettered its message again'
         WHEN w.message_id IS NULL THEN 'its message is not in the outbox'
-        WHEN w.stream_id IS DISTINCT FROM nullif(d.stream_id, '00000000-0000-0000-0000-000000000000') THEN 'stream_id'
+        WHEN w.stream_id IS DISTINCT FROM nullif(d.stream_id, nil_uuid()) THEN 'stream_id'
         WHEN w.message_type <> d.message_type THEN 'message_type'
         WHEN w.destination IS DISTINCT FROM d.destination THEN 'destination'
         WHEN w.event_data <> d.envelope -> 'event_data' THEN 'event_data'

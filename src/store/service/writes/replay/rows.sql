@@ -9,10 +9,10 @@
             'event_data', coalesce(r.envelope -> 'event_data', (SELECT e.event_data FROM events AS e WHERE e.event_id = r.source_id)),
             'metadata', coalesce(r.envelope -> 'metadata', '{}'),
             'event_work_id', r.source_id, 'event_id', r.envelope -> 'event_id',
-            'perspective_name', coalesce(r.perspective_name, r.envelope ->> 'perspective_name'),
+            'perspective_name', projection_of(r),
             'stream_id', r.stream_id, 'created_at', r.placed_at, 'received_at', r.placed_at, 'status', r.status,
             'attempts', 0, 'failures', 0, 'priority', r.priority,
-            'failure_reason', CASE WHEN r.source_table <> 'wh_perspective_events' THEN 99 END
+            'failure_reason', CASE WHEN NOT is_projection_item(r) THEN reason_code('unknown') END
         ) AS image
     FROM replayed AS r
     ORDER BY r.stream_id, r.perspective_name, r.envelope ->> 'event_id', r.placed_at, r.source_id

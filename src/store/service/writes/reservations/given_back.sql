@@ -10,7 +10,7 @@ WITH given AS MATERIALIZED (
     END AS image
     FROM unnest($dead_letters::uuid[], $saved_states::jsonb[]) AS was (id, reserved)
     JOIN wh_dead_letters AS d ON d.dead_letter_id = was.id
-    WHERE d.recovered_at IS NULL AND d.recovery_status = 2 AND d.operator_disposition = 2
+    WHERE d.recovered_at IS NULL AND is_held_indefinitely(d)
       AND (d.operator_notes = was.reserved ->> 'notes_since'
           OR starts_with(d.operator_notes COLLATE "default", was.reserved ->> 'notes_since') AND NOT EXISTS (
               SELECT FROM whizbang_operator.items AS i

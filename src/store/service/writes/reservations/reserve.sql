@@ -5,13 +5,12 @@ SET reserved = jsonb_build_object(
     'recovery_status', d.recovery_status, 'operator_disposition', d.operator_disposition, 'next_recovery_at', d.next_recovery_at,
     'operator_actor', d.operator_actor, 'operator_notes', d.operator_notes, 'notes_since', d.notes_since)
 FROM (
-    SELECT d.*, coalesce(d.operator_notes || E'\n', '')
-        || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || $actor || ': '
-            || $note AS notes_since
+    SELECT d.*, append_note(d, $actor, $note) AS notes_since
     FROM wh_dead_letters AS d
     WHERE d.dead_letter_id = ANY ($locked_dead_letters)
-      AND d.recovered_at IS NULL AND d.recovery_status IN (0, 2) AND d.operator_disposition IN (0, 1, 2)
-      AND (d.recovery_status, d.operator_disposition) <> (2, 2)
+      AND d.recovered_at IS NULL AND has_status(d, 'pending', 'held')
+      AND has_disposition(d, 'none', 'retry-now', 'hold-indefinitely')
+      AND NOT is_held_indefinitely(d)
 ) AS d
 WHERE m.operation_id = $operation AND m.ordinal = ANY ($ordinals) AND m.ordinal BETWEEN $first_ordinal AND $last_ordinal
   AND m.id = d.dead_letter_id

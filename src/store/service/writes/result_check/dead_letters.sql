@@ -5,8 +5,9 @@ SELECT i.ordinal, d.dead_letter_id IS NOT NULL AS here,
        coalesce(changed.columns, '{}')
            || CASE WHEN item.given IS NULL AND i.after -> 'left' IS NULL AND d.dead_letter_id IS NOT NULL AND d.recovered_at IS NULL
                    THEN '{recovered_at}'::text[] ELSE '{}' END AS columns,
-       coalesce(i.before ->> 'recovery_status' IN ('0', '1') AND i.before ->> 'operator_disposition' NOT IN ('2', '3')
-                AND i.before ->> 'recovered_at' IS NULL, false) AS due
+       (SELECT is_fetchable(was)
+        FROM jsonb_to_record(i.before) AS was (recovered_at text, recovery_status int, operator_disposition int)
+       ) IS TRUE AS due
 FROM unnest($ordinals::int[], $assigned_values::jsonb[]) AS item (ordinal, given)
 CROSS JOIN LATERAL (
     SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
@@ -14,7 +15,8 @@ CROSS JOIN LATERAL (
 LEFT JOIN wh_dead_letters AS d ON d.dead_letter_id = i.dead_letter_id
 CROSS JOIN LATERAL (
     SELECT coalesce(i.before || item.given, i.after -> 'left', jsonb_build_object(
-        'recovery_status', 3, 'recovery_attempts', (i.before ->> 'recovery_attempts')::int + 1)) AS image
+        'recovery_status', status_code('recovered'), 'recovery_attempts', (i.before ->> 'recovery_attempts')::int + 1))
+            AS image
     OFFSET 0
 ) AS left_as
 CROSS JOIN LATERAL (
