@@ -39,7 +39,7 @@ WITH selected AS NOT MATERIALIZED (
       AND ($parent::uuid IS NULL OR o.parent_id = $parent)
       AND NOT ($hide_finished_steps::boolean AND o.parent_id IS NOT NULL AND o.state = 'settled' AND o.failed = 0
                AND o.glass_broken_at IS NULL AND (
-          SELECT parent.action IN ('runbook', 'compensate', 'complete', 'reconcile')
+          SELECT parent.action = 'runbook' OR is_repair(parent)
           FROM whizbang_operator.operations AS parent WHERE parent.operation_id = o.parent_id
       ) IS TRUE)
       AND ($ticket_pattern::text IS NULL OR o.ticket LIKE $ticket_pattern)
@@ -81,8 +81,8 @@ SELECT o.operation_id, o.action, o.service, o.current_state AS state, o.actor, o
         FROM whizbang_operator.approvals AS a WHERE a.operation_id = o.operation_id AND a.decision = 'approved') AS approver,
        o.glass_broken_at, (SELECT w.wait FROM operation_waits AS w WHERE w.operation_id = o.operation_id) AS wait,
        (SELECT sum(u.done)::bigint FROM whizbang_operator.operations AS u
-        WHERE u.action = 'undo' AND u.parameters ->> 'operation' = o.operation_id::text AND u.done > 0) AS undone,
-       (SELECT parent.action IN ('compensate', 'complete', 'reconcile')
+        WHERE is_undo_of(u, o.operation_id) AND u.done > 0) AS undone,
+       (SELECT is_repair(parent)
         FROM whizbang_operator.operations AS parent WHERE parent.operation_id = o.parent_id) IS TRUE AS is_part_of_repair,
        -- A look has no items.
        coalesce((SELECT i.named FROM whizbang_operator.items AS i WHERE i.operation_id = o.operation_id ORDER BY i.ordinal LIMIT 1),

@@ -53,15 +53,15 @@ queries! {
         SELECT greatest(
             (SELECT count(*) FROM (SELECT FROM outbox_rows AS w
                 WHERE w.processed_at IS NULL
-                  AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
+                  AND is_due(w)
                 LIMIT $limit) AS waiting),
             (SELECT count(*) FROM (SELECT FROM inbox_states AS w
                 WHERE w.processed_at IS NULL
-                  AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
+                  AND is_due(w)
                 LIMIT $limit) AS waiting),
             (SELECT count(*) FROM (SELECT FROM perspective_rows AS w
                 WHERE w.processed_at IS NULL
-                  AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
+                  AND is_due(w)
                 LIMIT $limit) AS waiting)
         ) AS waiting"];
 

@@ -10,7 +10,7 @@ CROSS JOIN LATERAL (
 ) AS last
 WHERE o.service = $service AND o.settled_at IS NULL AND o.state = 'running'
   AND CASE
-      WHEN o.action IN ('compensate', 'complete', 'reconcile') THEN NOT EXISTS (
+      WHEN is_repair(o) THEN NOT EXISTS (
           SELECT FROM whizbang_operator.items AS i WHERE i.operation_id = o.operation_id AND i.code IS NOT NULL)
       ELSE o.chunks > 0 AND o.pending > 0
   END
@@ -21,11 +21,5 @@ WHERE o.service = $service AND o.settled_at IS NULL AND o.state = 'running'
   END
   AND NOT EXISTS (SELECT FROM operation_waits AS w WHERE w.operation_id = o.operation_id)
   AND NOT EXISTS (SELECT FROM busy_operations AS b WHERE b.operation_id = o.operation_id)
-  AND NOT EXISTS (
-      -- The lock that a running chunk holds; see LOCK_SHARED in bulk/mod.rs.
-      SELECT FROM pg_locks AS l
-      WHERE l.locktype = 'advisory' AND l.objsubid = 2
-        AND l.classid::bigint = hashtext('whizbang_operator.operation')::bigint & 4294967295
-        AND l.objid::bigint = hashtext(o.operation_id::text)::bigint & 4294967295
-  )
+  AND NOT has_running_chunk(o)
 ORDER BY last.at DESC, o.operation_id

@@ -1,11 +1,11 @@
 -- The messages that we parked and that are still parked, by the operation that parked them last.
 WITH parked AS (
     SELECT DISTINCT ON (i.source_table, i.message_id)
-           o.operation_id, i.source_table, i.message_id, (i.after ->> 'scheduled_for')::timestamptz AS until
+           o.operation_id, i.source_table, i.message_id, schedule_after(i) AS until
     FROM whizbang_operator.operations AS o
     JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
     WHERE o.service = $service AND o.action = 'park' AND i.result = 'done'
-      AND (i.after ->> 'scheduled_for')::timestamptz > now()
+      AND schedule_after(i) > now()
     ORDER BY i.source_table, i.message_id, o.settled_at DESC NULLS FIRST
 ), still AS (
     SELECT p.operation_id FROM parked AS p JOIN outbox_rows AS w ON w.message_id = p.message_id

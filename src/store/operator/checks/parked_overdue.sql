@@ -1,11 +1,11 @@
 -- Rows that we parked, that have been due for at least a minute, and that nothing has claimed or rescheduled. A claim
 -- may take up to a minute.
 WITH parked AS (
-    SELECT DISTINCT i.source_table, i.message_id, (i.after ->> 'scheduled_for')::timestamptz AS until
+    SELECT DISTINCT i.source_table, i.message_id, schedule_after(i) AS until
     FROM whizbang_operator.operations AS o
     JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
     WHERE o.service = $service AND o.action = 'park' AND o.parameters ->> 'until' <> 'infinity'
-      AND i.result = 'done' AND (i.after ->> 'scheduled_for')::timestamptz < now() - interval '1 minute'
+      AND i.result = 'done' AND schedule_after(i) < now() - interval '1 minute'
 ), overdue AS (
     SELECT p.message_id, p.until
     FROM parked AS p

@@ -9,7 +9,7 @@ CROSS JOIN LATERAL (
            (
                SELECT count(*) FROM recorded_items AS i JOIN recorded_operations AS o ON o.operation_id = i.operation_id
                WHERE i.stream_id = p.stream_id AND o.service = $service AND o.action <> 'erase'
-                 AND (i.before IS NOT NULL OR jsonb_typeof(i.after) <> 'null')
+                 AND has_images(i)
            ) AS saved_rows
     OFFSET 0
 ) AS count

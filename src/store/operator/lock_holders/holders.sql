@@ -12,10 +12,10 @@ WITH held AS MATERIALIZED (
                        WHEN l.classid::bigint << 32 | l.objid::bigint = hashtext('whizbang_operator migrations')
                        THEN 'migrations'
                    END
-                   WHEN l.classid::bigint = hashtext('whizbang-cli findings')::bigint & 4294967295 THEN 'findings'
-                   WHEN l.classid::bigint = hashtext('whizbang_operator.operation')::bigint & 4294967295
+                   WHEN l.classid::bigint = lock_key_of('whizbang-cli findings') THEN 'findings'
+                   WHEN l.classid::bigint = lock_key_of('whizbang_operator.operation')
                        AND ($operation::uuid IS NULL
-                            OR l.objid::bigint = hashtext($operation::uuid::text)::bigint & 4294967295)
+                            OR l.objid::bigint = lock_key_of($operation::uuid::text))
                    THEN 'operation'
                END
                WHEN c.oid IS NULL THEN NULL

@@ -7,4 +7,4 @@ SELECT $operation, item.ordinal, item.named, item.source_table, d.source_id, d.d
 FROM unnest($ordinals::int[], $dead_letters::uuid[], $requested_ids::text[], $source_tables::text[],
             $result_messages::text[], $after_images::jsonb[])
     AS item (ordinal, dead_letter_id, named, source_table, message, after)
-CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
+CROSS JOIN LATERAL dead_letter_by_id(item.dead_letter_id) AS d

@@ -3,7 +3,7 @@
 -- "held_by_repair" is null unless a later operation has put the message on hold.
 SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS message_type, o.action, o.started_at,
        coalesce((i.after ->> 'attempts')::int, (i.before ->> 'attempts')::int, 0) AS attempts,
-       coalesce((i.after ->> 'handed_over')::boolean, false) AS handed_over,
+       was_handed_over(i) AS handed_over,
        -- The service leaves this note if it discards the requeued message (facts §16.2).
        (own.last_recovery_at >= o.started_at AND coalesce(own.operator_notes, '') COLLATE "default" !~ 'recovery did not complete') IS TRUE AS was_requeued,
        CASE WHEN own.last_recovery_at >= o.started_at THEN (SELECT true FROM handled_events AS h WHERE h.event_id = i.message_id) END IS TRUE AS is_handled,
@@ -29,7 +29,7 @@ LEFT JOIN LATERAL (
     FROM wh_dead_letters AS d
     WHERE d.source_id = i.message_id
       AND d.source_table IN (
-          CASE i.source_table WHEN 'perspective' THEN 'wh_perspective_events' WHEN 'broker' THEN 'wh_inbox' ELSE 'wh_' || i.source_table END,
+          CASE i.source_table WHEN 'broker' THEN 'wh_inbox' ELSE wh_table_name(i.source_table) END,
           CASE WHEN i.source_table IN ('inbox', 'broker') THEN 'broker' END
       )
       AND d.dead_lettered_at >= o.started_at AND d.dead_letter_id IS DISTINCT FROM i.dead_letter_id
@@ -39,9 +39,5 @@ LEFT JOIN LATERAL (
 LEFT JOIN wh_dead_letters AS own ON own.dead_letter_id = i.dead_letter_id
 WHERE i.operation_id = $operation AND i.result = 'done' AND i.message_id IS NOT NULL
   AND ($below_ordinal::int IS NULL OR i.ordinal < $below_ordinal)
-  AND NOT EXISTS (
-      SELECT FROM whizbang_operator.operations AS undo
-      JOIN whizbang_operator.items AS undone ON undone.operation_id = undo.operation_id AND undone.ordinal = -1 - i.ordinal
-      WHERE undo.action = 'undo' AND undo.parameters ->> 'operation' = $operation::uuid::text AND undone.result = 'done'
-  )
+  AND NOT EXISTS undos_of($operation::uuid, i)
 ORDER BY i.ordinal

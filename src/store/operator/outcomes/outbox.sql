@@ -1,6 +1,6 @@
 -- The current state of the messages of an operation's outbox items.
 SELECT i.ordinal, w.message_id IS NOT NULL AND w.processed_at IS NULL AS waits, w.message_id IS NOT NULL AS is_there,
-       (w.status & 32768) = 32768 AS failed, w.attempts AS attempts, error_start(w.error) AS error, e.event_id IS NOT NULL AS evident
+       has_failed(w) AS failed, w.attempts AS attempts, error_start(w.error) AS error, e.event_id IS NOT NULL AS evident
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 LEFT JOIN outbox_rows AS w ON w.message_id = i.message_id

@@ -11,8 +11,7 @@ JOIN whizbang_operator.operations AS held ON held.started_at >= try.started_at A
 JOIN whizbang_operator.items AS i ON i.operation_id = held.operation_id AND i.result = 'done'
 WHERE own.operation_id = $operation AND held.action IN ('promote', 'park', 'hold') AND NOT EXISTS (
     SELECT FROM whizbang_operator.operations AS undo
-    WHERE undo.started_at >= try.started_at AND undo.action = 'undo' AND undo.done > 0
-      AND undo.parameters ->> 'operation' = held.operation_id::text
+    WHERE undo.started_at >= try.started_at AND is_undo_of(undo, held.operation_id) AND undo.done > 0
 )
 GROUP BY held.operation_id
 ORDER BY held.started_at DESC

@@ -31,8 +31,7 @@ queries! {
     // `has_repair_in_effect`, which operators have no grant for.
     IN_EFFECT = ["
         SELECT r.repair_key AS id FROM whizbang_operator.repairs AS r
-        WHERE r.operation_id = $operation AND r.state <> 'refused'
-          AND (r.state <> 'started' OR r.outside)"];
+        WHERE r.operation_id = $operation AND may_have_effect(r)"];
 }
 
 struct RepairRow {

@@ -6,6 +6,6 @@ SELECT o.operation_id, o.action, o.started_at, o.parameters,
        whizbang_operator.is_approved(o) IS FALSE AS awaits
 FROM whizbang_operator.operations AS o
 LEFT JOIN whizbang_operator.approvals AS a ON a.operation_id = o.operation_id
-WHERE o.service = $service AND o.settled_at IS NULL AND o.action IN ('compensate', 'complete', 'reconcile')
+WHERE o.service = $service AND o.settled_at IS NULL AND is_repair(o)
   AND o.parameters ->> 'saga' = $saga AND o.parameters ->> 'saga_id' = $saga_id
 ORDER BY o.started_at

@@ -6,7 +6,7 @@ SELECT o.parameters ->> 'saga_id' AS saga_id, o.parameters ->> 'repair' AS repai
        a.decided_at, coalesce(a.actor, a.database_role) AS actor, a.database_role, a.reason
 FROM whizbang_operator.approvals AS a
 JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
-WHERE a.decision = 'rejected' AND o.service = $service AND o.action IN ('compensate', 'complete', 'reconcile')
+WHERE a.decision = 'rejected' AND o.service = $service AND is_repair(o)
   AND o.parameters ->> 'saga' = $saga AND o.parameters ->> 'saga_id' = coalesce($saga_id, o.parameters ->> 'saga_id')
   AND NOT EXISTS (
       SELECT FROM whizbang_operator.repairs AS r
@@ -14,5 +14,5 @@ WHERE a.decision = 'rejected' AND o.service = $service AND o.action IN ('compens
       WHERE r.service = o.service AND r.saga = $saga AND r.saga_id = o.parameters ->> 'saga_id'
         AND r.action = o.parameters ->> 'repair'
         AND r.started_at > a.decided_at AND maker.action <> 'reconcile'
-        AND r.state <> 'refused' AND (r.state <> 'started' OR r.outside))
+        AND may_have_effect(r))
 ORDER BY a.decided_at DESC

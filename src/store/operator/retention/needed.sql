@@ -12,7 +12,7 @@ CROSS JOIN LATERAL (
 CROSS JOIN LATERAL (
     SELECT ARRAY[i.message_id, (i.after ->> 'message_id')::uuid] AS ids
 ) AS message
-WHERE (i.before IS NOT NULL OR jsonb_typeof(i.after) <> 'null')
+WHERE has_images(i)
   AND coalesce(
       (SELECT true FROM outbox_rows AS w WHERE w.message_id = ANY (message.ids) LIMIT 1),
       (SELECT true FROM inbox_rows AS w WHERE w.message_id = ANY (message.ids) LIMIT 1),

@@ -7,7 +7,7 @@ SELECT o.operation_id, o.action, o.settled_at, i.chunk, count(*) AS images,
            WHEN (
                SELECT count(*) FROM whizbang_operator.operations AS other
                WHERE other.settled_at IS NULL AND (
-                   other.action = 'undo' AND other.parameters ->> 'operation' = o.operation_id::text
+                   is_undo_of(other, o.operation_id)
                    OR other.action = 'restore' AND other.parameters ->> 'purge' = o.operation_id::text)
            ) > 0 THEN 'in-use'
        END AS stays
@@ -16,6 +16,6 @@ JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
 WHERE o.service = $service
   AND o.settled_at <= now() - make_interval(secs => $min_age_seconds)
   AND o.action <> 'prune'
-  AND (i.before IS NOT NULL OR jsonb_typeof(i.after) <> 'null')
+  AND has_images(i)
 GROUP BY o.operation_id, i.chunk
 ORDER BY o.settled_at, o.operation_id, i.chunk

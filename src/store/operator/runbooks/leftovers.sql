@@ -4,7 +4,7 @@
 SELECT o.operation_id, o.action
 FROM whizbang_operator.operations AS o
 JOIN whizbang_operator.operations AS run ON run.operation_id = coalesce(o.parent_id, o.operation_id)
-WHERE o.settled_at IS NULL AND o.state = 'running' AND o.action NOT IN ('compensate', 'complete', 'reconcile')
+WHERE o.settled_at IS NULL AND o.state = 'running' AND NOT is_repair(o)
   AND run.action = 'runbook' AND run.service = $service AND run.selection ->> 'runbook' = $runbook
   AND ($run::uuid IS NULL OR run.operation_id = $run)
   AND NOT EXISTS (SELECT FROM whizbang_operator.approvals AS a WHERE a.operation_id = o.operation_id)
@@ -14,9 +14,5 @@ WHERE o.settled_at IS NULL AND o.state = 'running' AND o.action NOT IN ('compens
       AND NOT EXISTS (
           SELECT FROM plan_applications AS a
           WHERE a.operation_id = o.operation_id AND (a.actor, a.database_role) <> (o.actor, o.database_role))
-      AND NOT EXISTS (
-          SELECT FROM pg_locks AS l
-          WHERE l.locktype = 'advisory' AND l.objsubid = 2
-            AND l.classid::bigint = hashtext('whizbang_operator.operation')::bigint & 4294967295
-            AND l.objid::bigint = hashtext(o.operation_id::text)::bigint & 4294967295))
+      AND NOT has_running_chunk(o))
 ORDER BY o.action = 'runbook', o.started_at

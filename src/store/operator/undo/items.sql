@@ -1,19 +1,15 @@
 -- What an operation did to messages, including the before-image if it is a work row.
 SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, i.stream_id,
-       coalesce((i.after ->> 'message_id')::uuid, i.message_id) AS row_id,
+       row_id_of(i) AS row_id,
        coalesce(i.after ->> 'table', i.source_table) AS work_table,
-       EXISTS (
-           SELECT FROM whizbang_operator.operations AS o
-           JOIN whizbang_operator.items AS u ON u.operation_id = o.operation_id AND u.ordinal = -1 - i.ordinal
-           WHERE o.action = 'undo' AND o.parameters ->> 'operation' = $operation::uuid::text AND u.result = 'done'
-       ) AS undone,
-       coalesce((i.after ->> 'handed_over')::boolean, false) AS handed_over,
+       EXISTS undos_of($operation::uuid, i) AS undone,
+       was_handed_over(i) AS handed_over,
        i.before IS NOT NULL OR coalesce(i.after ? 'left', false) AS has_image,
        coalesce(i.after ? 'left', false) AS has_left,
        coalesce(NOT i.before ? 'dead_letter_id', false) AS is_row,
        i.after -> 'side_effects' AS side_effects,
-       (i.after ->> 'scheduled_for')::timestamptz AS scheduled_after,
-       'wh_' || CASE i.source_table WHEN 'perspective' THEN 'perspective_events' ELSE i.source_table END AS source_table,
+       schedule_after(i) AS scheduled_after,
+       wh_table_name(i.source_table) AS source_table,
        i.before ->> 'message_type' AS message_type, i.before ->> 'destination' AS destination,
        i.before ->> 'handler_name' AS handler_name, i.before ->> 'perspective_name' AS perspective_name,
        (i.before ->> 'event_id')::uuid AS event_id, coalesce((i.before ->> 'status')::int, 0) AS status,

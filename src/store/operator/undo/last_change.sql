@@ -2,8 +2,6 @@
 -- applied it, and is dated by its last chunk. Runbook steps count as separate changes, while other child operations
 -- are undone with their parent. "is_older" means that the actor made a later change, for example one that was already
 -- undone, so this may not be the one that the actor has in mind.
---
--- Requesters can claim any name, so their changes count only for their own role.
 WITH change AS MATERIALIZED (
     SELECT o.operation_id, o.parent_id, CASE
         WHEN o.plan_digest IS NULL THEN o.started_at
@@ -12,8 +10,7 @@ WITH change AS MATERIALIZED (
     FROM whizbang_operator.operations AS o
     WHERE o.service = $service AND o.done > 0 AND o.action NOT IN ('undo', 'runbook')
       AND (
-          o.actor = $actor AND (o.database_role = session_user
-                                OR NOT $is_requester AND o.selection ->> 'runner' IS NULL)
+          was_started_by(o, $actor, $is_requester)
           OR o.plan_digest IS NOT NULL AND (
               SELECT true FROM plan_applications AS a
               WHERE a.operation_id = o.operation_id AND a.actor = $actor AND a.database_role = session_user
@@ -27,7 +24,7 @@ WHERE coalesce((SELECT whole.action FROM whizbang_operator.operations AS whole W
       = 'runbook'
   AND NOT EXISTS (
       SELECT FROM whizbang_operator.operations AS u
-      WHERE u.action = 'undo' AND u.parameters ->> 'operation' = c.operation_id::text
+      WHERE is_undo_of(u, c.operation_id)
         AND u.done > 0 AND u.settled_at IS NOT NULL
   )
 ORDER BY c.at DESC, c.operation_id DESC

@@ -11,7 +11,7 @@ CROSS JOIN LATERAL (
     WHERE o.action IN ('replay', 'unhold', 'retry-by-service', 'sweep', 'release-cohort')
       AND NOT EXISTS (
           SELECT FROM whizbang_operator.operations AS u
-          WHERE u.action = 'undo' AND u.parameters ->> 'operation' = o.operation_id::text AND u.done > 0
+          WHERE is_undo_of(u, o.operation_id) AND u.done > 0
       )
     ORDER BY o.operation_id DESC
     LIMIT 1

@@ -15,5 +15,5 @@ FROM (
         WHEN $newest_first THEN place.id END DESC, place.at, place.id
     LIMIT $limit
 ) AS page
-CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = page.id OFFSET 0) AS d
+CROSS JOIN LATERAL sent_letter_by_id(page.id) AS d
 ORDER BY CASE WHEN $newest_first THEN page.at END DESC, CASE WHEN $newest_first THEN page.id END DESC, page.at, page.id

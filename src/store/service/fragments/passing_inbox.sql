@@ -29,7 +29,7 @@
       ))
       AND ($tables::text[] IS NULL OR 'wh_inbox' = ANY ($tables))
       AND ($handler_patterns::text[] IS NULL OR w.handler_name COLLATE "default" LIKE ANY ($handler_patterns))
-      AND (NOT $failed_only OR (w.status & 32768) = 32768 AND w.scheduled_for IS NOT NULL)
+      AND (NOT $failed_only OR has_failed(w) AND w.scheduled_for IS NOT NULL)
       AND ($admitted_keys::text[] IS NULL OR 'wh_inbox ' || w.message_id = ANY ($admitted_keys))
       AND ($excluded_type_patterns::text[] IS NULL OR (type_is_like(w.message_type, $excluded_type_patterns)
           OR $exclude_unknown::boolean AND is_unknown_type(w.message_type)) IS NOT TRUE)

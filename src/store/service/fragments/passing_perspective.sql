@@ -37,7 +37,7 @@ WITH passing AS NOT MATERIALIZED (
       ))
       AND ($tables::text[] IS NULL OR 'wh_perspective_events' = ANY ($tables))
       AND $handler_patterns::text[] IS NULL
-      AND (NOT $failed_only OR (w.status & 32768) = 32768 AND w.scheduled_for IS NOT NULL)
+      AND (NOT $failed_only OR has_failed(w) AND w.scheduled_for IS NOT NULL)
       AND ($admitted_keys::text[] IS NULL OR 'wh_perspective_events ' || w.event_work_id = ANY ($admitted_keys))
       AND ($excluded_type_patterns::text[] IS NULL OR (type_is_like(w.perspective_name, $excluded_type_patterns)
           OR $exclude_unknown::boolean AND is_unknown_type(w.perspective_name)) IS NOT TRUE)

@@ -3,7 +3,7 @@
 WITH promoted AS NOT MATERIALIZED (
     SELECT d.*, i.before
     FROM unnest($dead_letters::uuid[]) AS item (dead_letter_id)
-    CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
+    CROSS JOIN LATERAL dead_letter_by_id(item.dead_letter_id) AS d
     JOIN whizbang_operator.items AS i ON i.operation_id = $operation AND i.message_id = d.source_id
-        AND d.source_table = CASE i.source_table WHEN 'perspective' THEN 'wh_perspective_events' ELSE 'wh_' || i.source_table END
+        AND d.source_table = wh_table_name(i.source_table)
 )

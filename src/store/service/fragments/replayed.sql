@@ -9,7 +9,7 @@ WITH replayed AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_table, d.source_id, d.destination, d.sent_type AS message_type, d.perspective_name, d.envelope,
            item.placed_at, d.sent_stream_id AS stream_id, compute_partition(d.sent_stream_id) AS partition_number,
            stated.columns || coalesce(event.columns, '{}') || saved.columns || item.inferred || known.columns AS known,
-           coalesce((image.before ->> 'status')::int, (item.inferred ->> 'status')::int, 0) & ~32768 AS status,
+           coalesce((image.before ->> 'status')::int, (item.inferred ->> 'status')::int, 0) & ~failed_bit() AS status,
            CASE WHEN $restore_priority THEN coalesce(known.columns ->> 'priority', item.inferred ->> 'priority',
                saved.columns ->> 'priority', stated.columns ->> 'priority')::int
                 ELSE 250 END AS priority

@@ -8,7 +8,7 @@ WITH bodiless AS (
         WHERE $stream::uuid IS NULL OR w.stream_id = $stream
         LIMIT $max_rows::int
     ) AS w
-    WHERE w.attempts > 1 AND w.processed_at IS NULL AND w.perspective_name <> '__collective__'
+    WHERE w.attempts > 1 AND w.processed_at IS NULL AND NOT is_collective(w)
       AND (SELECT e.event_data IS NULL FROM events AS e WHERE e.event_id = w.event_id)
 )
 SELECT total.count, $max_rows IS NOT NULL AND EXISTS (SELECT FROM perspective_rows AS w OFFSET $max_rows) AS partial,

@@ -30,7 +30,7 @@ queries! {
         SELECT DISTINCT r.event_id AS id
         FROM wh_receptor_processing AS r
         WHERE r.event_id = ANY ($messages) AND r.completed_at >= $since
-          AND pg_relation_size('wh_receptor_processing') <= 64 * 1024 * 1024"],
+          AND is_searchable_log('wh_receptor_processing')"],
         needs: ["wh_receptor_processing.event_id"];
 
     // Finds inbox rows that are never claimed because their state row is missing (facts §1.3).
@@ -59,7 +59,7 @@ queries! {
                jsonb_build_object('table', w.name, 'stream_id', w.stream_id,
                                   'attempts', w.attempts) AS details
         FROM work AS w
-        WHERE w.processed_at IS NULL AND w.attempts > $max_attempts AND (w.status & 32768) = 0
+        WHERE w.processed_at IS NULL AND w.attempts > $max_attempts AND NOT has_failed(w)
           AND w.error IS NULL
         LIMIT $limit"];
 

@@ -1,13 +1,13 @@
 -- Counts the rewinds that have been pending for an hour (facts §1.5), and returns the oldest. No index finds them.
 WITH overdue AS (
-    SELECT c.stream_id, c.perspective_name, least(c.rewind_first_flagged_at, c.rewind_flagged_at) AS since
+    SELECT c.stream_id, c.perspective_name, rewind_requested_at(c) AS since
     FROM (
         SELECT c.stream_id, c.perspective_name, c.status, c.rewind_first_flagged_at, c.rewind_flagged_at
         FROM wh_perspective_cursors AS c
         WHERE $stream::uuid IS NULL OR c.stream_id = $stream
         LIMIT $max_rows::int
     ) AS c
-    WHERE c.status & 32 = 32 AND least(c.rewind_first_flagged_at, c.rewind_flagged_at) < now() - interval '1 hour'
+    WHERE must_rewind(c) AND is_rewind_overdue(c)
 )
 SELECT total.count, $max_rows IS NOT NULL
     AND EXISTS (SELECT FROM wh_perspective_cursors AS c OFFSET $max_rows) AS partial,

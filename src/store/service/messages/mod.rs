@@ -45,11 +45,10 @@ queries! {
           AND d.envelope ->> 'event_id' = $event::uuid::text"],
         needs: ["wh_dead_letters"];
 
-    // Reads the progress of a stream's projections. Status bit 32 means flagged to rewind
-    // (facts §1.5).
+    // Reads the progress of a stream's projections.
     CURSORS = ["
         SELECT c.perspective_name::text, c.last_event_id, c.processed_at, c.error,
-               (c.status & 32) <> 0 AS rewinding
+               must_rewind(c) AS rewinding
         FROM wh_perspective_cursors AS c
         WHERE c.stream_id = $stream
           AND ($projections::text[] IS NULL OR c.perspective_name = ANY ($projections))

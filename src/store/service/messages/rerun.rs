@@ -24,8 +24,7 @@ queries! {
                    d.sent_type AS message_type, d.perspective_name, d.metadata, d.envelope,
                    d.failure_reason, d.attempts_when_dlq, d.last_recovery_at
             FROM unnest($ids::uuid[]) AS asked (id)
-            CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d
-                                WHERE d.dead_letter_id = asked.id OFFSET 0) AS d
+            CROSS JOIN LATERAL sent_letter_by_id(asked.id) AS d
         )", EVIDENCE],
         needs: ["wh_dead_letters"];
 

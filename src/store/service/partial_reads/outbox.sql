@@ -9,6 +9,6 @@ FROM (
 ) AS edge
 WHERE $only_if_failed_over::int IS NULL OR (
     -- The order makes the planner use idx_outbox_failure_reason.
-    SELECT true FROM outbox_rows AS f WHERE (f.status & 32768) = 32768
+    SELECT true FROM outbox_rows AS f WHERE has_failed(f)
     ORDER BY f.failure_reason OFFSET $only_if_failed_over::int LIMIT 1
 )

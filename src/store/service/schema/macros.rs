@@ -23,7 +23,8 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::work_row::{MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 use crate::store::postgres::sql_text::{replace_parameters, strip_comments};
 
-const FILES: [&str; 4] = [
+const FILES: [&str; 5] = [
+    include_str!("macros/audit.sql"),
     include_str!("macros/dead_letters.sql"),
     include_str!("macros/messages.sql"),
     include_str!("macros/states.sql"),

@@ -29,8 +29,8 @@ queries! {
     // Checks which tables are too large to scan cheaply.
     LARGE_TABLES = ["
         SELECT
-            pg_relation_size('wh_outbox') > 2000 * current_setting('block_size')::bigint AS outbox,
-            pg_relation_size('wh_inbox') > 2000 * current_setting('block_size')::bigint AS inbox"];
+            is_large_work_table('wh_outbox') AS outbox,
+            is_large_work_table('wh_inbox') AS inbox"];
 
     BLOCKED_OUTBOX = [include_str!("blocked/blocked_outbox.sql")];
     BLOCKED_INBOX = [include_str!("blocked/blocked_inbox.sql")];

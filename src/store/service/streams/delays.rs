@@ -43,10 +43,8 @@ queries! {
 
     // Whether the partition map allows claims. It only matters in map mode (facts §1.19).
     STREAMS_MAP_IS_VALID = ["
-        SELECT CASE WHEN EXISTS (
-                   SELECT FROM wh_settings AS s
-                   WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'
-               ) THEN wh_partition_map_is_valid() ELSE true END AS valid"],
+        SELECT CASE WHEN uses_partition_map() THEN wh_partition_map_is_valid()
+            ELSE true END AS valid"],
         needs: ["wh_settings", "function wh_partition_map_is_valid"];
 
     // Reads the hold deadline of outbox messages whose events have no commit sequence yet

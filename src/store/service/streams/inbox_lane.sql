@@ -2,14 +2,14 @@
 -- the unstored events behind it (facts §4). Rows without state are not indexed, so they are found by a scan if the table
 -- is small.
 WITH waiting AS (
-    SELECT s.message_id, s.received_at, coalesce(s.scheduled_for > now(), false) AS troubled, s.is_unstored,
-           s.is_unstored AND (coalesce(s.scheduled_for > now(), false) OR s.instance_id IS NOT NULL AND s.lease_expiry IS NULL) AS blocks
+    SELECT s.message_id, s.received_at, is_postponed(s) AS troubled, s.is_unstored,
+           s.is_unstored AND event_blocks(s) AS blocks
     FROM inbox_states AS s
     WHERE s.stream_id = $stream AND s.processed_at IS NULL
     UNION ALL
     SELECT w.message_id, w.received_at, true, false, false
     FROM inbox_rows AS w
-    WHERE ($full_scan OR pg_relation_size('wh_inbox') <= 2000 * current_setting('block_size')::bigint)
+    WHERE ($full_scan OR NOT is_large_work_table('wh_inbox'))
       AND w.stream_id = $stream
       AND w.state_missing
 ), placed AS (

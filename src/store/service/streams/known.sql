@@ -4,7 +4,7 @@ SELECT
         OR dead.count > 0 AS is_stream,
     dead.unrecovered AS dead_letters,
     EXISTS (SELECT FROM any_dead_letters AS d WHERE is_from_build(d)) AS any_dead_letter,
-    pg_relation_size('wh_inbox') > 2000 * current_setting('block_size')::bigint AS large_inbox
+    is_large_work_table('wh_inbox') AS large_inbox
 FROM (
     SELECT count(*) AS count, count(*) FILTER (WHERE stands_for_message(d)) AS unrecovered
     FROM any_dead_letters AS d

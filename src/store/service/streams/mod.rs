@@ -58,8 +58,8 @@ queries! {
         SELECT s.message_id AS id
         FROM inbox_states AS s
         WHERE s.stream_id IS NULL AND s.priority <= 99 AND s.processed_at IS NULL
-          AND (s.instance_id IS NULL OR s.lease_expiry < now())
-          AND (s.scheduled_for IS NULL OR s.scheduled_for <= now())
+          AND is_unleased(s)
+          AND is_due(s)
         ORDER BY s.received_at, s.message_id
         LIMIT 3"],
         needs: ["wh_inbox_state"];

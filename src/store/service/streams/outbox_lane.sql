@@ -28,13 +28,13 @@ CROSS JOIN LATERAL (
         SELECT o.message_id, o.created_at,
                coalesce(o.created_at > b.times[1], false) AS behind,
                coalesce(o.created_at > b.times[2], false) AS behind_second,
-               coalesce(o.scheduled_for > now(), false) AS blocks,
-               coalesce(o.scheduled_for <= now(), true) AND (o.instance_id IS NULL OR o.lease_expiry < now()) AS free
+               is_postponed(o) AS blocks,
+               is_due(o) AND is_unleased(o) AS free
         FROM outbox_rows AS o
         WHERE o.stream_id = $stream
           -- The first form matches the index. In a scan it would unpack every row up to its last columns, so the second
           -- form makes the planner test the stream first.
-          AND ($full_scan OR (o.processed_at IS NULL AND o.published_at IS NULL AND o.coalesce_group IS NULL))
+          AND ($full_scan OR is_in_line(o))
           AND (NOT $full_scan OR num_nonnulls(o.processed_at, o.published_at, o.coalesce_group) = 0)
     ) AS row
 ) AS w

@@ -2,8 +2,7 @@
 -- An item with a valid lease or a future schedule blocks, even if it is finished.
 WITH item AS (
     SELECT w.perspective_name::text, w.event_work_id, w.event_id, w.created_at, w.processed_at IS NULL AS open,
-           coalesce(w.scheduled_for > now(), false)
-               OR (w.instance_id IS NOT NULL AND coalesce(w.lease_expiry > now(), false)) AS blocks
+           item_blocks(w) AS blocks
     FROM perspective_rows AS w
     WHERE w.stream_id = $stream
 ), placed AS (

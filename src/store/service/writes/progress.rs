@@ -23,7 +23,7 @@ queries! {
         SELECT d.dead_letter_id, (d.envelope ->> 'event_id')::uuid
         FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = ANY ($dead_letters) AND is_projection_item(d)
-          AND d.perspective_name = '__collective__' AND d.envelope ? 'event_id'"],
+          AND is_collective(d) AND d.envelope ? 'event_id'"],
         needs: ["wh_dead_letters"];
 
     // The progress rows of each event.

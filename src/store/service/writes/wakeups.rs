@@ -24,8 +24,7 @@ queries! {
 
     // Returns a row if the service assigns work by its partition map.
     BY_MAP = ["
-        SELECT true FROM wh_settings AS s
-        WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'"],
+        SELECT true WHERE uses_partition_map()"],
         needs: ["wh_settings"];
 
     // Sends all queued notifications, whoever queued them. One call is enough, because others send

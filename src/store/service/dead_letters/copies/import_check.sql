@@ -4,7 +4,7 @@ SELECT r.dead_letter_id, r.source_table, r.source_id, r.stream_id,
        is_unsettled(r) AS open,
        is_fetchable(r) AS due,
        r.recovered_at IS NOT NULL AS recovered,
-       CASE WHEN r.perspective_name = '__collective__' THEN (r.envelope ->> 'event_id')::uuid END AS collective_event,
+       CASE WHEN is_collective(r) THEN (r.envelope ->> 'event_id')::uuid END AS collective_event,
        d.dead_letter_id IS NOT NULL AS there,
        coalesce(to_jsonb(d) - k.changing = to_jsonb(r) - k.changing, false) AS same
 FROM unnest($lines::text[]) WITH ORDINALITY AS l (line, ordinal)

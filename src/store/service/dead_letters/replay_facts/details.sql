@@ -93,7 +93,7 @@ SELECT
     ) IS NOT NULL AS follower_ran
 FROM unnest($dead_letters::uuid[], $image_operations::uuid[], $image_ordinals::int[], $item_events::uuid[])
     AS asked (dead_letter_id, operation_id, ordinal, event_id)
-CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = asked.dead_letter_id OFFSET 0) AS d
+CROSS JOIN LATERAL sent_letter_by_id(asked.dead_letter_id) AS d
 CROSS JOIN LATERAL (
     SELECT coalesce(jsonb_typeof(d.envelope) = 'object' AND d.envelope ? 'event_data', false) AS there,
            jsonb_typeof(d.envelope -> 'event_data') AS kind

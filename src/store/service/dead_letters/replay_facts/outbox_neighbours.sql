@@ -15,7 +15,7 @@ WITH dead AS MATERIALIZED (
         FROM unnest($streams::uuid[]) AS stream (id)
         CROSS JOIN LATERAL (
             SELECT * FROM outbox_rows AS w
-            WHERE w.stream_id = stream.id AND w.processed_at IS NULL AND w.published_at IS NULL AND w.coalesce_group IS NULL
+            WHERE w.stream_id = stream.id AND is_in_line(w)
             OFFSET 0
         ) AS w
         WHERE NOT $full_scan
@@ -91,6 +91,6 @@ FROM dead AS d
 LEFT JOIN dead_between AS between_them ON between_them.id = d.source_id
 LEFT JOIN waiting AS w ON w.stream_id = d.stream_id AND w.message_id <> d.source_id
 CROSS JOIN LATERAL (
-    SELECT w.message_id > d.source_id AND w.instance_id IS NOT NULL AND coalesce(w.lease_expiry, 'infinity') >= now() AS leased
+    SELECT w.message_id > d.source_id AND is_leased(w) AS leased
 ) AS later
 GROUP BY d.dead_letter_id, d.source_id

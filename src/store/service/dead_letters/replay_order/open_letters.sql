@@ -70,7 +70,7 @@ SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream
        (has_status(d, 'pending') AND has_disposition(d, 'none', 'retry-now')
         AND coalesce(d.next_recovery_at <= now(), true)) IS TRUE AS is_due
 FROM chosen
-CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = chosen.dead_letter_id OFFSET 0) AS d
+CROSS JOIN LATERAL sent_letter_by_id(chosen.dead_letter_id) AS d
 CROSS JOIN LATERAL (
     SELECT is_projection_item(d) AS is_item, is_received(d) AS is_received
 ) AS kind

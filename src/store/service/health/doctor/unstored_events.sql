@@ -11,7 +11,7 @@ WITH event_types AS MATERIALIZED (
 ), unstored AS MATERIALIZED (
     SELECT DISTINCT ON (d.source_id) d.dead_letter_id, d.recovered_at
     FROM absent
-    CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = absent.dead_letter_id OFFSET 0) AS d
+    CROSS JOIN LATERAL sent_letter_by_id(absent.dead_letter_id) AS d
     WHERE unversioned_type(d.sent_type) IN (SELECT t.name FROM event_types AS t)
       AND (SELECT true FROM inbox_states AS w WHERE w.message_id = d.source_id AND w.processed_at IS NULL) IS NULL
       AND d.source_id NOT IN (

@@ -6,13 +6,13 @@ SELECT i.instance_id, i.host_name, i.started_at, i.last_heartbeat_at, i.liveness
        i.last_heartbeat_at > now() - make_interval(secs => i.liveness_window_seconds)
        OR EXISTS (
            SELECT FROM pg_stat_get_activity(NULL) AS a
-           WHERE a.application_name = left('whizbang-' || i.instance_id, 63)
+           WHERE a.application_name = session_name_of(i.instance_id)
              AND a.datid = (SELECT own.datid FROM pg_stat_get_activity(pg_backend_pid()) AS own)
        )
        OR EXISTS (
            SELECT FROM pg_lock_status() AS l
            WHERE l.locktype = 'advisory' AND l.objsubid = 1 AND l.granted
-             AND l.objid::bigint = hashtext('wh_instance_alive:' || i.instance_id)::bigint & 4294967295
+             AND l.objid::bigint = lock_key_of('wh_instance_alive:' || i.instance_id)
        ) AS live
 FROM (SELECT NULL::int AS liveness_window_seconds) AS absent
 CROSS JOIN LATERAL (

@@ -6,7 +6,7 @@ SELECT w.event_work_id::text AS key,
        ) AS details
 FROM perspective_rows AS w
 WHERE w.processed_at IS NULL AND w.created_at < now() - interval '5 minutes'
-  AND w.perspective_name <> '__collective__'
+  AND NOT is_collective(w)
   AND NOT EXISTS (SELECT FROM wh_event_store AS e WHERE e.event_id = w.event_id)
 ORDER BY w.created_at, w.event_work_id
 LIMIT $limit

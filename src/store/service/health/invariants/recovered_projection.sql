@@ -13,7 +13,7 @@ CROSS JOIN LATERAL (
 ) AS named
 LEFT JOIN wh_event_store AS e ON e.event_id = named.event_id
 WHERE d.recovered_at < now() - interval '5 minutes' AND is_projection_item(d)
-  AND d.perspective_name <> '__collective__'
+  AND NOT is_collective(d)
   AND NOT EXISTS (SELECT FROM perspective_rows AS w WHERE w.event_work_id = d.source_id)
   AND NOT EXISTS (
       SELECT FROM perspective_rows AS w
@@ -27,7 +27,7 @@ WHERE d.recovered_at < now() - interval '5 minutes' AND is_projection_item(d)
       SELECT FROM wh_perspective_cursors AS c
       LEFT JOIN wh_event_store AS last ON last.event_id = c.last_event_id
       WHERE c.stream_id = d.stream_id AND c.perspective_name = d.perspective_name
-        AND ((c.status & 32) <> 0
+        AND (must_rewind(c)
              OR c.processed_at >= d.recovered_at
                 AND (e.event_id IS NULL OR last.event_id IS NULL OR last.version >= e.version)))
 LIMIT $limit

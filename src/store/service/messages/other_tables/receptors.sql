@@ -5,4 +5,4 @@ SELECT 'receptor' AS source, NULL::uuid AS id, NULL::uuid AS stream_id, r.recept
        NULL::int AS flags, NULL::boolean AS has_body, r.status::int AS status, r.attempts AS count,
        r.error, NULL::uuid AS dead_letter_id, NULL::text[] AS words
 FROM wh_receptor_processing AS r
-WHERE r.event_id = $event AND pg_relation_size('wh_receptor_processing') <= 64 * 1024 * 1024
+WHERE r.event_id = $event AND is_searchable_log('wh_receptor_processing')

@@ -5,4 +5,4 @@ SELECT 'run' AS source, r.schedule_id AS id, NULL::uuid AS stream_id, NULL::text
        NULL::int AS flags, NULL::boolean AS has_body, r.status::int AS status, NULL::int AS count,
        error_start(r.error_message) AS error, NULL::uuid AS dead_letter_id, NULL::text[] AS words
 FROM wh_schedule_runs AS r
-WHERE r.occurrence_id = $message AND pg_relation_size('wh_schedule_runs') <= 64 * 1024 * 1024
+WHERE r.occurrence_id = $message AND is_searchable_log('wh_schedule_runs')

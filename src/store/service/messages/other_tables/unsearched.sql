@@ -4,4 +4,4 @@ SELECT 'unsearched' AS source, NULL::uuid AS id, NULL::uuid AS stream_id, large.
        NULL::int AS flags, NULL::boolean AS has_body, NULL::int AS status, NULL::int AS count,
        NULL::text AS error, NULL::uuid AS dead_letter_id, NULL::text[] AS words
 FROM unnest('{wh_receptor_processing,wh_schedule_runs}'::text[]) AS large (name)
-WHERE pg_relation_size(to_regclass(large.name)) > 64 * 1024 * 1024
+WHERE NOT is_searchable_log(to_regclass(large.name))

@@ -88,3 +88,9 @@ schedule_metadata_of($letter) :=
 append_note($letter, $actor, $text) :=
     coalesce($letter.operator_notes || E'\n', '')
     || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || $actor || ': ' || $text;
+
+-- One dead letter. The OFFSET makes the planner look it up by its key, instead of scanning for a few thousand.
+dead_letter_by_id($id) := SELECT * FROM wh_dead_letters AS letter WHERE letter.dead_letter_id = $id OFFSET 0;
+
+-- Like dead_letter_by_id, with the columns of `dead_letters_as_sent`.
+sent_letter_by_id($id) := SELECT * FROM dead_letters_as_sent AS letter WHERE letter.dead_letter_id = $id OFFSET 0;

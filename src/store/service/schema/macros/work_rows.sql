@@ -1,13 +1,95 @@
--- Macros for the rows of the outbox, the inbox and the projections.
+-- Macros for the rows of the outbox, the inbox and the projections, and for the instances that claim them (facts §4).
+
+-- The bits of a work row's and a cursor's `status` (facts §1.5, §2).
+failed_bit() := 32768;
+rewind_bit() := 32;
+
+-- The service's partial indexes have exactly this condition.
+has_failed($row) := ($row.status & failed_bit()) = failed_bit();
+
+is_due($row) := $row.scheduled_for IS NULL OR $row.scheduled_for <= now();
+
+is_postponed($row) := coalesce($row.scheduled_for > now(), false);
+
+-- Whether a row stays scheduled for longer than a change's transaction usually lasts.
+is_scheduled_ahead($row) := ($row.scheduled_for > now() + interval '5 seconds') IS TRUE;
+
+is_unleased($row) := $row.instance_id IS NULL OR $row.lease_expiry < now();
+
+is_leased($row) := $row.instance_id IS NOT NULL AND coalesce($row.lease_expiry >= now(), true);
+
+is_leased_forever($row) := $row.instance_id IS NOT NULL AND $row.lease_expiry IS NULL;
+
+-- Only a lease that has an end blocks the later items of a projection.
+has_timed_lease($item) := $item.instance_id IS NOT NULL AND coalesce($item.lease_expiry > now(), false);
+
+-- Whether a row's own state lets a worker claim it during a change's transaction.
+could_be_claimed($row) := $row.processed_at IS NULL AND NOT is_scheduled_ahead($row) AND is_unleased($row) IS TRUE;
+
+-- Whether an outbox row has a place in its stream. idx_outbox_stream_run covers exactly these rows.
+is_in_line($row) := $row.processed_at IS NULL AND $row.published_at IS NULL AND $row.coalesce_group IS NULL;
+
+-- Whether an unstored event blocks the later ones of its stream.
+event_blocks($event) := is_postponed($event) OR is_leased_forever($event);
+
+-- Whether a projection item blocks the later ones of its stream and projection.
+item_blocks($item) := is_postponed($item) OR has_timed_lease($item);
+
+-- Whether the coalesce worker is late for an outbox row. Five minutes is its longest pause between two tries (facts §1.1).
+is_overdue_for_grouping($row) := coalesce($row.scheduled_for, $row.created_at) < now() - interval '5 minutes';
 
 -- Whether the service may still postpone a received event or a projection item on purpose (facts §17.2).
 is_idle_work($priority, $stored_at) :=
     ($priority >= min_idle_priority() AND $stored_at > now() - max_idle_wait()) IS TRUE;
 
--- Whether a row stays scheduled for longer than a change's transaction usually lasts.
-is_scheduled_ahead($row) := ($row.scheduled_for > now() + interval '5 seconds') IS TRUE;
+is_idle_event($row) := $row.is_event AND $row.instance_id IS NULL AND is_idle_work($row.priority, $row.received_at);
 
--- Whether a row's own state lets a worker claim it during a change's transaction.
-could_be_claimed($row) :=
-    $row.processed_at IS NULL AND NOT is_scheduled_ahead($row)
-    AND ($row.instance_id IS NULL OR $row.lease_expiry < now()) IS TRUE;
+-- Whether a projection item belongs to the sink for collective events, which has no cursor and no single event.
+is_collective($item) := $item.perspective_name = '__collective__';
+
+must_rewind($cursor) := ($cursor.status & rewind_bit()) = rewind_bit();
+
+rewind_requested_at($cursor) := least($cursor.rewind_first_flagged_at, $cursor.rewind_flagged_at);
+
+is_rewind_overdue($cursor) := rewind_requested_at($cursor) < now() - interval '1 hour';
+
+-- The application_name of an instance's sessions (facts §1.7).
+session_name_of($instance) := left('whizbang-' || $instance, 63);
+
+-- This calls the function behind pg_stat_activity, because the view has joins that we don't need.
+is_connected($instance) :=
+    EXISTS (SELECT FROM pg_stat_get_activity(NULL) AS session
+            WHERE session.application_name = session_name_of($instance));
+
+-- Whether the service assigns work by its map of partitions.
+uses_partition_map() :=
+    EXISTS (SELECT FROM wh_settings AS s WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map');
+
+-- Whether a work table is too large to scan unasked.
+is_large_work_table($name) := pg_relation_size($name) > 2000 * current_setting('block_size')::bigint;
+
+-- Whether a table of receptor or schedule runs is small enough to search without an index.
+is_searchable_log($name) := pg_relation_size($name) <= 64 * 1024 * 1024;
+
+-- The columns of a `WorkRow`, for each work table.
+outbox_columns($row) :=
+    'wh_outbox' AS source_table, $row.message_id, $row.stream_id, $row.message_type::text, $row.destination::text,
+    NULL::text AS handler_name, NULL::text AS perspective_name, NULL::uuid AS event_id, NULL::int AS failures,
+    $row.created_at, $row.coalesce_group, schedule_metadata($row.metadata) AS schedule,
+    false AS state_missing, false AS is_unstored, work_state_columns($row);
+
+inbox_columns($row) :=
+    'wh_inbox' AS source_table, $row.message_id, $row.stream_id, $row.message_type::text, NULL::text AS destination,
+    $row.handler_name::text, NULL::text AS perspective_name, NULL::uuid AS event_id, NULL::int AS failures,
+    $row.received_at AS created_at, NULL::text AS coalesce_group, schedule_metadata($row.metadata) AS schedule,
+    $row.state_missing, $row.is_unstored, work_state_columns($row);
+
+projection_item_columns($row) :=
+    'wh_perspective_events' AS source_table, $row.event_work_id AS message_id, $row.stream_id,
+    NULL::text AS message_type, NULL::text AS destination, NULL::text AS handler_name, $row.perspective_name::text,
+    $row.event_id, $row.failures, $row.created_at, NULL::text AS coalesce_group, NULL::jsonb AS schedule,
+    false AS state_missing, false AS is_unstored, work_state_columns($row);
+
+work_state_columns($row) :=
+    $row.status, $row.attempts, error_start($row.error) AS error, $row.failure_reason, $row.instance_id,
+    $row.lease_expiry, $row.scheduled_for, $row.processed_at, $row.partition_number;

@@ -7,8 +7,8 @@ WITH stuck AS (
     FROM inbox_states AS s
     WHERE ($is_thorough OR $has_schedule_index) AND s.processed_at IS NULL
       AND (s.scheduled_for = 'infinity'
-           OR ($is_thorough AND s.instance_id IS NOT NULL AND s.lease_expiry IS NULL
-               AND (s.scheduled_for <= now() OR s.scheduled_for IS NULL)))
+           OR ($is_thorough AND is_leased_forever(s)
+               AND is_due(s)))
     UNION ALL
     SELECT s.stream_id, s.message_id, s.received_at, true, false
     FROM inbox_states AS s
@@ -18,7 +18,7 @@ WITH stuck AS (
     SELECT s.stream_id, s.message_id, s.received_at, false, true
     FROM inbox_states AS s
     WHERE $instances_own_streams AND s.processed_at IS NULL AND s.stream_id IS NULL AND s.instance_id IS NULL
-      AND (s.scheduled_for <= now() OR s.scheduled_for IS NULL)
+      AND is_due(s)
       AND ($only_owner_rank::int IS NULL OR s.partition_number % $instance_count::int <> $only_owner_rank)
     UNION ALL
     SELECT w.stream_id, w.message_id, w.received_at, false, true

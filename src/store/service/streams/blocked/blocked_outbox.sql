@@ -10,11 +10,11 @@ WITH waiting AS MATERIALIZED (
     SELECT DISTINCT ON (row.stream_id, CASE WHEN NOT in_line THEN row.message_id END) row.*, in_line
     FROM (
         SELECT w.stream_id, w.message_id, w.created_at, w.coalesce_group IS NOT NULL AS grouped,
-               $is_thorough AND coalesce(w.scheduled_for, w.created_at) < now() - interval '5 minutes' AS overdue,
-               coalesce(w.scheduled_for > now(), false) AS later, coalesce(w.scheduled_for = 'infinity', false) AS parked
+               $is_thorough AND is_overdue_for_grouping(w) AS overdue,
+               is_postponed(w) AS later, coalesce(w.scheduled_for = 'infinity', false) AS parked
         FROM outbox_part AS w
         WHERE (w.scheduled_for > now()
-               OR ($is_thorough AND (w.instance_id IS NOT NULL AND w.lease_expiry IS NULL
+               OR ($is_thorough AND (is_leased_forever(w)
                                      OR w.coalesce_group IS NOT NULL)))
           -- A saga's watchdog always has a tick waiting (facts §1.15).
           AND (w.scheduled_for = 'infinity' OR w.attempts > 0 OR w.instance_id IS NOT NULL

@@ -13,17 +13,17 @@ WITH item AS NOT MATERIALIZED (
         SELECT w.stream_id, w.perspective_name::text COLLATE "C" AS perspective_name, w.event_work_id, w.event_id,
                w.created_at, w.scheduled_for, w.instance_id, w.lease_expiry, w.attempts, w.processed_at IS NULL AS open,
                $has_partitions AND w.partition_number IS NULL AS placeless,
-               coalesce(w.scheduled_for > now(), false) AS later,
-               w.instance_id IS NOT NULL AND coalesce(w.lease_expiry > now(), false) AS leased
+               is_postponed(w) AS later,
+               has_timed_lease(w) AS leased
         FROM perspective_rows AS w
         WHERE $streams::uuid[] IS NULL OR w.stream_id = ANY ($streams)
     ) AS row
 ), held AS NOT MATERIALIZED (
     SELECT c.stream_id, c.perspective_name,
            (c.stream_lock_instance_id IS NOT NULL AND c.stream_lock_expiry > now()) IS NOT TRUE
-               AND (least(c.rewind_first_flagged_at, c.rewind_flagged_at) < now() - interval '1 hour') IS TRUE AS overdue
+               AND is_rewind_overdue(c) IS TRUE AS overdue
     FROM wh_perspective_cursors AS c
-    WHERE c.status & 32 = 32 OR (c.stream_lock_instance_id IS NOT NULL AND c.stream_lock_expiry > now())
+    WHERE must_rewind(c) OR (c.stream_lock_instance_id IS NOT NULL AND c.stream_lock_expiry > now())
 ), candidate AS (
     -- The item's own columns show the problem.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.later OR i.leased AS blocks,
@@ -31,7 +31,7 @@ WITH item AS NOT MATERIALIZED (
            NOT i.later AND i.leased AND NOT i.no_partition AND i.instance_id = ANY ($healthy_instances) AS working
     FROM item AS i
     WHERE i.later OR i.leased OR i.no_partition
-       OR (i.open AND i.instance_id IS NOT NULL AND i.lease_expiry IS NULL AND NOT EXISTS (
+       OR (i.open AND is_leased_forever(i) AND NOT EXISTS (
                SELECT FROM held WHERE held.stream_id = i.stream_id AND held.perspective_name = i.perspective_name))
     UNION ALL
     -- The item is leased repeatedly without an error, because its event is missing or overdue for stamping.
@@ -41,7 +41,7 @@ WITH item AS NOT MATERIALIZED (
     CROSS JOIN LATERAL (
         SELECT i.*
         FROM item AS i
-        WHERE $is_thorough AND i.open AND NOT i.later AND i.perspective_name <> '__collective__' AND NOT EXISTS (
+        WHERE $is_thorough AND i.open AND NOT i.later AND NOT is_collective(i) AND NOT EXISTS (
             SELECT FROM wh_event_store AS e
             WHERE e.event_id = i.event_id
               AND (commit_sequence IS NOT NULL OR greatest(i.created_at, i.scheduled_for) >= now() - interval '60 seconds')
@@ -51,7 +51,7 @@ WITH item AS NOT MATERIALIZED (
     -- The item is leased repeatedly, because its event has no body (facts §6.37).
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.leased, true, false
     FROM item AS i
-    WHERE $is_thorough AND i.attempts > 1 AND i.open AND NOT i.later AND i.perspective_name <> '__collective__'
+    WHERE $is_thorough AND i.attempts > 1 AND i.open AND NOT i.later AND NOT is_collective(i)
       AND (SELECT e.event_data IS NULL FROM events AS e WHERE e.event_id = i.event_id)
     UNION ALL
     -- The item's cursor is locked or must rewind.
@@ -69,8 +69,7 @@ WITH item AS NOT MATERIALIZED (
       AND NOT i.later
       AND (i.instance_id IS NULL OR (i.lease_expiry <= now() AND i.instance_id <> ALL ($healthy_instances)))
       AND (EXISTS (SELECT FROM wh_service_instances AS s WHERE s.instance_id = a.assigned_instance_id)
-           OR EXISTS (SELECT FROM pg_stat_get_activity(NULL) AS session
-                      WHERE session.application_name = left('whizbang-' || a.assigned_instance_id, 63)))
+           OR is_connected(a.assigned_instance_id))
       AND NOT EXISTS (
           SELECT FROM held WHERE held.stream_id = i.stream_id AND held.perspective_name = i.perspective_name)
 ), ranked AS (

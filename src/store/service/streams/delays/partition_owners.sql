@@ -10,6 +10,4 @@ FROM (
     SELECT e.event_work_id, e.partition_number FROM perspective_rows AS e WHERE e.event_work_id = ANY ($ids)
 ) AS row
 LEFT JOIN wh_partition_ownership AS p ON p.partition_number = row.partition_number
-WHERE row.partition_number IS NOT NULL AND EXISTS (
-    SELECT FROM wh_settings AS s WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'
-)
+WHERE row.partition_number IS NOT NULL AND uses_partition_map()

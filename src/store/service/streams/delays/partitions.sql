@@ -2,8 +2,6 @@
 SELECT p.owner_instance_id AS instance_id, count(*) AS count, min(p.partition_number) AS first,
        count(*) FILTER (WHERE p.next_owner_instance_id IS NOT NULL AND p.handover_deadline < now()) AS overdue
 FROM wh_partition_ownership AS p
-WHERE EXISTS (
-    SELECT FROM wh_settings AS s WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'
-)
+WHERE uses_partition_map()
 GROUP BY p.owner_instance_id
 ORDER BY first

@@ -2,8 +2,8 @@
 SELECT w.event_work_id AS message_id, w.created_at AS since
 FROM perspective_rows AS w
 WHERE w.processed_at IS NULL
-  AND (w.instance_id IS NULL OR w.lease_expiry < now())
-  AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
+  AND is_unleased(w)
+  AND is_due(w)
   AND ($include_idle OR NOT is_idle_work(w.priority, w.created_at))
 ORDER BY w.created_at, w.event_work_id
 LIMIT 1

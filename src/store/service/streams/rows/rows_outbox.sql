@@ -1,23 +1,12 @@
 -- Reads outbox rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
--- combined. Sessions come from the function behind pg_stat_activity, because the view has joins that we do not need.
+-- combined.
 SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_expiry,
-       EXISTS (
-           SELECT FROM pg_stat_get_activity(NULL) AS session
-           WHERE a.assigned_instance_id IS NOT NULL
-             AND session.application_name = left('whizbang-' || a.assigned_instance_id, 63)
-       ) AS owner_connected,
+       a.assigned_instance_id IS NOT NULL AND is_connected(a.assigned_instance_id) AS owner_connected,
        NULL::boolean AS stamped, false AS event_missing, false AS body_missing, NULL::uuid AS lock_instance_id,
        NULL::timestamptz AS lock_expiry, NULL::text AS lock_reason, NULL::boolean AS rewinding,
        NULL::timestamptz AS rewind_flagged_at
 FROM (
-    SELECT
-        'wh_outbox' AS source_table, w.message_id, w.stream_id, w.message_type::text, w.destination::text,
-        NULL::text AS handler_name, NULL::text AS perspective_name, NULL::uuid AS event_id,
-        w.status, w.attempts, NULL::int AS failures, error_start(w.error) AS error, w.failure_reason,
-        w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, w.partition_number,
-        w.coalesce_group, schedule_metadata(w.metadata) AS schedule, false AS state_missing, false AS is_unstored,
-        NULL::timestamptz AS claimed_at,
-        false AS is_idle
+    SELECT outbox_columns(w), NULL::timestamptz AS claimed_at, false AS is_idle
     FROM outbox_rows AS w
     WHERE w.message_id = ANY ($ids)
 ) AS row

@@ -1,28 +1,17 @@
 -- Reads projection rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
--- combined. Sessions come from the function behind pg_stat_activity, because the view has joins that we do not need.
+-- combined.
 -- A schema without commit sequences waits for none, so "absent" counts its events as stamped.
 SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_expiry,
-       EXISTS (
-           SELECT FROM pg_stat_get_activity(NULL) AS session
-           WHERE a.assigned_instance_id IS NOT NULL
-             AND session.application_name = left('whizbang-' || a.assigned_instance_id, 63)
-       ) AS owner_connected,
+       a.assigned_instance_id IS NOT NULL AND is_connected(a.assigned_instance_id) AS owner_connected,
        event.stamped, row.event_id IS NOT NULL AND event.stamped IS NULL AS event_missing,
        row.attempts > 1
            AND (SELECT e.event_data IS NULL FROM events AS e WHERE e.event_id = row.event_id) IS TRUE AS body_missing,
        c.stream_lock_instance_id AS lock_instance_id, c.stream_lock_expiry AS lock_expiry,
-       c.stream_lock_reason::text AS lock_reason, c.status & 32 = 32 AS rewinding,
-       least(c.rewind_first_flagged_at, c.rewind_flagged_at) AS rewind_flagged_at
+       c.stream_lock_reason::text AS lock_reason, must_rewind(c) AS rewinding,
+       rewind_requested_at(c) AS rewind_flagged_at
 FROM (SELECT 0::bigint AS commit_sequence) AS absent
 CROSS JOIN LATERAL (
-    SELECT
-        'wh_perspective_events' AS source_table, w.event_work_id AS message_id, w.stream_id,
-        NULL::text AS message_type, NULL::text AS destination, NULL::text AS handler_name,
-        w.perspective_name::text, w.event_id,
-        w.status, w.attempts, w.failures, error_start(w.error) AS error, w.failure_reason,
-        w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, w.partition_number,
-        NULL::text AS coalesce_group, NULL::jsonb AS schedule,
-        false AS state_missing, false AS is_unstored, w.claimed_at, is_idle_work(w.priority, w.created_at) AS is_idle
+    SELECT projection_item_columns(w), w.claimed_at, is_idle_work(w.priority, w.created_at) AS is_idle
     FROM perspective_rows AS w
     WHERE w.event_work_id = ANY ($ids)
 ) AS row

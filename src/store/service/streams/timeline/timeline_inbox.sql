@@ -10,7 +10,7 @@ FROM (
     FROM (
         SELECT w.stream_id, w.received_at AS at, w.message_id AS tie, w.message_id, w.processed_at IS NULL AS open,
                w.processed_at IS NULL AND w.is_unstored AS in_line,
-               w.scheduled_for > now() OR w.instance_id IS NOT NULL AND w.lease_expiry IS NULL AS blocks
+               event_blocks(w) AS blocks
         FROM inbox_rows AS w
         WHERE w.stream_id = ANY ($streams)
     ) AS item

@@ -8,8 +8,7 @@ FROM (
     FROM (
         SELECT w.stream_id, w.perspective_name::text COLLATE "C" AS perspective, '-infinity'::timestamptz AS at, w.event_id AS tie,
                w.event_work_id AS message_id, w.processed_at IS NULL AS open,
-               coalesce(w.scheduled_for > now(), false)
-                   OR (w.instance_id IS NOT NULL AND coalesce(w.lease_expiry > now(), false)) AS blocks
+               item_blocks(w) AS blocks
         FROM perspective_rows AS w
         WHERE w.stream_id = ANY ($streams)
     ) AS item

@@ -11,7 +11,7 @@ FROM (
         CASE
             WHEN s.coalescing THEN 'coalescing'
             WHEN s.scheduled_for = 'infinity' THEN 'parked'
-            WHEN (s.status & 32768) = 32768
+            WHEN has_failed(s)
                 AND s.scheduled_for <= now()
                     + interval '1 second' * ($delay_seconds::bigint[])[least(greatest(s.tries, 0) + 1,
                         cardinality($delay_seconds))]

@@ -5,11 +5,11 @@
 , just_failed AS MATERIALIZED (
     SELECT p.message_id, coalesce(p.message_type, p.perspective_name) AS type
     FROM passing AS p
-    WHERE (p.status & 32768) = 32768
+    WHERE has_failed(p)
       AND p.scheduled_for > now() AND p.scheduled_for <= now() + ($max_delay_seconds::bigint + 5) * interval '1 second'
       AND (
           SELECT true FROM recorded_items AS i
-          WHERE i.message_id = p.message_id AND (i.after ->> 'scheduled_for')::timestamptz = p.scheduled_for
+          WHERE i.message_id = p.message_id AND schedule_after(i) = p.scheduled_for
           LIMIT 1
       ) IS NULL
 ), failing AS MATERIALIZED (
@@ -19,4 +19,4 @@ SELECT p.source_table, p.message_id
 FROM passing AS p
 WHERE EXISTS (SELECT FROM failing)
   AND coalesce(p.message_type, p.perspective_name) IN (SELECT f.type FROM failing AS f)
-  AND (p.scheduled_for IS NULL OR p.scheduled_for <= now() OR p.message_id IN (SELECT f.message_id FROM just_failed AS f))
+  AND (is_due(p) OR p.message_id IN (SELECT f.message_id FROM just_failed AS f))

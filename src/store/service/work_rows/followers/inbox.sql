@@ -5,8 +5,8 @@ SELECT line.message_id, line.stream_id, NULL::text AS perspective_name,
        true AS waiting, line.blocks, line.scheduled_for AS until, NOT line.blocks AND NOT line.runs AS due
 FROM (
     SELECT w.message_id, w.stream_id, w.received_at, w.scheduled_for,
-           coalesce(w.scheduled_for > now(), false) OR w.instance_id IS NOT NULL AND w.lease_expiry IS NULL AS blocks,
-           w.instance_id IS NOT NULL AND coalesce(w.lease_expiry >= now(), true)
+           event_blocks(w) AS blocks,
+           is_leased(w)
                AND NOT has_reason(w, 'awaiting-stream-head') AS runs
     FROM inbox_states AS w
     WHERE w.stream_id = ANY ($streams) AND w.processed_at IS NULL AND w.is_unstored

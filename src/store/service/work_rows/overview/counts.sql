@@ -10,16 +10,16 @@ SELECT count(*) AS total,
        count(*) FILTER (WHERE w.tries >= $poison_tries) AS poison,
        count(*) FILTER (WHERE w.is_damaged) AS damaged,
        count(*) FILTER (
-           WHERE w.instance_id IS NOT NULL AND w.lease_expiry IS NULL
-              OR w.coalesce_group IS NOT NULL AND coalesce(w.scheduled_for, w.created_at) < now() - interval '5 minutes'
+           WHERE is_leased_forever(w)
+              OR w.coalesce_group IS NOT NULL AND is_overdue_for_grouping(w)
        ) AS hidden,
        min(w.created_at) AS oldest,
        min(w.created_at) FILTER (WHERE NOT held AND NOT delayed AND w.coalesce_group IS NULL AND NOT w.is_idle) AS oldest_waiting,
        count(*) FILTER (WHERE w.is_idle AND NOT held AND NOT delayed) AS idle,
        min(w.created_at) FILTER (WHERE w.is_idle AND NOT held AND NOT delayed) AS oldest_idle
 FROM unprocessed AS w,
-     LATERAL (SELECT (w.status & 32768) = 32768) AS status (failed),
-     LATERAL (SELECT w.instance_id IS NOT NULL AND (w.lease_expiry IS NULL OR w.lease_expiry >= now())) AS lease (held),
+     LATERAL (SELECT has_failed(w)) AS status (failed),
+     LATERAL (SELECT is_leased(w)) AS lease (held),
      LATERAL (
          SELECT w.scheduled_for IS NOT NULL AND w.scheduled_for > now() AND NOT held AND w.coalesce_group IS NULL
      ) AS schedule (delayed)

@@ -4,7 +4,7 @@
 SELECT latest.message_id, latest.source_table, latest.operation_id, park.ran_by AS actor, park.reason, park.ran_at AS started_at,
     (latest.before ->> 'scheduled_for')::timestamptz AS scheduled_before,
     (latest.before ->> 'attempts')::int AS attempts_before,
-    (latest.after ->> 'scheduled_for')::timestamptz AS parked_for
+    schedule_after(latest) AS parked_for
 FROM (
     SELECT DISTINCT ON (i.message_id, place.source_table)
         i.message_id, place.source_table, o.operation_id, o.action, i.before, i.after
@@ -14,14 +14,8 @@ FROM (
         SELECT CASE i.source_table WHEN 'broker' THEN 'inbox' ELSE i.source_table END AS source_table
     ) AS place
     WHERE i.message_id = ANY ($messages) AND i.result = 'done' AND o.service = $service
-      AND o.action IN ('park', 'unpark', 'retry', 'promote', 'replay')
-      AND (
-          SELECT true
-          FROM whizbang_operator.operations AS u
-          JOIN whizbang_operator.items AS back ON back.operation_id = u.operation_id AND back.ordinal = -1 - i.ordinal
-          WHERE u.action = 'undo' AND u.parameters ->> 'operation' = i.operation_id::text AND back.result = 'done'
-          LIMIT 1
-      ) IS NULL
+      AND can_end_park(o)
+      AND NOT was_undone(i)
     -- Operations may finish in a different order than they were planned.
     ORDER BY i.message_id, place.source_table, o.settled_at DESC NULLS FIRST, o.operation_id DESC
 ) AS latest

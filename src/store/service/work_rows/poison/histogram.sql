@@ -17,6 +17,6 @@ FROM (
         END AS word,
         CASE WHEN $by_error THEN error_start(p.error) END AS error
     FROM passing AS p
-    WHERE (p.status & 32768) = 32768
+    WHERE has_failed(p)
 ) AS row
 GROUP BY row.number, row.word, row.error

@@ -8,13 +8,7 @@ WITH decided AS (
       AND i.result = 'done'
       AND o.action IN ('hold', 'give-up', 'unhold', 'retry-by-service', 'replay')
       AND o.service = $service
-      AND (
-          SELECT true
-          FROM whizbang_operator.operations AS u
-          JOIN whizbang_operator.items AS back ON back.operation_id = u.operation_id AND back.ordinal = -1 - i.ordinal
-          WHERE u.action = 'undo' AND u.parameters ->> 'operation' = i.operation_id::text AND back.result = 'done'
-          LIMIT 1
-      ) IS NULL
+      AND NOT was_undone(i)
 )
 SELECT DISTINCT ON (i.dead_letter_id)
        i.dead_letter_id AS id, (i.before ->> 'next_recovery_at')::timestamptz AS next_recovery_at

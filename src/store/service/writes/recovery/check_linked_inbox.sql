@@ -10,7 +10,7 @@ FROM (
         WHEN w.flags <> (r.known ->> 'flags')::int THEN 'flags'
     END AS wrong
     FROM replayed AS r
-    CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = r.dead_letter_id OFFSET 0) AS d
+    CROSS JOIN LATERAL dead_letter_by_id(r.dead_letter_id) AS d
     LEFT JOIN LATERAL (SELECT * FROM inbox_rows AS w WHERE w.message_id = r.source_id OFFSET 0) AS w ON true
     LEFT JOIN LATERAL (SELECT * FROM inbox_states AS s WHERE s.message_id = r.source_id OFFSET 0) AS s ON true
 ) AS found

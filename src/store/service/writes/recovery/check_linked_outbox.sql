@@ -14,7 +14,7 @@ FROM (
             THEN 'its event is not in the event store'
     END AS wrong
     FROM unnest($dead_letters::uuid[]) AS item (dead_letter_id)
-    CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
+    CROSS JOIN LATERAL dead_letter_by_id(item.dead_letter_id) AS d
     LEFT JOIN LATERAL (SELECT * FROM outbox_rows AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
 ) AS found
 WHERE found.wrong IS NOT NULL

@@ -6,7 +6,7 @@ FROM (
         WHEN NOT is_linked(d) THEN 'the dead letter is not linked to its item'
     END AS wrong
     FROM unnest($dead_letters::uuid[]) AS item (dead_letter_id)
-    CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
+    CROSS JOIN LATERAL dead_letter_by_id(item.dead_letter_id) AS d
     LEFT JOIN LATERAL (SELECT * FROM perspective_rows AS w WHERE w.event_work_id = d.source_id OFFSET 0) AS w ON true
 ) AS found
 WHERE found.wrong IS NOT NULL

@@ -16,7 +16,7 @@ FROM (
         WHEN w.received_at <> item.placed_at OR s.received_at <> item.placed_at THEN 'received_at'
     END AS wrong
     FROM unnest($dead_letters::uuid[], $placement_times::timestamptz[]) AS item (dead_letter_id, placed_at)
-    CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
+    CROSS JOIN LATERAL sent_letter_by_id(item.dead_letter_id) AS d
     LEFT JOIN LATERAL (SELECT * FROM inbox_rows AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
     LEFT JOIN LATERAL (SELECT * FROM inbox_states AS s WHERE s.message_id = d.source_id OFFSET 0) AS s ON true
 ) AS found

@@ -9,9 +9,7 @@ SELECT i.ordinal, d.dead_letter_id IS NOT NULL AS here,
         FROM jsonb_to_record(i.before) AS was (recovered_at text, recovery_status int, operator_disposition int)
        ) IS TRUE AS due
 FROM unnest($ordinals::int[], $assigned_values::jsonb[]) AS item (ordinal, given)
-CROSS JOIN LATERAL (
-    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
-) AS i
+CROSS JOIN LATERAL item_at($operation, item.ordinal) AS i
 LEFT JOIN wh_dead_letters AS d ON d.dead_letter_id = i.dead_letter_id
 CROSS JOIN LATERAL (
     SELECT coalesce(i.before || item.given, i.after -> 'left', jsonb_build_object(

@@ -2,10 +2,8 @@
 -- state row was missing before, the change created one.
 SELECT i.ordinal, w.message_id IS NOT NULL AS here, coalesce(changed.columns, '{}') AS columns
 FROM unnest($ordinals::int[], $assigned_values::jsonb[]) AS item (ordinal, given)
-CROSS JOIN LATERAL (
-    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
-) AS i
-LEFT JOIN wh_inbox AS w ON w.message_id = coalesce((i.after ->> 'message_id')::uuid, i.message_id)
+CROSS JOIN LATERAL item_at($operation, item.ordinal) AS i
+LEFT JOIN wh_inbox AS w ON w.message_id = row_id_of(i)
 LEFT JOIN wh_inbox_state AS s ON s.message_id = w.message_id
 CROSS JOIN LATERAL (
     SELECT coalesce(item.given, jsonb_object_agg(pair.key, pair.value), '{}') AS columns

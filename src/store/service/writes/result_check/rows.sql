@@ -3,9 +3,7 @@
 -- for an edit, under the new message id. A projection item's position is that of its event.
 SELECT i.ordinal, w.{key} IS NOT NULL AS here, coalesce(changed.columns, '{}') AS columns
 FROM unnest($ordinals::int[], $assigned_values::jsonb[]) AS item (ordinal, given)
-CROSS JOIN LATERAL (
-    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
-) AS i
+CROSS JOIN LATERAL item_at($operation, item.ordinal) AS i
 LEFT JOIN {table} AS w ON w.{key} = coalesce((i.after ->> '{key}')::uuid, i.message_id)
 CROSS JOIN LATERAL (
     SELECT coalesce(item.given, jsonb_object_agg(pair.key, pair.value), '{}') AS columns

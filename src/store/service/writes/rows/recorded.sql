@@ -2,8 +2,5 @@
 WITH given AS MATERIALIZED (
     SELECT (i.before ->> '{key}')::uuid AS id, i.before || item.overrides AS image
     FROM unnest($ordinals::int[], $overrides::jsonb[]) AS item (ordinal, overrides)
-    CROSS JOIN LATERAL (
-        SELECT * FROM whizbang_operator.items AS i
-        WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
-    ) AS i
+    CROSS JOIN LATERAL item_at($operation, item.ordinal) AS i
 )

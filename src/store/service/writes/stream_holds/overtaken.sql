@@ -1,7 +1,7 @@
 -- The streams in which a message has arrived during this transaction, and no longer waits in the outbox.
 SELECT w.stream_id AS id
 FROM outbox_rows AS w
-WHERE w.stream_id = ANY ($streams) AND w.processed_at IS NULL AND w.published_at IS NULL AND w.coalesce_group IS NULL
+WHERE w.stream_id = ANY ($streams) AND is_in_line(w)
   AND w.created_at > now() AND w.instance_id IS NOT NULL
 UNION
 SELECT stream.id

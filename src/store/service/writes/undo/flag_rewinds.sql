@@ -16,7 +16,7 @@ WITH late AS (
     ORDER BY c.stream_id, c.perspective_name, version.of_candidate, candidate.event_id
 )
 UPDATE wh_perspective_cursors AS c
-SET status = c.status | 32, rewind_trigger_event_id = late.event_id, rewind_flagged_at = now(),
+SET status = c.status | rewind_bit(), rewind_trigger_event_id = late.event_id, rewind_flagged_at = now(),
     rewind_first_flagged_at = coalesce(c.rewind_first_flagged_at, now())
 FROM late
 WHERE c.stream_id = late.stream_id AND c.perspective_name = late.perspective_name

@@ -2,10 +2,7 @@
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, image.was AS image
     FROM unnest($ordinals::int[]) AS item (ordinal)
-    CROSS JOIN LATERAL (
-        SELECT * FROM whizbang_operator.items AS i
-        WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
-    ) AS i
+    CROSS JOIN LATERAL item_at($operation, item.ordinal) AS i
     CROSS JOIN LATERAL jsonb_array_elements(i.after -> 'superseded') AS image (was)
     CROSS JOIN LATERAL (SELECT length(coalesce(image.was ->> 'operator_notes' || E'\n', '')) AS length) AS notes
     JOIN wh_dead_letters AS d ON d.dead_letter_id = (image.was ->> 'dead_letter_id')::uuid

@@ -1,8 +1,8 @@
 -- The rows that an operation's items changed. "handed_over": the service was asked to put the message back. "renewed":
 -- the row got a new received_at. "stateless": the inbox row had no state row. "superseded": the dead letters given up
 -- with it.
-SELECT i.ordinal, i.message_id, coalesce((i.after ->> 'message_id')::uuid, i.message_id) AS row_id, i.dead_letter_id,
-       coalesce((i.after ->> 'handed_over')::boolean, false) AS handed_over,
+SELECT i.ordinal, i.message_id, row_id_of(i) AS row_id, i.dead_letter_id,
+       was_handed_over(i) AS handed_over,
        coalesce(i.after ? 'received_at', false) AS renewed,
        coalesce(i.source_table = 'inbox' AND i.before ? 'handler_name' AND NOT i.before ? 'attempts', false) AS stateless,
        ARRAY(
@@ -11,6 +11,4 @@ SELECT i.ordinal, i.message_id, coalesce((i.after ->> 'message_id')::uuid, i.mes
        ) AS superseded,
        i.after -> 'progress' AS progress
 FROM unnest($ordinals::int[]) AS item (ordinal)
-CROSS JOIN LATERAL (
-    SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
-) AS i
+CROSS JOIN LATERAL item_at($operation, item.ordinal) AS i

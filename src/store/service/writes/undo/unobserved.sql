@@ -2,10 +2,7 @@
 WITH given AS MATERIALIZED (
     SELECT m.message_id AS id, jsonb_build_object('observation_count', i.after #> '{observations,before}') AS image
     FROM unnest($ordinals::int[]) AS item (ordinal)
-    CROSS JOIN LATERAL (
-        SELECT * FROM whizbang_operator.items AS i
-        WHERE i.operation_id = $operation AND i.ordinal = item.ordinal OFFSET 0
-    ) AS i
+    CROSS JOIN LATERAL item_at($operation, item.ordinal) AS i
     JOIN wh_message_deduplication AS m ON m.message_id = i.message_id
     WHERE m.observation_count = (i.after #>> '{observations,after}')::int
 )
