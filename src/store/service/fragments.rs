@@ -19,7 +19,7 @@ pub const UNPROCESSED_PERSPECTIVE: &str = include_str!("fragments/unprocessed_pe
 
 /// Builds the parts of a statement that runs `query` on each work table. `query` reads the rows
 /// that pass a filter as `passing`.
-pub const fn on_work_rows(query: &'static str) -> [&'static str; 15] {
+pub const fn on_work_rows(query: &'static str) -> [&'static str; 19] {
     around_work_rows("", query, "")
 }
 
@@ -32,19 +32,20 @@ pub const fn around_work_rows(
     before: &'static str,
     query: &'static str,
     after: &'static str,
-) -> [&'static str; 15] {
-    const OUTBOX: &str = include_str!("fragments/passing_outbox.sql");
-    const INBOX: &str = include_str!("fragments/passing_inbox.sql");
-    const PERSPECTIVE: &str = include_str!("fragments/passing_perspective.sql");
+) -> [&'static str; 19] {
+    const OUTBOX: &str = include_str!("fragments/queued_outbox.sql");
+    const INBOX: &str = include_str!("fragments/queued_inbox.sql");
+    const PERSPECTIVE: &str = include_str!("fragments/queued_perspective.sql");
+    const PASSING: &str = include_str!("fragments/passing_work_rows.sql");
 
     [
         before,
-        "(", OUTBOX, query,
+        "(", OUTBOX, PASSING, query,
         ") UNION ALL (WITH inbox AS NOT MATERIALIZED (SELECT * FROM stateful_inbox AS w)",
-        INBOX, query,
+        INBOX, PASSING, query,
         ") UNION ALL (WITH inbox AS NOT MATERIALIZED (SELECT * FROM stateless_inbox AS w)",
-        INBOX, query,
-        ") UNION ALL (", PERSPECTIVE, query,
+        INBOX, PASSING, query,
+        ") UNION ALL (", PERSPECTIVE, PASSING, query,
         ")",
         after,
     ]

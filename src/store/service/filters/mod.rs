@@ -1,7 +1,8 @@
 //! Binds filters to SQL.
 //!
-//! Each table's filter is defined once, in a `passing*.sql` file that comes first in other
-//! statements, so lists, counts and changes see the same rows.
+//! The filter on dead letters is defined once, in `passing.sql`, and the one on work rows in
+//! `passing_work_rows.sql`. Other statements begin with them, so lists, counts and changes see the
+//! same rows.
 
 pub mod row_verdicts;
 pub mod verdict_filter;

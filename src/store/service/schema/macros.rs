@@ -23,9 +23,10 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::work_row::{MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 use crate::store::postgres::sql_text::{replace_parameters, strip_comments};
 
-const FILES: [&str; 5] = [
+const FILES: [&str; 6] = [
     include_str!("macros/audit.sql"),
     include_str!("macros/dead_letters.sql"),
+    include_str!("macros/filters.sql"),
     include_str!("macros/messages.sql"),
     include_str!("macros/states.sql"),
     include_str!("macros/work_rows.sql"),

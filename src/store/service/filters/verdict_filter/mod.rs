@@ -61,7 +61,7 @@ impl AdmittedRows {
         Some(self.0.as_ref()?.iter().map(|row| row.id).collect())
     }
 
-    /// The parameter of the work tables' `passing_*.sql`. An id can be in two tables.
+    /// The parameter of `passing_work_rows.sql`. An id can be in two tables.
     pub(super) fn work_row_keys(&self) -> Option<Vec<String>> {
         let key = |row: &ItemRow| Some(format!("{} {}", row.table?.wh_name(), row.id));
         Some(self.0.as_ref()?.iter().filter_map(key).collect())

@@ -129,14 +129,3 @@ was_recovered($letter) :=
     ) IS NULL
     ELSE is_recovered($letter) AND NOT was_settled_by_maintenance($letter.operator_notes)
     END;
-
--- Whether one of these values of `--status` selects it. The planner would expect a bare `= ANY` to hold for almost no
--- row, and then sort the whole table instead of walking an index.
-has_named_status($letter, $names) :=
-    'undecided' = ANY ($names) AND is_undecided($letter)
-    OR 'held-by-operator' = ANY ($names) AND next_recovery_of($letter) = 'held'
-    OR 'detached' = ANY ($names) AND could_run_again($letter)
-    OR 'sent-damaged' = ANY ($names)
-       AND $letter.dead_letter_id IN (SELECT sent.dead_letter_id FROM damaged_deliveries AS sent)
-    OR $names && '{needs-decision,will-be-retried,on-hold,requeued,replaced,given-up}'
-       AND coalesce(state_of($letter) = ANY ($names), false);

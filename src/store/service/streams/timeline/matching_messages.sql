@@ -6,12 +6,6 @@ FROM (
     UNION ALL
     SELECT i.message_id, i.stream_id, i.metadata, i.scope, i.event_data FROM inbox_rows AS i
 ) AS w
-WHERE w.stream_id IS NOT NULL AND ($stream::uuid IS NULL OR w.stream_id = $stream) AND NOT EXISTS (
-    SELECT FROM jsonb_to_recordset($wanted_values) AS wanted (path text[], value text)
-    WHERE w.metadata #>> wanted.path IS DISTINCT FROM wanted.value
-      AND w.scope #>> wanted.path IS DISTINCT FROM wanted.value
-      AND w.event_data #>> wanted.path IS DISTINCT FROM wanted.value
-      AND CASE wanted.path[1] WHEN 'metadata' THEN w.metadata WHEN 'body' THEN w.event_data WHEN 'payload' THEN payload_of(w.event_data) WHEN 'scope' THEN w.scope END
-          #>> wanted.path[2:] IS DISTINCT FROM wanted.value
-)
+WHERE w.stream_id IS NOT NULL AND ($stream::uuid IS NULL OR w.stream_id = $stream)
+  AND holds_for_each($wanted_values, message_has_value(w))
 LIMIT $limit
