@@ -93,8 +93,7 @@ queries! {
                q.state = 'waiting' AND q.expires_at < now() AS is_overdue,
                q.state = 'running' AND EXISTS (
                    SELECT FROM whizbang_operator.runners AS r
-                   WHERE r.runner_id = q.runner_id AND r.expected_until > now()
-                     AND r.seen_at > now() - interval '10 seconds'
+                   WHERE r.runner_id = q.runner_id AND is_runner_working(r)
                ) AS is_being_run
         FROM whizbang_operator.requests AS q
         WHERE q.request_id = $request"];

@@ -1,6 +1,6 @@
--- Locks the next members that nobody else is working on. The row lock is the whole claim, and ends with the
--- transaction. Every result row has the first remaining ordinal. If other sessions hold all members in the range, the
--- result is one row with only that ordinal.
+-- Locks the next members of a plan that nobody else is working on. A member is an item that remains to be done. The row
+-- lock is the whole claim, and ends with the transaction. Every result row has the first remaining ordinal. If other
+-- sessions hold all members in the range, the result is one row with only that ordinal.
 --
 -- A member is "taken" only if every earlier member of its stream is done or in this claim, because two transactions
 -- must not replay parts of one stream at once.
@@ -14,6 +14,7 @@ WITH first AS MATERIALIZED (
     ORDER BY m.ordinal
     LIMIT 1
 ), claimed AS MATERIALIZED (
+    -- A member that is named by its message is a work row, and otherwise a dead letter.
     SELECT m.ordinal, m.id, m.stream_id, CASE WHEN m.message_id = m.id THEN m.source_table END AS work_table
     FROM whizbang_operator.members AS m
     WHERE m.operation_id = $operation
@@ -27,6 +28,7 @@ WITH first AS MATERIALIZED (
     FROM (SELECT c.*, lag(c.ordinal) OVER (ORDER BY c.ordinal) AS previous FROM claimed AS c) AS c
     WHERE c.previous IS DISTINCT FROM c.ordinal - 1 AND c.stream_id IS NOT NULL
 ), split AS MATERIALIZED (
+    -- The streams that have an earlier member outside this claim, and the ordinal from which they must wait for it.
     SELECT g.stream_id, min(g.ordinal) AS ordinal
     FROM gap AS g
     CROSS JOIN LATERAL (

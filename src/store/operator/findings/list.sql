@@ -2,8 +2,7 @@
 SELECT f.*, whizbang_operator.money_at_risk(f.details) AS needs_approval
 FROM whizbang_operator.findings AS f
 WHERE ($after_time::timestamptz IS NULL
-       OR CASE WHEN $newest_first THEN (f.first_seen_at, f.finding_id) < ($after_time, $after_id)
-           ELSE (f.first_seen_at, f.finding_id) > ($after_time, $after_id) END)
+       OR continues_page((f.first_seen_at, f.finding_id), ($after_time, $after_id), $newest_first))
   AND ($services::text[] IS NULL OR f.service = ANY ($services))
   AND ($invariants::text[] IS NULL OR f.invariant = ANY ($invariants))
   AND ($states::text[] IS NULL OR f.state = ANY ($states))

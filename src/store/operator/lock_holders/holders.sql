@@ -1,4 +1,4 @@
--- Lists the other sessions that hold a lock in our schema, each with the one that blocks the most. It needs no
+-- Lists the other sessions that hold a lock in our schema, each with the lock that blocks the most. It needs no
 -- privileges, but the start of another role's transaction is visible only with pg_read_all_stats.
 WITH held AS MATERIALIZED (
     SELECT l.pid, c.relname::text AS table_name,
@@ -6,21 +6,21 @@ WITH held AS MATERIALIZED (
            CASE WHEN l.locktype = 'relation' THEN l.virtualtransaction END AS transaction_id,
            l.mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')
                AND (l.locktype, l.mode) <> ('advisory', 'ShareLock') AS is_exclusive,
+           -- What the lock keeps others from, or null if it doesn't matter.
            CASE
+               -- pg_locks splits a single key, which objsubid 1 marks, into its halves.
+               WHEN l.locktype = 'advisory' AND l.objsubid = 1 THEN CASE
+                   WHEN l.classid::bigint << 32 | l.objid::bigint = hashtext('whizbang_operator migrations') THEN 'migrations'
+               END
                WHEN l.locktype = 'advisory' THEN CASE
-                   WHEN l.objsubid = 1 THEN CASE
-                       WHEN l.classid::bigint << 32 | l.objid::bigint = hashtext('whizbang_operator migrations')
-                       THEN 'migrations'
-                   END
                    WHEN l.classid::bigint = lock_key_of('whizbang-cli findings') THEN 'findings'
                    WHEN l.classid::bigint = lock_key_of('whizbang_operator.operation')
-                       AND ($operation::uuid IS NULL
-                            OR l.objid::bigint = lock_key_of($operation::uuid::text))
-                   THEN 'operation'
+                    AND ($operation::uuid IS NULL OR l.objid::bigint = lock_key_of($operation::uuid::text)) THEN 'operation'
                END
                WHEN c.oid IS NULL THEN NULL
-               WHEN l.mode IN ('AccessShareLock', 'ShareUpdateExclusiveLock') THEN CASE
-                   WHEN $include_readers::boolean THEN 'read' END
+               WHEN l.mode IN ('AccessShareLock', 'ShareUpdateExclusiveLock')
+                   THEN CASE WHEN $include_readers::boolean THEN 'read' END
+               -- Every change waits for the head of the audit chain.
                WHEN c.relname = 'audit_head' THEN 'chain'
                WHEN l.mode IN ('RowShareLock', 'RowExclusiveLock') THEN 'rows'
                ELSE 'table'

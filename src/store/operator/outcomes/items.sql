@@ -1,24 +1,32 @@
--- An operation's done items that were not undone, each with its message's newest dead letter since then. "incarnations"
--- counts all dead letters since then. The status is that of the newest dead letter, or else of the item's own.
--- "held_by_repair" is null unless a later operation has put the message on hold.
+-- Finds what has become of an operation's done items that were not undone. `own` is the item's dead letter, and `again`
+-- is the newest that its message has had since. Where both exist, the newer one counts.
 SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS message_type, o.action, o.started_at,
        coalesce((i.after ->> 'attempts')::int, (i.before ->> 'attempts')::int, 0) AS attempts,
+
+       -- Whether the service has requeued a message that was left to it, and run it. It leaves this note if it discards
+       -- the message instead (facts §16.2).
        was_handed_over(i) AS handed_over,
-       -- The service leaves this note if it discards the requeued message (facts §16.2).
-       (own.last_recovery_at >= o.started_at AND coalesce(own.operator_notes, '') COLLATE "default" !~ 'recovery did not complete') IS TRUE AS was_requeued,
-       CASE WHEN own.last_recovery_at >= o.started_at THEN (SELECT true FROM handled_events AS h WHERE h.event_id = i.message_id) END IS TRUE AS is_handled,
-       (SELECT true FROM damaged_letters AS r WHERE r.dead_letter_id = coalesce(again.dead_letter_id, i.dead_letter_id)) IS TRUE AS is_damaged,
+       (own.last_recovery_at >= o.started_at
+        AND coalesce(own.operator_notes, '') COLLATE "default" !~ 'recovery did not complete') IS TRUE AS was_requeued,
+       CASE WHEN own.last_recovery_at >= o.started_at
+            THEN (SELECT true FROM handled_events AS h WHERE h.event_id = i.message_id) END IS TRUE AS is_handled,
+       (SELECT true FROM damaged_letters AS r
+        WHERE r.dead_letter_id = coalesce(again.dead_letter_id, i.dead_letter_id)) IS TRUE AS is_damaged,
+
+       -- Whether it has been dead-lettered again, and how often.
        again.dead_letter_id, again.recovered_at IS NULL AS open, coalesce(again.incarnations, 0) AS incarnations,
+       error_start(again.error_text) AS error,
        coalesce(again.recovery_status, own.recovery_status) AS recovery_status,
        was_settled_by_maintenance(coalesce(again.operator_notes, own.operator_notes)) AS never_ran,
-       error_start(again.error_text) AS error,
+
+       -- This is null unless a later operation has put the message on hold.
        (SELECT coalesce(parent.action IN ('compensate', 'reconcile'), false)
         FROM whizbang_operator.items AS later
         JOIN whizbang_operator.operations AS holder ON holder.operation_id = later.operation_id
         LEFT JOIN whizbang_operator.operations AS parent ON parent.operation_id = holder.parent_id
         WHERE later.dead_letter_id = coalesce(again.dead_letter_id, i.dead_letter_id) AND later.result = 'done'
           AND holder.started_at > o.started_at
-          -- A hold on a new dead letter comes after the failure that made it.
+          -- A hold on a new dead letter comes after the failure that made it, so only a promotion counts there.
           AND holder.action = CASE WHEN again.dead_letter_id IS NULL THEN 'hold' ELSE 'promote' END
         LIMIT 1) AS held_by_repair
 FROM whizbang_operator.items AS i
@@ -28,6 +36,7 @@ LEFT JOIN LATERAL (
            count(*) OVER () AS incarnations
     FROM wh_dead_letters AS d
     WHERE d.source_id = i.message_id
+      -- A received message can come back as a dead letter of the inbox or of the broker.
       AND d.source_table IN (
           CASE i.source_table WHEN 'broker' THEN 'wh_inbox' ELSE wh_table_name(i.source_table) END,
           CASE WHEN i.source_table IN ('inbox', 'broker') THEN 'broker' END

@@ -8,8 +8,7 @@ FROM (
     CROSS JOIN LATERAL (SELECT CASE WHEN $by_id_alone::boolean THEN '-infinity'
                         ELSE d.dead_lettered_at END, d.dead_letter_id) AS place (at, id)
     WHERE $after_id::uuid IS NULL
-       OR CASE WHEN $newest_first THEN (place.at, place.id) < ($after_time::timestamptz, $after_id)
-           ELSE (place.at, place.id) > ($after_time, $after_id) END
+       OR continues_page((place.at, place.id), ($after_time::timestamptz, $after_id), $newest_first)
        OR $inclusive AND (place.at, place.id) = ($after_time, $after_id)
     ORDER BY CASE WHEN $newest_first THEN place.at END DESC, CASE
         WHEN $newest_first THEN place.id END DESC, place.at, place.id

@@ -68,26 +68,26 @@ struct DetailsRow {
     body: String,
     schedule: Value,
     too_long: Option<String>,
-    present: bool,
+    is_in_work_table: bool,
     refused_row_remains: bool,
     before_is_made_up: bool,
-    unique_holder: Option<Uuid>,
+    conflicting_item: Option<Uuid>,
     before_created_at: Option<Instant>,
     before_position: Option<i64>,
     before_was_requeued: bool,
     before_scheduled_for: Option<Instant>,
     before_coalescing: bool,
     event_version: Option<i32>,
-    event_stamped: Option<bool>,
-    event_scope_is_json_null: Option<bool>,
-    event_flagged: Option<bool>,
+    event_has_commit_sequence: bool,
+    event_scope_is_json_null: bool,
+    event_has_flags: bool,
     event_created_at: Option<Instant>,
     observation_count: Option<i32>,
     cursor: String,
     follower_ran: bool,
     saved_is_event: Option<bool>,
     has_hops: bool,
-    tried: bool,
+    was_tried: bool,
     held_notes: Option<String>,
 }
 
@@ -163,9 +163,9 @@ impl DetailsRow {
             .zip(self.event_created_at)
             .map(|(version, created_at)| EventFacts {
                 version,
-                is_stamped: self.event_stamped.unwrap_or_default(),
-                scope_is_json_null: self.event_scope_is_json_null.unwrap_or_default(),
-                has_flags: self.event_flagged.unwrap_or_default(),
+                is_stamped: self.event_has_commit_sequence,
+                scope_is_json_null: self.event_scope_is_json_null,
+                has_flags: self.event_has_flags,
                 created_at,
             });
 
@@ -179,9 +179,9 @@ impl DetailsRow {
             overlong_column: self.too_long,
             event_id,
             holder: self.held_notes.as_deref().and_then(from_notes),
-            is_in_work_table: self.present,
+            is_in_work_table: self.is_in_work_table,
             refused_row_remains: self.refused_row_remains,
-            conflicting_item: self.unique_holder,
+            conflicting_item: self.conflicting_item,
             before_image: before,
             scheduled_for: self.before_scheduled_for,
             was_coalescing: self.before_coalescing,
@@ -189,7 +189,7 @@ impl DetailsRow {
             observation_count: self.observation_count,
             saved_is_event: self.saved_is_event,
             has_hops: self.has_hops,
-            recovery_was_tried: self.tried,
+            recovery_was_tried: self.was_tried,
             follower_ran: self.follower_ran,
             cursor: match self.cursor.as_str() {
                 "past" => CursorPosition::Past,
@@ -242,18 +242,18 @@ struct NeighboursRow {
     dead_letter_id: Uuid,
     latest_before: Option<Instant>,
     earliest_after: Option<Instant>,
-    last: Option<Instant>,
-    unordered: bool,
+    latest: Option<Instant>,
+    has_unordered_id: bool,
     position_before: Option<i64>,
     position_after: Option<i64>,
-    dead_after: i64,
+    dead_letters_after: i64,
     unclaimed_after: i64,
     ties_by_id: bool,
-    leased: bool,
-    held: bool,
-    mixed: bool,
-    waits: bool,
-    version_gone: bool,
+    has_live_lease: bool,
+    has_doubtful_lease: bool,
+    has_non_events: bool,
+    has_waiting_row: bool,
+    later_version_ran: bool,
 }
 
 impl NeighboursRow {
@@ -261,11 +261,11 @@ impl NeighboursRow {
         WaitingNeighbours {
             latest_before: self.latest_before,
             earliest_after: self.earliest_after,
-            latest: self.last,
-            has_unordered_id: self.unordered,
+            latest: self.latest,
+            has_unordered_id: self.has_unordered_id,
             position_before: self.position_before,
             position_after: self.position_after,
-            dead_letters_after: self.dead_after,
+            dead_letters_after: self.dead_letters_after,
             unclaimed_after: self.unclaimed_after,
             ties_by_id: self.ties_by_id,
         }
@@ -273,11 +273,11 @@ impl NeighboursRow {
 
     fn later_messages(&self) -> LaterMessages {
         LaterMessages {
-            has_live_lease: self.leased,
-            has_doubtful_lease: self.held,
-            has_non_events: self.mixed,
-            has_waiting_row: self.waits,
-            later_version_ran: self.version_gone,
+            has_live_lease: self.has_live_lease,
+            has_doubtful_lease: self.has_doubtful_lease,
+            has_non_events: self.has_non_events,
+            has_waiting_row: self.has_waiting_row,
+            later_version_ran: self.later_version_ran,
             ..LaterMessages::default()
         }
     }
@@ -286,8 +286,8 @@ impl NeighboursRow {
 #[derive(FromRow)]
 struct LaterRow {
     dead_letter_id: Uuid,
-    leased: bool,
-    waits: bool,
+    has_live_lease: bool,
+    has_waiting_row: bool,
 }
 
 /// Waiting and later messages in the streams of some dead letters.
@@ -360,8 +360,8 @@ pub async fn fetch_neighbours(
 
         for row in tx.fetch_all::<LaterRow>(error_context, query).await? {
             let later = LaterMessages {
-                has_live_lease: row.leased,
-                has_waiting_row: row.waits,
+                has_live_lease: row.has_live_lease,
+                has_waiting_row: row.has_waiting_row,
                 ..LaterMessages::default()
             };
             neighbours.later.insert(row.dead_letter_id, later);

@@ -10,10 +10,7 @@
            CASE
                WHEN is_recovered(d) THEN CASE WHEN 'recovered' = ANY ($no_op_states::text[]) THEN 'recovered' END
                WHEN 'replaced' = ANY ($no_op_states) AND is_replaced(d) THEN 'replaced'
-               WHEN 'requeued' = ANY ($no_op_states) AND is_back_in_queue(d) AND (
-                   SELECT true FROM work AS w
-                   WHERE w.name = work_name_of(d) AND w.id = d.source_id AND w.processed_at IS NULL
-               ) THEN 'requeued'
+               WHEN 'requeued' = ANY ($no_op_states) AND is_back_in_queue(d) AND waits_in_work_table(d) THEN 'requeued'
                WHEN 'requeued' = ANY ($no_op_states) AND is_detached(d) THEN 'requeued'
                WHEN 'given-up' = ANY ($no_op_states) AND is_given_up(d) THEN 'given-up'
                WHEN 'given-up-by-operator' = ANY ($no_op_states) AND has_status(d, 'given-up')

@@ -9,7 +9,7 @@ WITH bodiless AS (
         LIMIT $max_rows::int
     ) AS w
     WHERE w.attempts > 1 AND w.processed_at IS NULL AND NOT is_collective(w)
-      AND (SELECT e.event_data IS NULL FROM events AS e WHERE e.event_id = w.event_id)
+      AND lacks_body(w.event_id)
 )
 SELECT total.count, $max_rows IS NOT NULL AND EXISTS (SELECT FROM perspective_rows AS w OFFSET $max_rows) AS partial,
        oldest.perspective_name::text AS name, oldest.created_at AS since, oldest.stream_id,

@@ -23,11 +23,12 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::work_row::{MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 use crate::store::postgres::sql_text::{replace_parameters, strip_comments};
 
-const FILES: [&str; 6] = [
+const FILES: [&str; 7] = [
     include_str!("macros/audit.sql"),
     include_str!("macros/dead_letters.sql"),
     include_str!("macros/filters.sql"),
     include_str!("macros/messages.sql"),
+    include_str!("macros/sagas.sql"),
     include_str!("macros/states.sql"),
     include_str!("macros/work_rows.sql"),
 ];
@@ -92,6 +93,13 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "recovery_follows_message" => {
             |_, schema| Some(schema.recovery_rules().follows_message.to_string())
         }
+        "has_commit_sequences" => |_, schema| {
+            Some(
+                schema
+                    .has_column("wh_event_store", "commit_sequence")
+                    .to_string(),
+            )
+        },
         "sweep_keeps_held" => {
             |_, schema| Some(schema.recovery_rules().sweep_keeps_held.to_string())
         }

@@ -69,6 +69,7 @@ fn shape_definition(
             subquery(include_str!("shapes/events_apart.sql"))
         }
         "events" | "event_rows" => table("wh_event_store"),
+        "deduplication_rows" => table("wh_message_deduplication"),
         "any_dead_letters" if schema.has_dead_letters() => table("wh_dead_letters"),
         "any_dead_letters" => subquery(include_str!("shapes/no_dead_letters.sql")),
         "dead_letters_as_sent" => subquery(include_str!("shapes/dead_letters_as_sent.sql")),
@@ -201,6 +202,7 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
                 ("tries", tries),
             ]
         }
+        "wh_message_deduplication" => vec![("observation_count", "NULL::int")],
         "wh_event_store" => vec![
             ("commit_sequence", "NULL::bigint"),
             ("origin_service_id", "NULL::uuid"),

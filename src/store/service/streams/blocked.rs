@@ -25,16 +25,22 @@ use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::service::work_rows::RowKey;
 
+const PAGE: &str = include_str!("blocked/page.sql");
+
 queries! {
     // Checks which tables are too large to scan cheaply.
     LARGE_TABLES = ["
-        SELECT
-            is_large_work_table('wh_outbox') AS outbox,
-            is_large_work_table('wh_inbox') AS inbox"];
+        SELECT is_large_work_table('wh_outbox') AS outbox,
+               is_large_work_table('wh_inbox') AS inbox"];
 
-    BLOCKED_OUTBOX = [include_str!("blocked/blocked_outbox.sql")];
-    BLOCKED_INBOX = [include_str!("blocked/blocked_inbox.sql")];
-    BLOCKED_PERSPECTIVE = [include_str!("blocked/blocked_perspective.sql")];
+    BLOCKED_OUTBOX = [
+        include_str!("blocked/blocked_outbox.sql"),
+        PAGE,
+        "SELECT * FROM listing CROSS JOIN overdue_for_grouping",
+    ];
+    BLOCKED_INBOX = [include_str!("blocked/blocked_inbox.sql"), PAGE, "SELECT * FROM listing"];
+    BLOCKED_PERSPECTIVE =
+        [include_str!("blocked/blocked_perspective.sql"), PAGE, "SELECT * FROM listing"];
     OUTBOX_FOLLOWERS = [include_str!("blocked/outbox_followers.sql")];
     INBOX_FOLLOWERS = [include_str!("blocked/inbox_followers.sql")];
     PERSPECTIVE_FOLLOWERS = [include_str!("blocked/perspective_followers.sql")];

@@ -2,8 +2,8 @@
 SELECT
     d.dead_letter_id,
     coalesce(bool_or(w.instance_id = ANY ($live_instances) AND coalesce(w.lease_expiry, 'infinity') >= now()), false)
-        AS leased,
-    count(w.event_work_id) > 0 AS waits
+        AS has_live_lease,
+    count(w.event_work_id) > 0 AS has_waiting_row
 FROM unnest($dead_letters::uuid[], $events::uuid[]) AS asked (dead_letter_id, event_id)
 JOIN wh_dead_letters AS d ON d.dead_letter_id = asked.dead_letter_id
 LEFT JOIN LATERAL (

@@ -20,10 +20,7 @@ WITH event_types AS MATERIALIZED (
       )
       -- These streams have lost events that were stored.
       AND (SELECT true FROM purge_markers AS p WHERE p.stream_id = d.sent_stream_id LIMIT 1) IS NULL
-      AND (
-          SELECT coalesce(to_jsonb(l) ->> 'truncated_through_version', to_jsonb(l) ->> 'archive_locator')
-          FROM stream_lifecycle AS l WHERE l.stream_id = d.sent_stream_id
-      ) IS NULL
+      AND (SELECT has_lost_events(l) FROM stream_lifecycle AS l WHERE l.stream_id = d.sent_stream_id) IS NOT TRUE
     ORDER BY d.source_id, d.recovered_at DESC
 )
 SELECT (SELECT count(*) FROM unstored) AS count,

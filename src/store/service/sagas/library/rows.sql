@@ -1,5 +1,8 @@
--- The library's sagas and their items (facts §1.15). Their tables are appended to the two empty SELECTs. Enums are
--- numbers, or names if the application has a converter. An unknown number is shown as it is.
+-- Defines `saga`, `item` and `failed_hook`: the library's sagas and their parts (facts §1.15).
+--
+-- They are JSON documents in tables whose names only the catalog knows. library.rs replaces each of the two placeholder
+-- conditions by a UNION ALL of those tables. The documents' enums are numbers, or names if the application has a
+-- converter. An unknown number is shown as it is.
 WITH saga_documents AS NOT MATERIALIZED (
     SELECT NULL::uuid AS id, NULL::jsonb AS data, now() AS created_at, now() AS updated_at, NULL::text AS table_name
     WHERE 'saga tables' IS NULL
@@ -7,27 +10,11 @@ WITH saga_documents AS NOT MATERIALIZED (
     SELECT NULL::uuid AS id, NULL::jsonb AS data, now() AS created_at, now() AS updated_at, NULL::text AS table_name
     WHERE 'item tables' IS NULL
 ), saga_facts AS NOT MATERIALIZED (
-    -- The documents don't always record what the claims do. The key of a claim has the saga's name, so without one
-    -- the claims have to be scanned.
+    -- The documents don't always record an outcome that the service has claimed to announce.
     SELECT s.*, lower(s.data ->> 'Status') AS status,
-           CASE WHEN s.data ->> 'SagaName' <> ''
-               THEN (SELECT true FROM emission_claims AS c
-                     WHERE c.claim_key = 'saga-abandoned:' || (s.data ->> 'SagaName') || ':' || s.id) IS NOT NULL
-               ELSE s.id::text IN (SELECT right(c.claim_key, 36) FROM emission_claims AS c
-                                   WHERE starts_with(c.claim_key, 'saga-abandoned:'))
-           END AS has_abandonment_claim,
-           CASE WHEN s.data ->> 'SagaName' <> ''
-               THEN (SELECT true FROM emission_claims AS c
-                     WHERE c.claim_key = 'saga-outcome:' || (s.data ->> 'SagaName') || ':' || s.id) IS NOT NULL
-               ELSE s.id::text IN (SELECT right(c.claim_key, 36) FROM emission_claims AS c
-                                   WHERE starts_with(c.claim_key, 'saga-outcome:'))
-           END AS has_outcome_claim,
-           CASE WHEN s.data ->> 'SagaName' <> ''
-               THEN (SELECT true FROM emission_claims AS c
-                     WHERE c.claim_key = 'saga-completed:' || (s.data ->> 'SagaName') || ':' || s.id) IS NOT NULL
-               ELSE s.id::text IN (SELECT right(c.claim_key, 36) FROM emission_claims AS c
-                                   WHERE starts_with(c.claim_key, 'saga-completed:'))
-           END AS has_completion_claim
+           has_saga_claim(s, 'saga-abandoned:') AS has_abandonment_claim,
+           has_saga_claim(s, 'saga-outcome:') AS has_outcome_claim,
+           has_saga_claim(s, 'saga-completed:') AS has_completion_claim
     FROM saga_documents AS s
 ), saga AS NOT MATERIALIZED (
     SELECT s.*, coalesce(nullif(s.data ->> 'SagaName', ''), s.table_name) AS name,
@@ -52,18 +39,21 @@ WITH saga_documents AS NOT MATERIALIZED (
 ), item AS NOT MATERIALIZED (
     SELECT i.*,
            CASE i.stored_state
-               WHEN '0' THEN 'pending' WHEN '1' THEN 'running' WHEN '2' THEN 'completed' WHEN '3' THEN 'failed' WHEN '4' THEN 'skipped'
-               ELSE lower(i.stored_state)
+               WHEN '0' THEN 'pending' WHEN '1' THEN 'running' WHEN '2' THEN 'completed'
+               WHEN '3' THEN 'failed' WHEN '4' THEN 'skipped' ELSE lower(i.stored_state)
            END AS state
     FROM (
-        SELECT i.id, i.data, i.updated_at, i.data ->> 'SagaId' AS saga_id, true AS has_stream, i.data ->> 'State' AS stored_state
+        SELECT i.id, i.data, i.updated_at, i.data ->> 'SagaId' AS saga_id, true AS has_stream,
+               i.data ->> 'State' AS stored_state
         FROM item_documents AS i
         UNION ALL
-        -- A saga may keep its items in its own document instead. The application names that list, and may have its own
-        -- type of item, with a Status (facts §15.3).
-        SELECT s.id, embedded.data, s.updated_at, s.id::text, false, coalesce(embedded.data ->> 'State', embedded.data ->> 'Status')
+        -- A saga may keep its items in its own document instead. The application names that list, so this searches
+        -- every array. It may also have its own type of item, with a Status (facts §15.3).
+        SELECT s.id, embedded.data, s.updated_at, s.id::text, false,
+               coalesce(embedded.data ->> 'State', embedded.data ->> 'Status')
         FROM saga_documents AS s,
-             jsonb_path_query(s.data, 'strict $.* ? (@.type() == "array")[*] ? (exists(@.ItemIdentifier))', silent => true) AS embedded (data)
+             jsonb_path_query(s.data, 'strict $.* ? (@.type() == "array")[*] ? (exists(@.ItemIdentifier))', silent => true)
+                 AS embedded (data)
         WHERE embedded.data ?| '{State,Status}'
           AND NOT EXISTS (SELECT FROM item_documents AS i WHERE i.data ->> 'SagaId' = s.id::text)
     ) AS i

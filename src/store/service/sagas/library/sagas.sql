@@ -1,9 +1,11 @@
--- The sagas of one name, in the columns of a configured query. No index finds a saga's items or ticks, so each table is
--- scanned at most once, and only for open sagas. Ended ones have the counts of their documents.
+-- Follows rows.sql, and lists the sagas of one name in the columns of a configured query. library.rs replaces
+-- 'saga name'. No index finds a saga's items or ticks, so each table is scanned at most once, and only for open sagas.
+-- Ended ones have the counts of their documents.
 , open AS MATERIALIZED (
     SELECT s.id FROM saga AS s
-    WHERE s.name = 'saga name'
-      AND (s.state IN ('Completed', 'CompletedWithFailures', 'Failed', 'RolledBack', 'CompletionDispatched', 'OutcomeSignalled')) IS NOT TRUE
+    WHERE s.name = 'saga name' AND (s.state IN (
+        'Completed', 'CompletedWithFailures', 'Failed', 'RolledBack', 'CompletionDispatched', 'OutcomeSignalled'
+    )) IS NOT TRUE
 ), progress AS MATERIALIZED (
     SELECT i.saga_id, max(i.updated_at) AS updated_at,
            count(*) FILTER (WHERE i.state = 'completed') AS done, count(*) FILTER (WHERE i.state = 'failed') AS failed,
@@ -12,13 +14,14 @@
     WHERE EXISTS (SELECT FROM open) AND i.saga_id IN (SELECT open.id::text FROM open)
     GROUP BY 1
 ), tick AS MATERIALIZED (
+    -- The waiting message with which the watchdog looks at a saga again.
     SELECT w.stream_id, min(coalesce(w.scheduled_for, w.created_at)) AS due_at, max(w.created_at) AS armed_at
     FROM (SELECT stream_id, message_type, created_at, scheduled_for, processed_at FROM outbox_rows AS t
           UNION ALL
           SELECT stream_id, message_type, received_at, scheduled_for, processed_at FROM inbox_rows AS t) AS w
     WHERE EXISTS (SELECT FROM open) AND w.stream_id IN (SELECT open.id FROM open) AND w.processed_at IS NULL
       AND w.scheduled_for IS DISTINCT FROM 'infinity'
-      AND strpos(w.message_type COLLATE "C", 'SagaCompletionWatchdogTickEvent') > 0
+      AND is_watchdog_tick(w)
     GROUP BY 1
 ), hook AS MATERIALIZED (
     SELECT h.id, min(h.name) AS name FROM failed_hook AS h WHERE h.id IN (SELECT open.id FROM open) GROUP BY 1
@@ -33,10 +36,12 @@ SELECT s.id AS saga_id, CASE WHEN ended.is_probable THEN 'ProbablyComplete' ELSE
 FROM saga AS s
 LEFT JOIN progress AS p ON p.saga_id = s.id::text
 CROSS JOIN LATERAL (
-    SELECT coalesce(p.done::text, s.data ->> 'CompletedItems') AS done, coalesce(p.failed::text, s.data ->> 'FailedItems') AS failed
+    SELECT coalesce(p.done::text, s.data ->> 'CompletedItems') AS done,
+           coalesce(p.failed::text, s.data ->> 'FailedItems') AS failed
 ) AS items
 CROSS JOIN LATERAL (
-    -- Only a claim may have said that the saga ended, and the service deletes some of those after a day (facts §1.15).
+    -- A saga whose items have all ended may have only a claim to show that it has too, and the service deletes some
+    -- claims after a day (facts §1.15).
     SELECT s.state = 'Running' AND greatest(s.updated_at, p.updated_at) < now() - interval '1 day'
            AND substring(items.done FROM '^\d{1,9}$')::int + substring(items.failed FROM '^\d{1,9}$')::int
                >= substring(s.data ->> 'TotalItems' FROM '^[1-9]\d{0,8}$')::int AS is_probable

@@ -58,3 +58,60 @@ has_running_chunk($operation) :=
           AND l.classid::bigint = lock_key_of('whizbang_operator.operation')
           AND l.objid::bigint = lock_key_of($operation.operation_id::text)
     );
+
+-- Whether a LIKE pattern matches someone who started the operation, or applied a part of its plan.
+has_actor_like($operation, $pattern) :=
+    $operation.actor LIKE $pattern OR $operation.os_user LIKE $pattern
+    OR $operation.plan_digest IS NOT NULL AND (
+        SELECT true FROM plan_applications AS a
+        WHERE a.operation_id = $operation.operation_id AND (a.actor LIKE $pattern OR a.os_user LIKE $pattern)
+        LIMIT 1
+    );
+
+-- The operations that have this id, or that involve a message, dead letter or stream with it. Each way has an index.
+operations_involving($id) :=
+    ARRAY(
+        SELECT $id
+        UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.message_id = $id
+        UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.dead_letter_id = $id
+        UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.stream_id = $id
+        UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.named = $id::text AND i.message_id IS NULL
+        UNION SELECT edit.operation_id FROM whizbang_operator.operations AS edit
+              WHERE edit.action = 'edit' AND edit.parameters ->> 'message_id' = $id::text
+        UNION SELECT look.operation_id FROM whizbang_operator.operations AS look
+              WHERE look.action = 'look' AND look.selection -> 'ids' ? $id::text
+    );
+
+-- Whether it is a step of a runbook or a repair, and has ended without anything to report.
+is_finished_step($operation) :=
+    $operation.parent_id IS NOT NULL AND $operation.state = 'settled' AND $operation.failed = 0
+    AND $operation.glass_broken_at IS NULL
+    AND (SELECT parent.action = 'runbook' OR is_repair(parent) FROM whizbang_operator.operations AS parent
+         WHERE parent.operation_id = $operation.parent_id) IS TRUE;
+
+-- Whether it ran unattended, changed nothing and didn't fail.
+is_idle_run($operation) :=
+    $operation.action <> 'look'
+    AND ($operation.state IN ('settled', 'refused') AND $operation.failed = 0 OR has_only_found_problems($operation))
+    AND CASE
+        -- The items of a runbook are its steps, so its changes are those of its children.
+        WHEN $operation.action = 'runbook' THEN $operation.operation_id NOT IN (
+            SELECT child.parent_id FROM whizbang_operator.operations AS child
+            WHERE child.parent_id IS NOT NULL AND child.done > 0
+        )
+        ELSE $operation.done = 0 AND (
+            $operation.parent_id IS NOT NULL
+            OR $operation.matched = $operation.skipped AND '--yes' = ANY ($operation.argv) AND $operation.selection ? 'filter'
+        )
+    END;
+
+-- Whether a runbook failed only because steps found something (exit code 12). They may do so on every run of a long
+-- incident.
+has_only_found_problems($operation) :=
+    $operation.action = 'runbook' AND $operation.failed > 0 AND (
+        SELECT bool_and(step.after -> 'exit_code' IS NOT DISTINCT FROM '12') FROM whizbang_operator.items AS step
+        WHERE step.operation_id = $operation.operation_id AND step.result = 'failed'
+    ) IS TRUE;
+
+-- Whether a runner has neither stopped nor fallen silent.
+is_runner_working($runner) := $runner.seen_at > now() - interval '10 seconds' AND $runner.expected_until > now();

@@ -31,10 +31,6 @@ dead_letter_scope($letter) :=
 -- Whether the message was received, so that it returns to the inbox.
 is_received($letter) := $letter.source_table IN ('wh_inbox', 'broker');
 
--- The name in `work` of the table that the message returns to.
-work_name_of($letter) :=
-    CASE $letter.source_table WHEN 'wh_outbox' THEN 'outbox' WHEN 'wh_perspective_events' THEN 'perspective' ELSE 'inbox' END;
-
 -- The stream that the message was sent with. An import from a broker may have it only in its envelope.
 sent_stream_of($letter) :=
     CASE WHEN $letter.stream_id IS NULL AND is_received($letter)
@@ -52,6 +48,16 @@ is_in_work_table($letter) :=
             THEN (SELECT w.message_id FROM inbox_rows AS w WHERE w.message_id = $letter.source_id)
         ELSE (SELECT w.event_work_id FROM perspective_rows AS w WHERE w.event_work_id = $letter.source_id)
     END IS NOT NULL;
+
+-- Like is_in_work_table, if that row is unprocessed.
+waits_in_work_table($letter) :=
+    CASE
+        WHEN is_projection_item($letter)
+            THEN (SELECT w.processed_at IS NULL FROM perspective_rows AS w WHERE w.event_work_id = $letter.source_id)
+        WHEN is_received($letter)
+            THEN (SELECT w.processed_at IS NULL FROM inbox_states AS w WHERE w.message_id = $letter.source_id)
+        ELSE (SELECT w.processed_at IS NULL FROM outbox_rows AS w WHERE w.message_id = $letter.source_id)
+    END IS TRUE;
 
 -- Whether the inbox still has the row of an event that its stream refused (facts §4).
 has_refused_row($letter) :=
@@ -94,3 +100,24 @@ dead_letter_by_id($id) := SELECT * FROM wh_dead_letters AS letter WHERE letter.d
 
 -- Like dead_letter_by_id, with the columns of `dead_letters_as_sent`.
 sent_letter_by_id($id) := SELECT * FROM dead_letters_as_sent AS letter WHERE letter.dead_letter_id = $id OFFSET 0;
+
+-- Whether its envelope has the other columns of the row too, as it has since October 2026. They are worthless if the row
+-- came from an earlier recovery by the service, which made them up (facts §1.9).
+has_saved_row($letter) := $letter.envelope ? 'is_event' AND $letter.envelope ->> 'envelope_type' IS DISTINCT FROM 'recovered';
+
+-- A row for each dead letter from which an outbox message has yet to run. The index on streams finds them.
+open_letters_of($message_id, $stream_id) :=
+    SELECT FROM wh_dead_letters AS dead
+    WHERE dead.stream_id = $stream_id AND dead.source_table = 'wh_outbox' AND dead.source_id = $message_id
+      AND stands_for_message(dead) AND NOT is_detached(dead);
+
+-- What places it among the other dead letters of its stream. Those of one `kind` agree in whether they have an order,
+-- and in who requeues them.
+letter_order_columns($letter) :=
+    $letter.dead_letter_id, $letter.source_id, $letter.perspective_name, $letter.dead_lettered_at,
+    is_open($letter) AND NOT is_replaced($letter) AND NOT is_detached($letter) AS is_unclosed,
+    CASE WHEN is_received($letter) THEN 'wh_inbox' ELSE $letter.source_table END AS queue,
+    CASE WHEN is_projection_item($letter) THEN $letter.envelope ->> 'event_id' ELSE $letter.source_id::text END
+        COLLATE "C" AS ordering_id,
+    ARRAY[hashtext($letter.message_type COLLATE "C"), $letter.failure_reason, $letter.recovery_status,
+          $letter.recovery_attempts] AS kind;

@@ -1,4 +1,4 @@
--- Macros for the conditions of the filters in fragments/. Patterns are for LIKE.
+-- Macros for paging, and for the conditions of the filters in fragments/. Patterns are for LIKE.
 
 -- Whether `--type` selects a dead letter. Only an exact name selects a projection, because released wildcards never did.
 has_type($letter, $patterns) :=
@@ -76,3 +76,9 @@ dead_letter_has_value($letter) :=
     OR has_value('body', $letter.envelope -> 'event_data')
     OR has_value_under('payload', payload_of($letter.envelope -> 'event_data'))
     OR has_value('scope', dead_letter_scope($letter));
+
+-- Whether a row belongs on the next page. The key and the cursor are rows, and an inclusive cursor is shown again.
+comes_after($key, $cursor, $inclusive) := $key > $cursor OR $inclusive AND $key = $cursor;
+
+-- Like comes_after, for a list that can have either direction.
+continues_page($key, $cursor, $is_descending) := CASE WHEN $is_descending THEN $key < $cursor ELSE $key > $cursor END;

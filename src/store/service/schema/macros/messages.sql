@@ -42,6 +42,20 @@ origin_sequence_of($body) := nullif(substring($body ->> 'sseq' FROM '^\d{1,18}$'
 -- Whether a handler's name is one that the service's recovery made up (facts §6.1).
 is_made_up_handler($name) := $name IN ('recovered', 'broker-recovered');
 
+-- Projections wait until an event has its commit sequence, in the schemas that have those.
+is_ready_for_projections($event) := NOT has_commit_sequences() OR $event.commit_sequence IS NOT NULL;
+
+-- Whether a stored event has lost its body (facts §6.37), or null if the event is missing.
+lacks_body($event_id) := SELECT stored.event_data IS NULL FROM events AS stored WHERE stored.event_id = $event_id;
+
+-- The kind of an event, by its flags (facts §17.1).
+is_ephemeral($flags) := $flags & 8 <> 0;
+is_compacted($flags) := $flags & 16 <> 0;
+
+-- Whether events were cut off the start of a stream. Early versions of wh_stream_lifecycle lack these columns.
+has_lost_events($lifecycle) :=
+    coalesce(to_jsonb($lifecycle) ->> 'truncated_through_version', to_jsonb($lifecycle) ->> 'archive_locator') IS NOT NULL;
+
 -- Like `envelope::payload`, but null without an envelope.
 payload_of($body) := coalesce($body -> 'p', $body -> 'Payload');
 

@@ -47,6 +47,11 @@ is_idle_event($row) := $row.is_event AND $row.instance_id IS NULL AND is_idle_wo
 -- Whether a projection item belongs to the sink for collective events, which has no cursor and no single event.
 is_collective($item) := $item.perspective_name = '__collective__';
 
+-- Whether an outbox or inbox row is the timer of a saga's watchdog (facts §1.15).
+is_watchdog_tick($row) := strpos($row.message_type COLLATE "C", 'SagaCompletionWatchdogTickEvent') > 0;
+
+is_cursor_locked($cursor) := $cursor.stream_lock_instance_id IS NOT NULL AND $cursor.stream_lock_expiry > now();
+
 must_rewind($cursor) := ($cursor.status & rewind_bit()) = rewind_bit();
 
 rewind_requested_at($cursor) := least($cursor.rewind_first_flagged_at, $cursor.rewind_flagged_at);

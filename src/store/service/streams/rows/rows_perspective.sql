@@ -1,16 +1,14 @@
 -- Reads projection rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
 -- combined.
--- A schema without commit sequences waits for none, so "absent" counts its events as stamped.
 SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_expiry,
        a.assigned_instance_id IS NOT NULL AND is_connected(a.assigned_instance_id) AS owner_connected,
        event.stamped, row.event_id IS NOT NULL AND event.stamped IS NULL AS event_missing,
        row.attempts > 1
-           AND (SELECT e.event_data IS NULL FROM events AS e WHERE e.event_id = row.event_id) IS TRUE AS body_missing,
+           AND lacks_body(row.event_id) IS TRUE AS body_missing,
        c.stream_lock_instance_id AS lock_instance_id, c.stream_lock_expiry AS lock_expiry,
        c.stream_lock_reason::text AS lock_reason, must_rewind(c) AS rewinding,
        rewind_requested_at(c) AS rewind_flagged_at
-FROM (SELECT 0::bigint AS commit_sequence) AS absent
-CROSS JOIN LATERAL (
+FROM (
     SELECT projection_item_columns(w), w.claimed_at, is_idle_work(w.priority, w.created_at) AS is_idle
     FROM perspective_rows AS w
     WHERE w.event_work_id = ANY ($ids)
@@ -18,5 +16,5 @@ CROSS JOIN LATERAL (
 LEFT JOIN wh_active_streams AS a ON a.stream_id = row.stream_id
 LEFT JOIN wh_perspective_cursors AS c ON c.stream_id = row.stream_id AND c.perspective_name = row.perspective_name
 LEFT JOIN LATERAL (
-    SELECT commit_sequence IS NOT NULL AS stamped FROM wh_event_store AS e WHERE e.event_id = row.event_id
+    SELECT is_ready_for_projections(e) AS stamped FROM event_rows AS e WHERE e.event_id = row.event_id
 ) AS event ON true

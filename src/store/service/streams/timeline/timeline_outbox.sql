@@ -15,10 +15,10 @@ FROM (
     ) AS item
 ) AS placed
 WHERE ($only_messages::uuid[] IS NULL OR message_id = ANY ($only_messages))
-  AND ($after_stream::uuid IS NULL
-       OR (stream_id, 1, '', at, tie, nil_uuid())
-           > ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)
-       OR ($inclusive AND (stream_id, 1, '', at, tie, nil_uuid())
-           = ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)))
+  AND ($after_stream::uuid IS NULL OR comes_after(
+      (stream_id, 1, '', at, tie, nil_uuid()),
+      ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter),
+      $inclusive
+  ))
 ORDER BY stream_id, at, tie
 LIMIT $limit

@@ -15,10 +15,10 @@ FROM (
     WINDOW in_order AS (PARTITION BY stream_id, perspective ORDER BY tie)
 ) AS placed
 WHERE ($only_messages::uuid[] IS NULL OR message_id = ANY ($only_messages))
-  AND ($after_stream::uuid IS NULL
-       OR (stream_id, 3, perspective, at, tie, nil_uuid())
-           > ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)
-       OR ($inclusive AND (stream_id, 3, perspective, at, tie, nil_uuid())
-           = ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter)))
+  AND ($after_stream::uuid IS NULL OR comes_after(
+      (stream_id, 3, perspective, at, tie, nil_uuid()),
+      ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter),
+      $inclusive
+  ))
 ORDER BY stream_id, perspective, tie
 LIMIT $limit
