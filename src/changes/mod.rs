@@ -31,6 +31,7 @@ use crate::session::context::{ChangeRoute, Context};
 use crate::settings::Sourced;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::service::writes::lock_scope::LockScope;
 use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec, ReadTx};
 
 /// One kind of change, such as replay or park.
@@ -93,6 +94,15 @@ pub trait Verb {
         vec![item.requested_id]
     }
 
+    /// Reads what changing the batch would lock. Only a verb that may lock work rows has to say.
+    async fn lock_scope(
+        &self,
+        _tx: &mut ReadTx<'_>,
+        _batch: ItemBatch<'_, Self::Prefetched>,
+    ) -> Result<LockScope> {
+        Ok(LockScope::default())
+    }
+
     /// Finds the rows of the batch and locks them, so that [`plan`](Self::plan) can run under
     /// the locks.
     ///
@@ -117,9 +127,14 @@ pub trait Verb {
         Ok(())
     }
 
-    /// The outcome of a ready item, for a dry run that can't try the change.
-    fn predict(&self, item: &PlannedItem<Self::Facts>) -> ItemOutcome {
-        done(item, item.effect.clone(), Value::Null)
+    /// The outcomes that [`apply`](Self::apply) would return, as far as reading can tell.
+    async fn preview_outcomes(
+        &self,
+        _tx: &mut ReadTx<'_>,
+        items: &[&PlannedItem<Self::Facts>],
+    ) -> Result<Vec<ItemOutcome>> {
+        let outcome = |item: &&PlannedItem<_>| done(item, item.effect.clone(), Value::Null);
+        Ok(items.iter().map(outcome).collect())
     }
 
     /// Changes each row if it is still in the expected state, and saves a copy of the original.

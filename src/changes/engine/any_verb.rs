@@ -17,6 +17,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberClaim;
 use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::service::writes::lock_scope::LockScope;
 use crate::store::{AuditedTx, ReadTx};
 
 /// The operator's overrides and expectations for a batch of items.
@@ -39,6 +40,8 @@ pub struct BatchForecast {
     pub confirmable: BTreeMap<Uuid, Option<Instant>>,
     /// The flags that accepting the risk grants.
     pub offered_flags: BTreeSet<&'static str>,
+    /// The outcomes of the ready items, if [`ForecastState::needs_outcomes`].
+    pub outcomes: BTreeMap<Uuid, ItemOutcome>,
 }
 
 /// How a preview plans its next batch.
@@ -52,6 +55,8 @@ pub struct ForecastState {
     pub ready_if_confirmed: BTreeSet<Uuid>,
     /// Whether a prompt follows, at which the operator can accept a risk.
     pub will_prompt: bool,
+    /// Whether the preview stands in for a trial, and so has to say how the rows would end up.
+    pub needs_outcomes: bool,
 }
 
 /// The dyn-compatible interface of a [`Verb`]. It is implemented for every verb.
@@ -71,6 +76,13 @@ pub trait AnyVerb {
         terms: BatchTerms<'a>,
         state: &'a ForecastState,
     ) -> LocalBoxFuture<'a, Result<BatchForecast>>;
+
+    /// Reads what [`change`](Self::change) would lock.
+    fn lock_scope<'a>(
+        &'a self,
+        tx: &'a mut ReadTx<'_>,
+        claim: &'a MemberClaim,
+    ) -> LocalBoxFuture<'a, Result<LockScope>>;
 
     /// Locks the claimed rows, plans the batch under those locks and applies it.
     fn change<'a>(
@@ -150,6 +162,13 @@ impl<V: Verb> AnyVerb for V {
                 }
             }
 
+            let mut outcomes = BTreeMap::new();
+            if state.needs_outcomes {
+                let ready = Vec::from_iter(planned.iter().filter(|item| item.is_ready(&overrides)));
+                let ids = ready.iter().map(|item| item.requested_id);
+                outcomes.extend(ids.zip(self.preview_outcomes(tx, &ready).await?));
+            }
+
             let items = planned
                 .into_iter()
                 .map(|item| item.map_facts(drop))
@@ -158,8 +177,21 @@ impl<V: Verb> AnyVerb for V {
                 items,
                 confirmable,
                 offered_flags,
+                outcomes,
             })
         })
+    }
+
+    fn lock_scope<'a>(
+        &'a self,
+        tx: &'a mut ReadTx<'_>,
+        claim: &'a MemberClaim,
+    ) -> LocalBoxFuture<'a, Result<LockScope>> {
+        Box::pin(Verb::lock_scope(
+            self,
+            tx,
+            ItemBatch::new(&claim.ids, claim.table),
+        ))
     }
 
     fn change<'a>(

@@ -140,9 +140,6 @@ async fn apply_ready<V: Verb>(
     if ready.is_empty() {
         return Ok(Vec::new());
     }
-    if tx.is_prediction() {
-        return Ok(ready.iter().map(|(_, item)| verb.predict(item)).collect());
-    }
 
     if let Ok(outcomes) = tx
         .try_in_savepoint(async |tx| apply_and_observe(tx, verb, ready).await)

@@ -43,14 +43,18 @@ impl ChangeRun<'_> {
         };
 
         let mut digest = None;
-        if let ProposedItems::Selected(members) = &items
-            && !is_requester
-            && trial.refusal.is_none()
-        {
-            if !is_reader {
+        if !is_requester && trial.refusal.is_none() {
+            let is_filter = matches!(items, ProposedItems::Selected(_));
+            let changes_something = proposal.assessment.ready_count() > 0;
+            if is_filter || (trial.was_skipped() && changes_something) {
+                let count = proposal.assessment.member_count;
+                trial.needs_approver |= self.predict_approval(context, count).await?;
+            }
+            if let ProposedItems::Selected(members) = &items
+                && !is_reader
+            {
                 digest = Some(self.predict_digest(context, members, &proposal).await?);
             }
-            trial.needs_approver |= self.predict_approval(context, members.count()).await?;
         }
 
         let assessment = &proposal.assessment;
@@ -64,8 +68,8 @@ impl ChangeRun<'_> {
         self.print_requirements(context, assessment, &trial);
         if is_requester {
             context.console.note(
-                "Requesters can't do a trial run. The runner decides whether the change needs \
-                 approval.",
+                "This dry run is only a preview, because requesters can't make a trial. The runner \
+                 decides whether the change needs approval.",
             );
         } else if is_reader {
             context
@@ -138,7 +142,7 @@ impl ChangeRun<'_> {
         context.store.read(digest).await
     }
 
-    /// Asks the policy about a change that may be too large for a trial.
+    /// Asks the policy about a change that may not have had a trial.
     pub(super) async fn predict_approval(
         &self,
         context: &mut Context<'_>,

@@ -18,6 +18,8 @@ use crate::domain::change::ItemOutcome;
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::terminal::Console;
 use crate::session::context::Context;
+use crate::store::operator::bulk::MemberClaim;
+use crate::store::operator::operations;
 use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult};
 
 /// The largest number of items in a trial. Other changes wait for the rows that a trial locks, so
@@ -79,29 +81,48 @@ impl ChangeRun<'_> {
             ProposedItems::Selected(_) => OnLocked::Defer,
         };
 
-        let mut is_prediction = false;
         let change = async |tx: &mut AuditedTx<'_>| {
             // Starting the operation has already shown whether this role can make a change.
             if items.count() > MAX_ITEMS {
                 return Ok(TxDecision::RollBack(NotTried::TooMany));
             }
 
-            let decision = self
-                .change_claims(tx, items.to_claims(), on_locked, &consent, approval_mode)
-                .await;
-            is_prediction = tx.is_prediction();
-            decision
+            let claims = items.to_claims();
+            if self.would_lock_claimable_rows(tx, &claims).await? {
+                return Ok(TxDecision::RollBack(NotTried::RowsClaimable));
+            }
+            self.change_claims(tx, claims, on_locked, &consent, approval_mode)
+                .await
         };
         let attempt = context
             .store
             .start_operation(&self.spec, CommitMode::DryRun, change)
             .await;
+        TrialRun::from_attempt(attempt)
+    }
 
-        let mut trial = TrialRun::from_attempt(attempt)?;
-        if is_prediction {
-            trial.not_tried = Some(NotTried::RowsClaimable);
+    /// Whether a trial would lock a row that a worker could claim. The worker would skip it and
+    /// take the rows behind it, out of order.
+    ///
+    /// If so, this checks the schema and the role's privileges in place of the trial.
+    async fn would_lock_claimable_rows(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        claims: &[MemberClaim],
+    ) -> Result<bool> {
+        if self.action().changes_the_service() {
+            tx.require_usable_schema().await?;
         }
-        Ok(trial)
+
+        for claim in claims {
+            let scope = self.verb.lock_scope(tx, claim).await?;
+            if scope.has_claimable_rows(tx).await? {
+                scope.require_privileges(tx).await?;
+                operations::require_privileges(tx).await?;
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 }
 
@@ -133,29 +154,34 @@ impl TrialRun {
         Ok(trial)
     }
 
+    /// Whether the role could have made a trial, but the rows did not allow one.
+    pub fn was_skipped(&self) -> bool {
+        self.not_tried.is_some()
+    }
+
     pub fn outcome(&self, requested_id: Uuid) -> Option<&ItemOutcome> {
         self.outcomes.get(&requested_id.to_string())
     }
 
-    /// Explains why only the plan is shown, if the trial was skipped or failed.
+    /// Explains why there is only a preview, if the trial was skipped or failed.
     pub fn print_why_plan_only(&self, console: &mut Console) {
         if let Some(reason) = self.not_tried
             && !console.layout().is_short()
         {
             let reason = match reason {
                 NotTried::RowsLocked => "some rows are locked by other sessions",
-                NotTried::TooMany => "a trial run on this many rows would block the workers",
-                NotTried::RowsClaimable => "a trial run would lock live rows",
+                NotTried::TooMany => "a trial on this many rows would block the workers",
+                NotTried::RowsClaimable => "a trial would lock live rows",
             };
             console.note(&format!(
-                "This dry run shows only the plan, because {reason}."
+                "This dry run is only a preview, because {reason}."
             ));
         }
 
         if let Some(error) = &self.refusal {
             let cause = error.message_with_causes();
             console.note(&format!(
-                "This dry run shows only the plan, because the trial run failed: {cause}"
+                "This dry run is only a preview, because the trial failed: {cause}"
             ));
             for hint in error.hints() {
                 console.note(&format!("  hint: {hint}"));

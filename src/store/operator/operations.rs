@@ -197,7 +197,21 @@ pub(super) async fn settle_items(
     if ordinals.is_empty() {
         return Ok(());
     }
+    write_items(tx, ordinals, outcomes).await
+}
 
+/// Fails if this role may not record results. Roll back afterwards.
+pub async fn require_privileges(tx: &mut AuditedTx<'_>) -> Result<()> {
+    write_items(tx, Vec::new(), Vec::new()).await?;
+    let totals = totals_statement(tx, ItemTally::default(), &OperationState::Refused, None);
+    write_totals(tx, totals).await
+}
+
+async fn write_items(
+    tx: &mut AuditedTx<'_>,
+    ordinals: Vec<i32>,
+    outcomes: Vec<&ItemOutcome>,
+) -> Result<()> {
     let targets = column(&outcomes, |outcome| outcome.target.as_ref());
     let settle = statement(SETTLE_ITEMS)
         .param("operation", tx.operation_id())

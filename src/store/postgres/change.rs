@@ -71,7 +71,6 @@ pub struct AuditedTx<'c> {
     pub(in crate::store) trust: SchemaTrust,
     /// The rows that are locked only to keep their streams in order.
     pub(in crate::store) held_rows: BTreeMap<WorkTable, BTreeSet<Uuid>>,
-    pub(in crate::store) is_prediction: bool,
 }
 
 impl<'c> Deref for AuditedTx<'c> {
@@ -108,7 +107,6 @@ impl<'c> AuditedTx<'c> {
             xid: None,
             trust: SchemaTrust::default(),
             held_rows: BTreeMap::new(),
-            is_prediction: false,
         }
     }
 
@@ -159,12 +157,6 @@ impl<'c> AuditedTx<'c> {
     /// nothing.
     pub fn is_dry_run(&self) -> bool {
         self.mode == CommitMode::DryRun
-    }
-
-    /// Whether this is a dry run that must not try the change, because it would lock rows that a
-    /// worker could claim. It has locked no such row.
-    pub fn is_prediction(&self) -> bool {
-        self.is_prediction
     }
 
     /// Describes what an error in this transaction rolls back. Earlier chunks stay committed.

@@ -22,7 +22,6 @@ on_every_era_and_e!(quick: a_claim_during_a_replay_takes_nothing_from_its_stream
 on_every_era_and_e!(
     a_claim_just_before_a_replay_holds_its_stream_is_noticed,
     a_claim_during_a_park_takes_none_of_the_followers,
-    a_dry_run_locks_nothing_that_could_be_claimed,
     the_undo_of_a_replay_warns_about_the_messages_behind_it,
 );
 on_era_e!(a_replay_does_not_reorder_the_projections_of_its_stream);
@@ -138,38 +137,6 @@ async fn the_undo_of_a_replay_warns_about_the_messages_behind_it(db: TestDatabas
 
         let undo = change(&db, "undo").run().expect_status(0).stdout;
         assert_eq!(undo.contains("will run without"), is_followed, "{undo}");
-    }
-}
-
-async fn a_dry_run_locks_nothing_that_could_be_claimed(db: TestDatabase) {
-    let mut worker = start_worker(&db).await;
-    let messages = send_stream::<3>(&db).await;
-    let letter = die(&mut worker, &messages[0]).await;
-    let head = messages[1].id;
-
-    for line in [
-        format!("replay {letter}"),
-        format!("park {head}"),
-        format!("promote {head}"),
-    ] {
-        let mut dry_run =
-            PausedChange::before_commit(&db, change(&db, &format!("{line} --dry-run"))).await;
-        assert!(dry_run.command.is_running(), "{line}");
-        worker.connection().execute("BEGIN").await.unwrap();
-        let lockable_sql =
-            "SELECT count(*) FROM (SELECT FROM wh_outbox FOR UPDATE SKIP LOCKED) AS o";
-        let lockable: i64 = sqlx::query_scalar(lockable_sql)
-            .fetch_one(worker.connection())
-            .await
-            .unwrap();
-        worker.connection().execute("ROLLBACK").await.unwrap();
-        let item = dry_run.finish().await.json()["data"][0].clone();
-
-        assert_eq!(lockable, 2, "{line}");
-        assert!(
-            item["code"].is_null() && item["after"].is_object(),
-            "{item}"
-        );
     }
 }
 

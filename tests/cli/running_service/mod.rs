@@ -4,6 +4,7 @@
 mod chunks;
 mod circuit_breaker;
 mod claims;
+mod dry_runs;
 mod handover;
 mod lossy_recovery;
 mod outage;

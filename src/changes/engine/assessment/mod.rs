@@ -142,11 +142,12 @@ fn batches(claims: &[MemberClaim]) -> impl Iterator<Item = (Option<WorkTable>, &
 }
 
 impl Assessment {
-    fn new(member_count: u64, will_prompt: bool) -> Self {
+    fn new(member_count: u64, options: &JudgeOptions<'_>) -> Self {
         Self {
             member_count,
             forecast: ForecastState {
-                will_prompt,
+                will_prompt: options.will_prompt,
+                needs_outcomes: options.trial.was_skipped(),
                 ..ForecastState::default()
             },
             ..Self::default()
@@ -174,7 +175,7 @@ impl Assessment {
         expected: Option<u64>,
     ) -> Result<Self> {
         let member_count = (ids.len() + malformed_ids.len()) as u64;
-        let mut assessment = Self::new(member_count, options.will_prompt);
+        let mut assessment = Self::new(member_count, options);
 
         let terms = BatchTerms {
             expected_count: expected,
@@ -226,8 +227,10 @@ impl Assessment {
         members: &MemberList,
         detail: &AssessmentDetail,
     ) -> Result<Self> {
-        let will_prompt = false;
-        let mut assessment = Self::new(members.count(), will_prompt);
+        let mut assessment = Self {
+            member_count: members.count(),
+            ..Self::default()
+        };
         assessment.add_detail(tx, action, members, detail).await?;
         Ok(assessment)
     }
@@ -286,7 +289,7 @@ impl Assessment {
         progress.begin(members.count());
         let started_at = Instant::now();
 
-        let mut all = Self::new(members.count(), options.will_prompt);
+        let mut all = Self::new(members.count(), options);
         for batch in batches(&members.claims) {
             if !members.sample.is_empty() && all.would_take_too_long(started_at.elapsed()) {
                 break;
@@ -298,7 +301,7 @@ impl Assessment {
             return Ok(all);
         }
 
-        let mut sample = Self::new(members.count(), options.will_prompt);
+        let mut sample = Self::new(members.count(), options);
         for batch in batches(&members.sample) {
             sample.forecast_batch(tx, verb, batch, options).await?;
         }
@@ -325,6 +328,7 @@ impl Assessment {
             .forecast(tx, ids, table, options.terms(), &self.forecast)
             .await?;
         self.judge_batch(forecast, options, BATCH_SIZE);
+        self.forecast.needs_outcomes &= self.items.len() < BATCH_SIZE;
         Ok(())
     }
 
@@ -338,6 +342,7 @@ impl Assessment {
         self.offer.flags.extend(forecast.offered_flags);
 
         for item in &forecast.items {
+            let previewed = forecast.outcomes.get(&item.requested_id);
             let (outcome, prospect) = match forecast.confirmable.get(&item.requested_id) {
                 Some(&happens_anyway_at) => {
                     let has_own_risk = item
@@ -347,14 +352,14 @@ impl Assessment {
                     self.offer
                         .add(item.requested_id, has_own_risk, happens_anyway_at);
                     // A trial has no prompt, so it has skipped the item.
-                    let outcome = self.predict_done(item, options.overrides, None);
+                    let outcome = self.predict_done(item, options.overrides, previewed);
                     if has_own_risk {
                         (outcome, ItemProspect::AtRisk)
                     } else {
                         (outcome, ItemProspect::BehindRisk)
                     }
                 }
-                None => match self.judge_item(item, options) {
+                None => match self.judge_item(item, options, previewed) {
                     outcome if outcome.result == ItemResult::Done => (outcome, ItemProspect::Ready),
                     outcome => (outcome, ItemProspect::Skipped),
                 },
@@ -379,7 +384,12 @@ impl Assessment {
     }
 
     /// Predicts the outcome of an item, and counts its objections and warnings.
-    fn judge_item(&mut self, item: &PlannedItem<()>, options: &JudgeOptions<'_>) -> ItemOutcome {
+    fn judge_item(
+        &mut self,
+        item: &PlannedItem<()>,
+        options: &JudgeOptions<'_>,
+        previewed: Option<&ItemOutcome>,
+    ) -> ItemOutcome {
         let overrides = options.overrides;
         let is_ready = item.is_ready(overrides);
         if is_ready
@@ -400,7 +410,8 @@ impl Assessment {
         }
 
         self.forecast.ready_ids.extend(item.dead_letter_id());
-        self.predict_done(item, overrides, options.trial.outcome(item.requested_id))
+        let outcome = options.trial.outcome(item.requested_id).or(previewed);
+        self.predict_done(item, overrides, outcome)
     }
 
     /// Predicts the outcome of an item that would be changed, and counts its warnings.
@@ -408,7 +419,7 @@ impl Assessment {
         &mut self,
         item: &PlannedItem<()>,
         overrides: &[&'static str],
-        trial_outcome: Option<&ItemOutcome>,
+        known_outcome: Option<&ItemOutcome>,
     ) -> ItemOutcome {
         self.forecast
             .ready_if_confirmed
@@ -423,7 +434,7 @@ impl Assessment {
         self.warnings
             .add(item.requested_id, item.warnings.iter().chain(&overridden));
 
-        let mut outcome = match trial_outcome {
+        let mut outcome = match known_outcome {
             Some(outcome) => outcome.clone(),
             None => done(item, item.effect.clone(), serde_json::Value::Null),
         };

@@ -13,9 +13,9 @@ use crate::domain::replay::order::LaterRan;
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::store::AuditedTx;
 use crate::store::service::dead_letters::{replay_order, replay_owners};
 use crate::store::service::writes::stream_holds::{self, StreamHold};
+use crate::store::{AuditedTx, ReadTx};
 
 /// The result for each stream that has claimable rows, by work table.
 type StreamHolds = BTreeMap<WorkTable, BTreeMap<Uuid, StreamHold>>;
@@ -26,32 +26,20 @@ pub(super) async fn hold(
     planned: &mut [PlannedItem<ReplayItem>],
     overrides: &[&'static str],
 ) -> Result<()> {
+    // A trial is rolled back, so nothing can overtake it.
+    if tx.is_dry_run() {
+        return Ok(());
+    }
+
     let mut ready: Vec<&mut PlannedItem<ReplayItem>> = planned
         .iter_mut()
         .filter(|item| item.is_ready(overrides))
         .collect();
-    let uses_store_functions = tx.capabilities().recovery_rules().follows_message;
-
-    // Our own INSERT locks no other row, and a dry run can't be overtaken.
-    if tx.is_dry_run() && !uses_store_functions {
-        return Ok(());
-    }
+    let replays = Vec::from_iter(ready.iter().filter_map(|item| item.facts.as_ref()));
 
     let mut holds = StreamHolds::new();
-    for table in WorkTable::ALL {
-        // The service's store functions lock a row of the stream, wherever the message goes in it.
-        let needs_hold = |item: &ReplayItem| match table {
-            WorkTable::Outbox => item.joins_waiting_rows(),
-            _ if !uses_store_functions => item.message.table == Some(table) && item.has_followers,
-            WorkTable::Inbox => item.message.table == Some(WorkTable::Inbox),
-            // The outbox's function locks a projection item too.
-            WorkTable::Perspective => item.message.table != Some(WorkTable::Inbox),
-        };
-        let streams = streams_of(&ready, needs_hold);
+    for (table, streams) in streams_to_hold(tx, &replays) {
         holds.insert(table, stream_holds::hold(tx, table, &streams).await?);
-    }
-    if tx.is_dry_run() {
-        return Ok(());
     }
 
     let mut overtaken = find_overtaken_in_outbox(tx, &ready).await?;
@@ -73,18 +61,30 @@ pub(super) async fn hold(
     Ok(())
 }
 
-/// The streams that the chosen items are requeued into by this transaction.
-fn streams_of(
-    items: &[&mut PlannedItem<ReplayItem>],
-    is_chosen: impl Fn(&ReplayItem) -> bool,
-) -> Vec<Uuid> {
-    let streams: BTreeSet<Uuid> = items
-        .iter()
-        .filter_map(|item| item.facts.as_ref())
-        .filter(|item| !item.message.is_delegated_to_service && is_chosen(item))
-        .filter_map(|item| item.message.stream_id)
-        .collect();
-    Vec::from_iter(streams)
+/// For each work table, the streams whose waiting rows matter when these messages are requeued.
+pub(super) fn streams_to_hold(
+    tx: &ReadTx<'_>,
+    items: &[&ReplayItem],
+) -> BTreeMap<WorkTable, Vec<Uuid>> {
+    let uses_store_functions = tx.capabilities().recovery_rules().follows_message;
+    // The service's store functions lock a row of the stream, wherever the message goes in it.
+    let needs_hold = |item: &ReplayItem, table| match table {
+        WorkTable::Outbox => item.joins_waiting_rows(),
+        _ if !uses_store_functions => item.message.table == Some(table) && item.has_followers,
+        WorkTable::Inbox => item.message.table == Some(WorkTable::Inbox),
+        // The outbox's function locks a projection item too.
+        WorkTable::Perspective => item.message.table != Some(WorkTable::Inbox),
+    };
+
+    let streams_in = |table| {
+        let streams: BTreeSet<Uuid> = items
+            .iter()
+            .filter(|item| !item.message.is_delegated_to_service && needs_hold(item, table))
+            .filter_map(|item| item.message.stream_id)
+            .collect();
+        (table, Vec::from_iter(streams))
+    };
+    WorkTable::ALL.into_iter().map(streams_in).collect()
 }
 
 /// Finds the outbox dead letters whose followers differ from those in the plan.

@@ -35,7 +35,8 @@ use crate::store::operator::closed_sagas::SagaLookup;
 use crate::store::operator::operations;
 use crate::store::service::dead_letters;
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::service::writes::recovery;
+use crate::store::service::writes::lock_scope::LockScope;
+use crate::store::service::writes::recovery::{self, LetterToRecover};
 use crate::store::service::writes::replay::{self, MessageToRequeue, ObservationChange};
 use crate::store::service::writes::wakeups::{self, WokenInstances};
 use crate::store::{AuditedTx, ReadTx};
@@ -230,6 +231,26 @@ impl Verb for ReplayVerb {
             .collect()
     }
 
+    async fn lock_scope(&self, tx: &mut ReadTx<'_>, batch: ItemBatch<'_>) -> Result<LockScope> {
+        // Our own INSERT locks no other row, but the service's store functions do.
+        if !tx.capabilities().recovery_rules().follows_message {
+            return Ok(LockScope::default());
+        }
+
+        let overrides = self.overrides();
+        let planned = self.plan(tx, batch).await?;
+        let may_be_replayed = planned.iter().filter(|item| {
+            let mut objections = item.remaining_objections(&overrides);
+            objections.all(|objection| objection.lapses_with.is_some())
+        });
+        let replays = may_be_replayed.filter_map(|item| item.facts.as_ref());
+        Ok(LockScope {
+            streams: live_streams::streams_to_hold(tx, &Vec::from_iter(replays)),
+            has_dead_letters: true,
+            ..LockScope::default()
+        })
+    }
+
     async fn lock(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -267,13 +288,37 @@ impl Verb for ReplayVerb {
         live_streams::hold(tx, planned, overrides).await
     }
 
-    /// Only a replay through the service's own recovery is ever predicted.
-    fn predict(&self, item: &PlannedItem<ReplayItem>) -> ItemOutcome {
-        let mut outcome = done(item, item.effect.clone(), Value::Null);
-        if let Some(replay) = &item.facts {
-            ReplayEffects::default().complete_recovering(replay, None, &mut outcome);
+    async fn preview_outcomes(
+        &self,
+        tx: &mut ReadTx<'_>,
+        items: &[&PlannedItem<ReplayItem>],
+    ) -> Result<Vec<ItemOutcome>> {
+        let is_left_to_service = tx.capabilities().recovery_rules().follows_message;
+        let mut images = BTreeMap::new();
+        if is_left_to_service {
+            let replays = items.iter().filter_map(|item| item.facts.as_ref());
+            let letters = replays.map(|replay| LetterToRecover {
+                dead_letter_id: dead_letter_id(replay),
+                stream_id: replay.message.stream_id,
+                is_handed_over: replay.message.is_delegated_to_service,
+            });
+            images = recovery::preview_images(tx, &Vec::from_iter(letters)).await?;
         }
-        outcome
+
+        let effects = ReplayEffects::default();
+        let outcome = |item: &&PlannedItem<ReplayItem>| {
+            let mut outcome = done(item, item.effect.clone(), Value::Null);
+            match &item.facts {
+                Some(replay) if is_left_to_service => {
+                    let image = images.remove(&dead_letter_id(replay));
+                    effects.complete_recovering(replay, image, &mut outcome);
+                }
+                Some(replay) => outcome.after = json!(effects.audit_record(replay)),
+                None => {}
+            }
+            outcome
+        };
+        Ok(items.iter().map(outcome).collect())
     }
 
     async fn apply(

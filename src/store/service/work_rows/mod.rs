@@ -69,8 +69,7 @@ pub fn by_id_query(ids: &[Uuid]) -> Statement {
 /// Locks rows of one table in stream order and returns the locked ids. With `wait`, it waits up to
 /// the lock timeout; otherwise it skips locked rows.
 ///
-/// Rows that could be claimed are locked with their streams. A dry run only
-/// pretends to lock them.
+/// Rows that could be claimed are locked with their streams.
 pub async fn lock(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -78,10 +77,6 @@ pub async fn lock(
     wait: bool,
 ) -> Result<BTreeSet<Uuid>> {
     stream_holds::hold_streams_of(tx, table, ids).await?;
-    if tx.is_prediction() {
-        return Ok(ids.iter().copied().collect());
-    }
-
     rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
 }
 
@@ -92,9 +87,6 @@ pub async fn lock_lone_rows(
     ids: &[Uuid],
     wait: bool,
 ) -> Result<BTreeSet<Uuid>> {
-    if tx.is_dry_run() {
-        return lock(tx, table, ids, wait).await;
-    }
     rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
 }
 

@@ -9,6 +9,7 @@ pub mod dispositions;
 pub mod edits;
 pub mod imports;
 pub mod linked;
+pub mod lock_scope;
 pub mod progress;
 pub mod promotion;
 pub mod purges;

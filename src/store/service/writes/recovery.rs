@@ -23,7 +23,7 @@ use crate::invocation::suggest::command;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::instant::to_image_value;
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::{statement, statement_if};
+use crate::store::postgres::statement::{Statement, statement, statement_if};
 use crate::store::service::fragments::TO_REPLAY;
 
 queries! {
@@ -47,7 +47,9 @@ queries! {
         FROM unnest($dead_letters::uuid[]) AS item (id)"],
         needs: ["function wh_recover_dead_letter"];
 
-    KEEP_OUT_OF_SCAN = [include_str!("recovery/keep_out_of_scan.sql")],
+    KEEP_OUT_OF_SCAN = [RECENT_GENERATIONS, include_str!("recovery/keep_out_of_scan.sql")],
+        needs: ["wh_dead_letters", "wh_dlq_probe_campaigns"];
+    PREVIEW_IMAGES = [RECENT_GENERATIONS, include_str!("recovery/preview_images.sql")],
         needs: ["wh_dead_letters", "wh_dlq_probe_campaigns"];
     POSITION_TAKEN = [include_str!("recovery/position_taken.sql")],
         needs: [
@@ -72,6 +74,8 @@ queries! {
         WHERE d.dead_letter_id = ANY ($dead_letters)"],
         needs: ["wh_dead_letters"];
 }
+
+const RECENT_GENERATIONS: &str = include_str!("recovery/recent_generations.sql");
 
 #[derive(FromRow)]
 struct RecoveryResultRow {
@@ -302,6 +306,43 @@ pub async fn fetch_current_images(
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, serde_json::Value>> {
     let query = statement(DEAD_LETTER_IMAGES).param("dead_letters", ids.to_vec());
+    fetch_images(tx, query).await
+}
+
+/// A dead letter that a replay would leave to the service.
+pub struct LetterToRecover {
+    pub dead_letter_id: Uuid,
+    pub stream_id: Option<Uuid>,
+    /// Whether it goes to [`hand_over`] instead of [`recover`].
+    pub is_handed_over: bool,
+}
+
+/// Works out what [`fetch_current_images`] would return after a replay.
+pub async fn preview_images(
+    tx: &mut ReadTx<'_>,
+    letters: &[LetterToRecover],
+) -> Result<BTreeMap<Uuid, serde_json::Value>> {
+    let letters = || letters.iter();
+    let query = statement(PREVIEW_IMAGES)
+        .param(
+            "dead_letters",
+            Vec::from_iter(letters().map(|letter| letter.dead_letter_id)),
+        )
+        .param(
+            "streams",
+            Vec::from_iter(letters().map(|letter| letter.stream_id)),
+        )
+        .param(
+            "handed_over",
+            Vec::from_iter(letters().map(|letter| letter.is_handed_over)),
+        );
+    fetch_images(tx, query).await
+}
+
+async fn fetch_images(
+    tx: &mut ReadTx<'_>,
+    query: Statement,
+) -> Result<BTreeMap<Uuid, serde_json::Value>> {
     let images: Vec<replay::LetterImageRow> = tx.fetch_all("read the dead letters", query).await?;
     Ok(images
         .into_iter()

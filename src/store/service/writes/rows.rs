@@ -207,20 +207,28 @@ pub(in crate::store) async fn lock(
         return Ok(BTreeSet::new());
     }
 
-    let sql = if is_split(tx.capabilities(), table) {
+    tx.forget_prefetched();
+    let lock = lock_statement(tx.capabilities(), table, keys).wait_for_locks(wait);
+    tx.fetch_ids(error_context, lock).await
+}
+
+/// Fails as [`lock`] would if the role may not lock rows of `table`.
+pub(super) async fn require_lock_privilege(
+    tx: &mut AuditedTx<'_>,
+    error_context: &str,
+    table: &str,
+) -> Result<()> {
+    let lock_nothing = lock_statement(tx.capabilities(), table, &[]).wait_for_locks(false);
+    tx.execute(error_context, lock_nothing).await.map(drop)
+}
+
+fn lock_statement(capabilities: &Capabilities, table: &str, keys: &[Uuid]) -> Statement {
+    let query = if is_split(capabilities, table) {
         LOCK_INBOX
     } else {
         LOCK
     };
-    tx.forget_prefetched();
-    tx.fetch_ids(
-        error_context,
-        statement(sql)
-            .for_table(table)
-            .wait_for_locks(wait)
-            .param("keys", keys),
-    )
-    .await
+    statement(query).for_table(table).param("keys", keys)
 }
 
 /// Deletes rows and returns the keys that existed.

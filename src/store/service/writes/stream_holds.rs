@@ -9,7 +9,8 @@
 //! 3. Once such claims have ended, it restores the schedules in a second transaction. If that never
 //!    happens, the rows become due by themselves.
 //!
-//! A rollback has no second step, so a dry run must not lock a claimable row at all.
+//! A rollback has no second step, so a dry run makes no trial of a change that would lock a
+//! claimable row (see [`super::lock_scope`]).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -42,11 +43,6 @@ queries! {
     STREAMS_OF_CLAIMABLE = ["
         SELECT DISTINCT w.stream_id FROM work AS w
         WHERE w.name = $table AND w.id = ANY ($ids) AND could_be_claimed(w)"];
-
-    // Those of the streams that have a row that a worker could claim.
-    WITH_CLAIMABLE = ["
-        SELECT DISTINCT w.stream_id AS id FROM work AS w
-        WHERE w.name = $table AND w.stream_id = ANY ($streams) AND could_be_claimed(w)"];
 }
 
 const HOLD: &str = include_str!("stream_holds/hold.sql");
@@ -91,22 +87,12 @@ impl HoldRow {
 
 /// Holds streams of a work table until the transaction ends. Streams without claimable rows are
 /// left out of the result.
-///
-/// A dry run holds nothing, and becomes a [prediction](AuditedTx::is_prediction) if it would have.
 pub async fn hold(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     streams: &[Uuid],
 ) -> Result<BTreeMap<Uuid, StreamHold>> {
     if streams.is_empty() {
-        return Ok(BTreeMap::new());
-    }
-    if tx.is_dry_run() {
-        let query = statement(WITH_CLAIMABLE)
-            .param("table", table.name())
-            .param("streams", streams);
-        let busy: Vec<Uuid> = tx.fetch_ids("look for waiting rows", query).await?;
-        tx.is_prediction |= !busy.is_empty();
         return Ok(BTreeMap::new());
     }
 
@@ -145,7 +131,7 @@ pub(in crate::store) async fn hold_streams_of(
     ids: &[Uuid],
 ) -> Result<()> {
     // A received event waits for an earlier one that is locked, so it can't overtake (facts §4).
-    if ids.is_empty() || (table == WorkTable::Inbox && !tx.is_dry_run()) {
+    if ids.is_empty() || table == WorkTable::Inbox {
         return Ok(());
     }
 
@@ -153,11 +139,6 @@ pub(in crate::store) async fn hold_streams_of(
         .param("table", table.name())
         .param("ids", ids);
     let streams: Vec<(Option<Uuid>,)> = tx.fetch_all("look for waiting rows", query).await?;
-    if tx.is_dry_run() {
-        tx.is_prediction |= !streams.is_empty();
-        return Ok(());
-    }
-
     let streams: Vec<Uuid> = streams.into_iter().filter_map(|(id,)| id).collect();
     // A row that is alone in its stream can't be overtaken.
     for row in lock_streams(tx, table, &streams).await? {

@@ -20,7 +20,7 @@ on_every_era_and_e!(
 on_every_era_and_e!(
     a_dead_letter_that_arrives_during_the_wait_is_left_alone,
     a_row_that_a_worker_locks_is_waited_for_or_skipped,
-    a_dry_run_of_a_locked_row_shows_only_the_plan,
+    a_dry_run_of_a_locked_row_is_only_a_preview,
     a_commit_that_the_server_refuses_is_recorded_as_failed,
 );
 
@@ -191,7 +191,7 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
     }
 }
 
-async fn a_dry_run_of_a_locked_row_shows_only_the_plan(db: TestDatabase) {
+async fn a_dry_run_of_a_locked_row_is_only_a_preview(db: TestDatabase) {
     let mut screens = Screens::new();
     let held = db.insert(Row::outbox()).await;
     let mut worker = db.connect().await;

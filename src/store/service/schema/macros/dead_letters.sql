@@ -121,3 +121,12 @@ letter_order_columns($letter) :=
         COLLATE "C" AS ordering_id,
     ARRAY[hashtext($letter.message_type COLLATE "C"), $letter.failure_reason, $letter.recovery_status,
           $letter.recovery_attempts] AS kind;
+
+-- Its `retried_on_generations`, with its own generation and those in the table $generations added.
+retried_on_also($letter, $generations) :=
+    $letter.retried_on_generations || ARRAY(
+        SELECT wanted.generation
+        FROM (SELECT generation FROM $generations UNION SELECT $letter.generation) AS wanted
+        WHERE array_position($letter.retried_on_generations, wanted.generation) IS NULL
+        ORDER BY wanted.generation
+    );

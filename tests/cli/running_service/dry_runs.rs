@@ -1,0 +1,131 @@
+//! A dry run makes no trial that would lock a row that a worker could claim. Its preview then says
+//! what the trial would have.
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::{change, die, send_stream};
+use crate::support::command::Whizbang;
+use crate::support::database::TestDatabase;
+use crate::support::worker::Worker;
+use crate::{on_era_e, on_every_era_and_e, on_two_eras};
+
+on_every_era_and_e!(a_dry_run_locks_nothing_that_could_be_claimed);
+on_era_e!(
+    a_dry_run_without_a_trial_locks_no_dead_letter,
+    a_preview_says_how_a_replay_would_leave_the_dead_letter,
+);
+on_two_eras!(
+    a_dry_run_without_a_trial_still_checks_the_grants,
+    a_dry_run_without_a_trial_still_asks_the_policy,
+);
+
+const NO_TRIAL: &str = "a trial would lock";
+
+/// A stream whose first message is dead, and whose other two wait.
+struct WaitingStream {
+    dead_letter: Uuid,
+    head: Uuid,
+}
+
+impl WaitingStream {
+    async fn insert(db: &TestDatabase) -> Self {
+        let mut worker = Worker::start(db).await;
+        let [dead, head, _] = send_stream(db).await;
+        Self {
+            dead_letter: die(&mut worker, &dead).await,
+            head: head.id,
+        }
+    }
+}
+
+/// The transactions that last locked the rows of a table. A rollback leaves them in place.
+async fn fetch_last_lockers(db: &TestDatabase, table: &str) -> String {
+    let sql = format!("SELECT string_agg(xmax::text, ' ' ORDER BY ctid) FROM {table}");
+    db.scalar(&sql).await
+}
+
+fn dry_run(db: &TestDatabase, line: &str) -> Whizbang {
+    change(db, &format!("{line} --dry-run"))
+}
+
+async fn a_dry_run_locks_nothing_that_could_be_claimed(db: TestDatabase) {
+    let WaitingStream { dead_letter, head } = WaitingStream::insert(&db).await;
+    let lockers = fetch_last_lockers(&db, "wh_outbox").await;
+
+    for line in [
+        format!("replay {dead_letter}"),
+        format!("park {head}"),
+        format!("promote {head}"),
+    ] {
+        let item = dry_run(&db, &line).run().json()["data"][0].clone();
+
+        let new_lockers = fetch_last_lockers(&db, "wh_outbox").await;
+        assert_eq!(new_lockers, lockers, "{line}");
+        assert!(
+            item["code"].is_null() && item["after"].is_object(),
+            "{item}"
+        );
+    }
+}
+
+async fn a_dry_run_without_a_trial_locks_no_dead_letter(db: TestDatabase) {
+    let WaitingStream { dead_letter, .. } = WaitingStream::insert(&db).await;
+    let lockers = fetch_last_lockers(&db, "wh_dead_letters").await;
+
+    for line in [format!("replay {dead_letter}"), "replay --all".to_owned()] {
+        let output = dry_run(&db, &line).run().expect_status(0);
+
+        assert!(output.stderr.contains(NO_TRIAL), "{output:?}");
+        let new_lockers = fetch_last_lockers(&db, "wh_dead_letters").await;
+        assert_eq!(new_lockers, lockers, "{line}");
+    }
+}
+
+async fn a_preview_says_how_a_replay_would_leave_the_dead_letter(db: TestDatabase) {
+    let WaitingStream { dead_letter, .. } = WaitingStream::insert(&db).await;
+    let line = format!("replay {dead_letter}");
+    let left = |report: Value| {
+        let mut image = report["data"][0]["after"]["left"].clone();
+        assert!(image["last_recovery_at"].take().is_string(), "{report}");
+        image
+    };
+
+    let previewed = dry_run(&db, &line).run();
+    assert!(previewed.stderr.contains(NO_TRIAL), "{previewed:?}");
+    let applied = change(&db, &line).run();
+
+    assert_eq!(left(previewed.json()), left(applied.json()));
+}
+
+async fn a_dry_run_without_a_trial_still_checks_the_grants(db: TestDatabase) {
+    let WaitingStream { head, .. } = WaitingStream::insert(&db).await;
+
+    for privilege in ["UPDATE ON wh_outbox", "INSERT ON whizbang_operator.items"] {
+        let (role, url) = db.create_role().await;
+        let grants = Whizbang::new(&db).args(["migrate", "grants", "--role", &role]);
+        db.execute(&grants.run().stdout).await;
+        db.execute(&format!("REVOKE {privilege} FROM {role}")).await;
+
+        let park = dry_run(&db, &format!("park {head}")).env("WHIZBANG_DATABASE_URL", &url);
+        let output = park.run().expect_status(0);
+
+        let refusal = "The real run would be refused";
+        assert!(output.stderr.contains(refusal), "{privilege}: {output:?}");
+    }
+}
+
+async fn a_dry_run_without_a_trial_still_asks_the_policy(db: TestDatabase) {
+    let WaitingStream { head, .. } = WaitingStream::insert(&db).await;
+    let needs_approval = || {
+        let output = dry_run(&db, &format!("park {head}")).run();
+        assert!(output.stderr.contains(NO_TRIAL), "{output:?}");
+        output.stderr.contains("approv")
+    };
+    assert!(!needs_approval());
+
+    let policy = change(&db, "policy set park --over 0").by_owner();
+    policy.run().expect_status(0);
+
+    assert!(needs_approval());
+}
