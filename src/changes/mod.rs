@@ -71,7 +71,12 @@ pub trait Verb {
 
     /// Adds the notes that depend on which other items change too. Called once, after all
     /// objections are known.
-    fn judge_batch(&self, _planned: &mut [PlannedItem<Self::Facts>], _overrides: &[&'static str]) {}
+    fn add_batch_notes(
+        &self,
+        _planned: &mut [PlannedItem<Self::Facts>],
+        _overrides: &[&'static str],
+    ) {
+    }
 
     /// The default number of items in one transaction.
     fn default_chunk_size(&self, _capabilities: &Capabilities) -> u32 {

@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::alert::Alert;
-use super::saga::repair::RepairForecast;
+use super::saga::repair::RepairPreview;
 use crate::error::ExitStatus;
 
 #[derive(Clone, Debug)]
@@ -14,7 +14,7 @@ pub struct Conclusion {
     /// The counts of a dry run.
     pub preview_counts: Option<PreviewCounts>,
     /// The result of a repair's dry run.
-    pub forecast: Option<Box<RepairForecast>>,
+    pub repair: Option<Box<RepairPreview>>,
     /// The alert for `--notify` to post.
     pub alert: Option<Box<Alert>>,
 }
@@ -25,7 +25,7 @@ impl From<ExitStatus> for Conclusion {
             status,
             operation_id: None,
             preview_counts: None,
-            forecast: None,
+            repair: None,
             alert: None,
         }
     }
@@ -37,7 +37,7 @@ impl From<PreviewCounts> for Conclusion {
             status: ExitStatus::Ok,
             operation_id: None,
             preview_counts: Some(previewed),
-            forecast: None,
+            repair: None,
             alert: None,
         }
     }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::consent::ConfirmedPreview;
-use super::saga::repair::RepairForecast;
+use super::saga::repair::RepairPreview;
 use crate::invocation::catalog::CommandEffect;
 use crate::invocation::suggest::ConnectionFlags;
 use crate::invocation::{CommandId, Flag, Invocation};
@@ -101,7 +101,8 @@ pub struct RunnerReply {
     /// The operation that the command recorded, if it changed anything.
     pub made: Option<Uuid>,
     /// The result of a repair's dry run.
-    pub forecast: Option<RepairForecast>,
+    #[serde(rename = "forecast")]
+    pub repair: Option<RepairPreview>,
     pub error: Option<String>,
     pub hints: Vec<String>,
 }

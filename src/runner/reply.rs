@@ -40,7 +40,7 @@ pub(super) fn build(context: &mut Context<'_>, result: Result<Conclusion>) -> Ru
         Ok(conclusion) => RunnerReply {
             exit_code: conclusion.status as u8,
             made: conclusion.operation_id,
-            forecast: conclusion.forecast.map(|forecast| *forecast),
+            repair: conclusion.repair.map(|repair| *repair),
             ..RunnerReply::default()
         },
         Err(error) => RunnerReply {

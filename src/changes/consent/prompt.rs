@@ -1,7 +1,7 @@
 //! Asks the operator to confirm a change: one question after another at a prompt, or all of them in
 //! one form on the triage screen.
 
-use crate::changes::engine::assessment::Assessment;
+use crate::changes::engine::preview::Preview;
 use crate::changes::report::wording::ActionWording;
 use crate::domain::approval::{self, ApprovalStatus};
 use crate::domain::change::ChangeAction;
@@ -51,14 +51,14 @@ pub enum RiskAnswer {
 pub fn ask_about(
     context: &mut Context<'_>,
     action: ChangeAction,
-    assessment: &Assessment,
+    preview: &Preview,
     needs_reason: bool,
 ) -> Result<RiskAnswer> {
-    if assessment.offer.count == 0 {
+    if preview.offer.count == 0 {
         return ask_to_continue(context, needs_reason).map(|()| RiskAnswer::Avoided);
     }
     if let Some(host) = context.console.host() {
-        let (answers, options): (Vec<_>, _) = risk_options(assessment).into_iter().unzip();
+        let (answers, options): (Vec<_>, _) = risk_options(preview).into_iter().unzip();
         let form = ConsentForm {
             options,
             ..consent_form(context, needs_reason)
@@ -68,14 +68,14 @@ pub fn ask_about(
             .and_then(|index| answers.get(index).copied())
             .ok_or_else(terminal::declined_error);
     }
-    if assessment.member_count == 1 {
+    if preview.member_count == 1 {
         return ask_to_continue(context, needs_reason).map(|()| RiskAnswer::Accepted);
     }
 
     if needs_reason {
         ask_for_reason(context)?;
     }
-    let answer = ask_which_items(context, action, assessment)?;
+    let answer = ask_which_items(context, action, preview)?;
     if context.settings.is_production() {
         confirm_at_prompt(context)?;
     }
@@ -83,17 +83,17 @@ pub fn ask_about(
 }
 
 /// The alternatives of a form, beginning with the one that takes no risk, if there is one.
-fn risk_options(assessment: &Assessment) -> Vec<(RiskAnswer, ConsentOption)> {
-    let avoid = describe_safe_items(assessment).map(|safe_items| ConsentOption {
+fn risk_options(preview: &Preview) -> Vec<(RiskAnswer, ConsentOption)> {
+    let avoid = describe_safe_items(preview).map(|safe_items| ConsentOption {
         label: format!("only {safe_items}"),
         overrides: Vec::new(),
     });
     let accept = ConsentOption {
-        label: match assessment.ready_if_confirmed() {
+        label: match preview.ready_if_confirmed() {
             1 => "accept the risk".to_owned(),
-            _ => format!("all {}", count_all(assessment)),
+            _ => format!("all {}", count_all(preview)),
         },
-        overrides: assessment.offer.flags.iter().copied().collect(),
+        overrides: preview.offer.flags.iter().copied().collect(),
     };
 
     let avoid = avoid.map(|option| (RiskAnswer::Avoided, option));
@@ -104,11 +104,11 @@ fn risk_options(assessment: &Assessment) -> Vec<(RiskAnswer, ConsentOption)> {
 }
 
 /// Says how many items "all" are.
-fn count_all(assessment: &Assessment) -> String {
-    let count = assessment.expected_counts().changed();
-    if assessment.has_unjudged_stream_ends {
-        format!("(up to {})", assessment.ready_if_confirmed())
-    } else if assessment.is_estimated() {
+fn count_all(preview: &Preview) -> String {
+    let count = preview.expected_counts().changed();
+    if preview.has_unsampled_stream_ends {
+        format!("(up to {})", preview.ready_if_confirmed())
+    } else if preview.is_estimated() {
         format!("(about {count})")
     } else {
         count.to_string()
@@ -116,10 +116,10 @@ fn count_all(assessment: &Assessment) -> String {
 }
 
 /// Names the items that carry no risk. Returns `None` if there are none.
-fn describe_safe_items(assessment: &Assessment) -> Option<String> {
-    Some(match assessment.ready_at_most() {
+fn describe_safe_items(preview: &Preview) -> Option<String> {
+    Some(match preview.ready_at_most() {
         0 => return None,
-        _ if !assessment.is_fully_judged() => "those that stay in order".to_owned(),
+        _ if !preview.covers_all_members() => "those that stay in order".to_owned(),
         1 => "the 1 that stays in order".to_owned(),
         count => format!("the {count} that stay in order"),
     })
@@ -128,11 +128,11 @@ fn describe_safe_items(assessment: &Assessment) -> Option<String> {
 fn ask_which_items(
     context: &mut Context<'_>,
     action: ChangeAction,
-    assessment: &Assessment,
+    preview: &Preview,
 ) -> Result<RiskAnswer> {
     let verb = ActionWording::of(action).imperative;
-    let all = count_all(assessment);
-    let safe_items = describe_safe_items(assessment);
+    let all = count_all(preview);
+    let safe_items = describe_safe_items(preview);
     let only = safe_items
         .as_ref()
         .map(|safe_items| format!(" [o]nly {safe_items},"))

@@ -24,9 +24,9 @@ pub(super) struct Consent {
     /// The items that were shown as refused. A change in one transaction skips them even if their
     /// objections have since gone away.
     pub left_out: Vec<ItemOutcome>,
-    /// The outcomes that a prompt predicted for the other items, which the result need not repeat.
+    /// The outcomes that a prompt previewed for the other items, which the result need not repeat.
     /// This is `None` if there was no prompt, and empty if it was shown elsewhere.
-    pub predicted: Option<Vec<ItemOutcome>>,
+    pub previewed: Option<Vec<ItemOutcome>>,
 }
 
 impl Consent {
@@ -36,7 +36,7 @@ impl Consent {
             overrides: verb.overrides(),
             preview: None,
             left_out: Vec::new(),
-            predicted: None,
+            previewed: None,
         }
     }
 
@@ -68,7 +68,7 @@ impl Consent {
                 .map(skipped)
                 .collect(),
             preview: Some(preview),
-            predicted: Some(Vec::new()),
+            previewed: Some(Vec::new()),
         }
     }
 

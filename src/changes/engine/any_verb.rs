@@ -33,22 +33,22 @@ pub struct BatchTerms<'a> {
 }
 
 /// The plan of a batch, for display only. It lacks the facts that are needed to apply it.
-pub struct BatchForecast {
+pub struct BatchPreview {
     pub items: Vec<PlannedItem<()>>,
     /// The items that are ready only if the operator accepts a risk at the prompt, each with the
     /// time at which the service would change it anyway.
     pub confirmable: BTreeMap<Uuid, Option<Instant>>,
     /// The flags that accepting the risk grants.
     pub offered_flags: BTreeSet<&'static str>,
-    /// The outcomes of the ready items, if [`ForecastState::needs_outcomes`].
+    /// The outcomes of the ready items, if [`PreviewState::needs_outcomes`].
     pub outcomes: BTreeMap<Uuid, ItemOutcome>,
 }
 
 /// How a preview plans its next batch.
 #[derive(Debug, Default)]
-pub struct ForecastState {
+pub struct PreviewState {
     /// The dead letters of earlier batches.
-    pub judged_ids: BTreeSet<Uuid>,
+    pub checked_ids: BTreeSet<Uuid>,
     /// Those that would be changed.
     pub ready_ids: BTreeSet<Uuid>,
     /// Those that would be changed if the operator accepts the risk, including `ready_ids`.
@@ -68,14 +68,14 @@ pub trait AnyVerb {
     fn supports_concurrency(&self) -> bool;
 
     /// Plans a batch without taking locks.
-    fn forecast<'a>(
+    fn preview<'a>(
         &'a self,
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
         table: Option<WorkTable>,
         terms: BatchTerms<'a>,
-        state: &'a ForecastState,
-    ) -> LocalBoxFuture<'a, Result<BatchForecast>>;
+        state: &'a PreviewState,
+    ) -> LocalBoxFuture<'a, Result<BatchPreview>>;
 
     /// Reads what [`change`](Self::change) would lock.
     fn lock_scope<'a>(
@@ -115,20 +115,20 @@ impl<V: Verb> AnyVerb for V {
         Verb::supports_concurrency(self)
     }
 
-    fn forecast<'a>(
+    fn preview<'a>(
         &'a self,
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
         table: Option<WorkTable>,
         terms: BatchTerms<'a>,
-        state: &'a ForecastState,
-    ) -> LocalBoxFuture<'a, Result<BatchForecast>> {
+        state: &'a PreviewState,
+    ) -> LocalBoxFuture<'a, Result<BatchPreview>> {
         Box::pin(async move {
             let mut planned = self.plan(tx, ItemBatch::new(ids, table)).await?;
             for objection in planned.iter_mut().flat_map(|item| &mut item.objections) {
                 // The plan of one batch doesn't know that the others are part of the same change.
                 if let Some(earlier) = objection.lapses_with
-                    && state.judged_ids.contains(&earlier)
+                    && state.checked_ids.contains(&earlier)
                 {
                     *objection = follower_objection(earlier);
                 }
@@ -152,7 +152,7 @@ impl<V: Verb> AnyVerb for V {
             let mut overrides = terms.overrides.to_vec();
             overrides.extend(&offered_flags);
             LapsedObjections::take_from(&mut planned, &overrides, &state.ready_if_confirmed);
-            self.judge_batch(&mut planned, &overrides);
+            self.add_batch_notes(&mut planned, &overrides);
 
             let mut confirmable = BTreeMap::new();
             for (item, is_ready) in planned.iter().zip(is_ready) {
@@ -173,7 +173,7 @@ impl<V: Verb> AnyVerb for V {
                 .into_iter()
                 .map(|item| item.map_facts(drop))
                 .collect();
-            Ok(BatchForecast {
+            Ok(BatchPreview {
                 items,
                 confirmable,
                 offered_flags,

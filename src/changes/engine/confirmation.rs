@@ -3,12 +3,12 @@
 use std::ops::ControlFlow;
 
 use super::agreement::Consent;
-use super::proposal::ChangeProposal;
+use super::read_preview::ServicePreview;
 use super::{ChangeRun, interference};
 use crate::changes::consent::approver::ApprovalNeed;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion, RiskAnswer};
-use crate::changes::engine::assessment::Assessment;
-use crate::changes::engine::trial::TrialRun;
+use crate::changes::engine::preview::Preview;
+use crate::changes::engine::trial::Trial;
 use crate::changes::report::preview_screen;
 use crate::domain::change::ItemResult;
 use crate::domain::conclusion::Conclusion;
@@ -33,21 +33,21 @@ impl ChangeRun<'_> {
         let action = self.action();
         let previewed_at = interference::mark_preview(context).await?;
         let items = self.list_items(context).await?;
-        let ChangeProposal {
-            service,
-            assessment,
-            ..
-        } = self.propose(context, &items, &TrialRun::default()).await?;
+        let ServicePreview {
+            service, preview, ..
+        } = self
+            .read_preview(context, &items, &Trial::default())
+            .await?;
 
         let question = ConfirmationQuestion {
             action,
             service: &service,
-            ready_count: assessment.ready_if_confirmed(),
+            ready_count: preview.ready_if_confirmed(),
         };
         let must_ask = prompt::must_ask(context, &question, self.flags.yes)?;
         if question.ready_count == 0 && (self.needs_reason || self.needs_plan(items.count())) {
-            preview_screen::show_refusal(context.console, action, &assessment)?;
-            let status = match assessment.member_count {
+            preview_screen::show_refusal(context.console, action, &preview)?;
+            let status = match preview.member_count {
                 0 => context.list_exit_status(0),
                 _ => ExitStatus::Conflict,
             };
@@ -55,7 +55,7 @@ impl ChangeRun<'_> {
         }
 
         let answer = if must_ask {
-            self.ask(context, &assessment).await?
+            self.ask(context, &preview).await?
         } else {
             RiskAnswer::Avoided
         };
@@ -66,44 +66,40 @@ impl ChangeRun<'_> {
             claim.ids.into_iter().map(move |id| (table, id))
         });
         let mut overrides = self.verb.overrides();
-        let mut preview = ConfirmedPreview {
+        let mut confirmed = ConfirmedPreview {
             shown: shown.collect(),
-            refused: assessment.refused_ids,
+            refused: preview.refused_ids,
             previewed_at,
             ..ConfirmedPreview::default()
         };
-        let offer = assessment.offer;
+        let offer = preview.offer;
         match answer {
             RiskAnswer::Accepted => {
                 overrides.extend(&offer.flags);
-                preview.granted_at_prompt = offer.flags.into_iter().map(str::to_owned).collect();
+                confirmed.granted_at_prompt = offer.flags.into_iter().map(str::to_owned).collect();
             }
             // A plan must neither count nor reserve the items that were declined.
-            RiskAnswer::Avoided => preview.refused.extend(offer.ids),
+            RiskAnswer::Avoided => confirmed.refused.extend(offer.ids),
         }
 
-        let items = assessment.items.into_iter();
-        let (predicted, left_out) = items.partition(|item| item.result == ItemResult::Done);
+        let items = preview.items.into_iter();
+        let (previewed, left_out) = items.partition(|item| item.result == ItemResult::Done);
         Ok(ControlFlow::Continue(Consent {
             overrides,
-            preview: Some(preview),
+            preview: Some(confirmed),
             left_out,
-            predicted: must_ask.then_some(predicted),
+            previewed: must_ask.then_some(previewed),
         }))
     }
 
     /// Shows the preview, and asks for the reason and the confirmation.
-    async fn ask(
-        &mut self,
-        context: &mut Context<'_>,
-        assessment: &Assessment,
-    ) -> Result<RiskAnswer> {
-        let approval = self.find_approval_need(context, assessment).await?;
-        preview_screen::show_before_prompt(context.console, self.action(), assessment, approval);
+    async fn ask(&mut self, context: &mut Context<'_>, preview: &Preview) -> Result<RiskAnswer> {
+        let approval = self.find_approval_need(context, preview).await?;
+        preview_screen::show_before_prompt(context.console, self.action(), preview, approval);
         self.note_ignored_matches(context);
         context.console.prepare_prompt();
 
-        let answer = prompt::ask_about(context, self.action(), assessment, self.needs_reason)?;
+        let answer = prompt::ask_about(context, self.action(), preview, self.needs_reason)?;
         self.ensure_reason(context)?;
         Ok(answer)
     }
@@ -112,19 +108,19 @@ impl ChangeRun<'_> {
     async fn find_approval_need(
         &self,
         context: &mut Context<'_>,
-        assessment: &Assessment,
+        preview: &Preview,
     ) -> Result<Option<ApprovalNeed>> {
-        let all_count = assessment.ready_if_confirmed();
-        if self.flags.break_glass || !self.predict_approval(context, all_count).await? {
+        let all_count = preview.ready_if_confirmed();
+        if self.flags.break_glass || !self.ask_policy(context, all_count).await? {
             return Ok(None);
         }
 
-        let safe_count = assessment.ready_at_most();
+        let safe_count = preview.ready_at_most();
         let has_choice = 0 < safe_count && safe_count < all_count;
         Ok(Some(
-            if has_choice && !self.predict_approval(context, safe_count).await? {
+            if has_choice && !self.ask_policy(context, safe_count).await? {
                 ApprovalNeed::IfRiskIsAccepted
-            } else if assessment.is_fully_judged() {
+            } else if preview.covers_all_members() {
                 ApprovalNeed::Certain
             } else {
                 ApprovalNeed::Likely

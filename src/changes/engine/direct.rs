@@ -4,9 +4,9 @@ use super::ChangeRun;
 use super::agreement::Consent;
 use super::plan::PlanDraft;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
-use crate::changes::engine::assessment::AssessmentDetail;
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::engine::outcome::malformed;
+use crate::changes::engine::preview::PreviewDetail;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::error::Result;
 use crate::output::terminal::ProgressIndicator;
@@ -109,7 +109,7 @@ impl ChangeRun<'_> {
 
         if !self.fits_one_transaction(count) {
             let draft = self
-                .draft_plan(tx, count, consent, &AssessmentDetail::Nothing, progress)
+                .draft_plan(tx, count, consent, &PreviewDetail::Nothing, progress)
                 .await?;
             return Ok(TxDecision::SavePlan(draft));
         }

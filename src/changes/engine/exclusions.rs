@@ -20,13 +20,13 @@ pub(super) struct ExclusionCounts {
 }
 
 /// A selection whose exclusions have been taken out, so that they can be tried one at a time.
-pub(super) struct ExclusionTrials {
+pub(super) struct ExclusionCounter {
     unrestricted: MemberSelection,
     exclusions: Exclusions,
     action: ChangeAction,
 }
 
-impl ExclusionTrials {
+impl ExclusionCounter {
     /// Returns `None` if the selection has no exclusions.
     pub fn new(selection: &MemberSelection, action: ChangeAction) -> Option<Self> {
         let mut unrestricted = selection.clone();

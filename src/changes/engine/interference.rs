@@ -7,7 +7,7 @@ use futures_util::future::LocalBoxFuture;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::any_verb::{AnyVerb, BatchForecast, BatchTerms, ForecastState};
+use super::any_verb::{AnyVerb, BatchPreview, BatchTerms, PreviewState};
 use super::locks::OnLocked;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::consent::{AuditPosition, Baseline};
@@ -106,16 +106,16 @@ impl AnyVerb for GuardedVerb<'_> {
         self.verb.supports_concurrency()
     }
 
-    fn forecast<'a>(
+    fn preview<'a>(
         &'a self,
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
         table: Option<WorkTable>,
         terms: BatchTerms<'a>,
-        state: &'a ForecastState,
-    ) -> LocalBoxFuture<'a, Result<BatchForecast>> {
+        state: &'a PreviewState,
+    ) -> LocalBoxFuture<'a, Result<BatchPreview>> {
         self.verb
-            .forecast(tx, ids, table, self.complete(terms), state)
+            .preview(tx, ids, table, self.complete(terms), state)
     }
 
     fn lock_scope<'a>(

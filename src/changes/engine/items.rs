@@ -58,7 +58,7 @@ pub async fn change<V: Verb>(
     }
 
     object_to_unexpected_count(&mut planned, terms.expected_count);
-    verb.judge_batch(&mut planned, overrides);
+    verb.add_batch_notes(&mut planned, overrides);
 
     let ready: Vec<(i32, &PlannedItem<V::Facts>)> = claim
         .ordinals

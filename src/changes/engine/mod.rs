@@ -1,4 +1,4 @@
-//! Runs every change through the same steps: select, assess, approve, apply and report.
+//! Runs every change through the same steps: select, preview, approve, apply and report.
 //!
 //! A change that fits into one transaction gets one audit record. A larger one, or one that needs a
 //! plan because of a flag or an approval, is stored as an operation and applied in chunks. No lock
@@ -7,7 +7,7 @@
 //! [`plan`](super::Verb::plan) sees an item at most twice, each time to answer a different
 //! question:
 //!
-//! 1. What does the operator approve ([`assessment`])? This step only reads. `--yes` skips it,
+//! 1. What does the operator approve ([`preview`])? This step only reads. `--yes` skips it,
 //!    unless `--max-drift` needs a baseline. A stored plan then plans only its first member, to
 //!    resolve the options that are recorded.
 //! 2. What is true under the locks that [`Verb::lock`](super::Verb::lock) took ([`items`])? The
@@ -15,15 +15,15 @@
 //!    applied, so this step is never skipped. It also refuses the items that other operations have
 //!    changed since step 1 ([`interference`]).
 //!
-//! A transaction that is rolled back and tried again repeats step 2. A dry run does step 2 as a
-//! trial, and then step 1.
+//! A transaction that is rolled back and tried again repeats step 2. Step 1 is the *preview*. A dry
+//! run adds a *trial* if that is harmless, which is step 2 followed by a rollback.
 
 mod agreement;
 pub mod any_verb;
-pub mod assessment;
 pub mod bulk;
 mod confirmation;
 mod direct;
+mod dry_run;
 mod exclusions;
 pub mod interference;
 pub mod items;
@@ -32,8 +32,8 @@ pub mod one_step;
 pub mod outcome;
 mod plan;
 mod precedence;
-mod preview;
-mod proposal;
+pub mod preview;
+mod read_preview;
 mod requested;
 pub mod selected;
 pub mod side_effects;
@@ -49,7 +49,7 @@ use self::any_verb::AnyVerb;
 use self::bulk::pace::BulkPace;
 use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use self::direct::DirectResult;
-use self::exclusions::{ExclusionCounts, ExclusionTrials};
+use self::exclusions::{ExclusionCounter, ExclusionCounts};
 use self::outcome::exit_status;
 use super::consent::requirements::{check_count, has_implied_count, warn_about_unused_flags};
 use super::consent::{approver, prompt};
@@ -141,7 +141,7 @@ pub async fn run(
         return change.report_no_ids(context);
     }
 
-    // Usage errors are normally reported before a missing approval. But counting and assessing the
+    // Usage errors are normally reported before a missing approval. But counting and previewing the
     // matches of a filter is slow, so a run that cannot be approved fails first.
     let cannot_be_confirmed = !flags.yes && !context.console.is_interactive();
     let fails_early = match mode {
@@ -294,10 +294,10 @@ impl<'a> ChangeRun<'a> {
     }
 
     async fn count_excluded(&mut self, context: &mut Context<'_>) -> Result<()> {
-        if let Some(trials) = ExclusionTrials::new(&self.selected.members, self.action()) {
+        if let Some(counter) = ExclusionCounter::new(&self.selected.members, self.action()) {
             self.excluded = context
                 .store
-                .read(async |tx| trials.count(tx).await)
+                .read(async |tx| counter.count(tx).await)
                 .await?;
         }
         Ok(())
@@ -458,7 +458,7 @@ impl<'a> ChangeRun<'a> {
         context.update_layout();
         let report = ItemReport {
             overrides: &consent.overrides,
-            previewed: consent.predicted.as_ref(),
+            previewed: consent.previewed.as_ref(),
             ..ItemReport::new(self.action(), ReportStage::Result, result)
         };
         let conclusion = report.print_or_summarize(context, self.named_ids.is_some())?;

@@ -9,7 +9,7 @@ use crate::base::sentences::as_clause;
 use crate::changes::consent::approver;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion};
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, RunRequirements, confirmation_flags};
-use crate::changes::report::preview_screen::ChangePreview;
+use crate::changes::report::preview_screen::PreviewScreen;
 use crate::changes::report::{self, ItemReport, ReportStage};
 use crate::changes::request::{self, RequestAdditions};
 use crate::changes::{
@@ -39,7 +39,7 @@ pub enum PromptPolicy {
 }
 
 enum OneStepItems {
-    /// The predicted outcomes. Those that would be changed are pending.
+    /// The previewed outcomes. Those that would be changed are pending.
     Listed(Vec<ItemOutcome>),
     /// The items of a stored operation.
     Stored(ItemTally),
@@ -133,7 +133,7 @@ impl OneStepChange {
         }
     }
 
-    /// Sets the predicted outcomes. The items that would be changed must be pending.
+    /// Sets the previewed outcomes. The items that would be changed must be pending.
     pub fn items(mut self, items: Vec<ItemOutcome>) -> Self {
         self.spec.requested_ids = items.iter().map(|item| item.requested_id.clone()).collect();
         Self {
@@ -483,7 +483,7 @@ impl OneStepChange {
     }
 
     fn draw_preview(&self) -> Screen {
-        let preview = ChangePreview::before_prompt(self.action());
+        let preview = PreviewScreen::before_prompt(self.action());
         match &self.items {
             OneStepItems::Listed(items) => preview.draw_items(items),
             OneStepItems::Stored(tally) => preview.draw_remaining(tally.pending),

@@ -6,10 +6,10 @@ use uuid::Uuid;
 use super::ChangeRun;
 use super::agreement::{Consent, OmittedItems};
 use crate::changes::consent::approver;
-use crate::changes::engine::assessment::AssessmentDetail;
-use crate::changes::engine::assessment::{self, Assessment, JudgeOptions};
 use crate::changes::engine::bulk::{self, PlanOptions};
-use crate::changes::engine::trial::TrialRun;
+use crate::changes::engine::preview::PreviewDetail;
+use crate::changes::engine::preview::{self, Preview, PreviewOptions};
+use crate::changes::engine::trial::Trial;
 use crate::changes::report::{self, ItemReport, ReportStage};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::conclusion::Conclusion;
@@ -29,8 +29,8 @@ pub(super) const RESERVED_LATER_NOTE: &str =
 /// What planning found out about the selected members.
 #[derive(Default)]
 pub(super) struct PlanDraft {
-    /// `None` if the assessment is not needed, as with `--yes`, or there are no members.
-    pub assessment: Option<Assessment>,
+    /// `None` if the preview is not needed, as with `--yes`, or there are no members.
+    pub preview: Option<Preview>,
     pub omitted: OmittedItems,
 }
 
@@ -68,7 +68,7 @@ impl ChangeRun<'_> {
     ) -> Result<StoredPlan> {
         let progress = self.start_progress(context);
         let detail = if self.applies_now {
-            AssessmentDetail::Nothing
+            PreviewDetail::Nothing
         } else {
             self.choose_detail(context)
         };
@@ -98,21 +98,21 @@ impl ChangeRun<'_> {
         }
 
         // The items that the preview refused are not members, so any refusal is new.
-        let assessment = draft.assessment.as_ref();
-        let refused_count = assessment.map_or(0, Assessment::skipped_count);
+        let preview = draft.preview.as_ref();
+        let refused_count = preview.map_or(0, Preview::skipped_count);
         let changed_count = draft.omitted.vanished_count + refused_count;
         self.pace
             .check_drift_since_preview(changed_count, consent.shown_count())
     }
 
-    /// Assesses the `selected_count` members, and records the options from which the verb can be
+    /// Previews the `selected_count` members, and records the options from which the verb can be
     /// rebuilt.
     pub(super) async fn draft_plan(
         &self,
         tx: &mut AuditedTx<'_>,
         selected_count: u64,
         consent: &Consent,
-        detail: &AssessmentDetail,
+        detail: &PreviewDetail,
         progress: &ProgressIndicator,
     ) -> Result<PlanDraft> {
         // Chunks are applied without the preview, so the items that it showed as refused must stay
@@ -128,7 +128,7 @@ impl ChangeRun<'_> {
         let count = selected_count - omitted.refused_count;
         if self.applies_now && count == 0 {
             return Ok(PlanDraft {
-                assessment: None,
+                preview: None,
                 omitted,
             });
         }
@@ -139,43 +139,39 @@ impl ChangeRun<'_> {
             None => 0,
         };
 
-        // With `--yes` nothing is shown, so the items are judged only as a baseline for
+        // With `--yes` nothing is shown, so the items are checked only as a baseline for
         // `--max-drift`.
-        let assessment = if !self.applies_now || self.pace.measures_drift() || !self.flags.yes {
+        let preview = if !self.applies_now || self.pace.measures_drift() || !self.flags.yes {
             let operation = tx.operation_id();
             let members = MemberList::fetch_stored(tx, operation).await?;
             let verb = consent.restrict(self.verb);
-            let options = JudgeOptions {
+            let options = PreviewOptions {
                 overrides: &consent.overrides,
-                trial: &TrialRun::default(),
+                trial: &Trial::default(),
                 will_prompt: false,
                 detail: detail.clone(),
             };
-            let assessment =
-                Assessment::for_members(tx, &verb, &members, canary_size, &options, progress)
-                    .await?;
-            let judged = assessment.judged_count.cast_signed();
-            save_judged_counts(tx, judged, assessment.ready_count().cast_signed()).await?;
-            Some(assessment)
+            let preview =
+                Preview::for_members(tx, &verb, &members, canary_size, &options, progress).await?;
+            let checked = preview.checked_count.cast_signed();
+            save_judged_counts(tx, checked, preview.ready_count().cast_signed()).await?;
+            Some(preview)
         } else {
-            assessment::resolve_options(tx, self.verb).await?;
+            preview::resolve_options(tx, self.verb).await?;
             None
         };
 
-        tx.resolve_parameters(self.plan_parameters(assessment.as_ref(), &consent.overrides));
-        Ok(PlanDraft {
-            assessment,
-            omitted,
-        })
+        tx.resolve_parameters(self.plan_parameters(preview.as_ref(), &consent.overrides));
+        Ok(PlanDraft { preview, omitted })
     }
 
     /// The parameters that a plan records. The verb must have resolved its options.
     pub(super) fn plan_parameters(
         &self,
-        assessment: Option<&Assessment>,
+        preview: Option<&Preview>,
         overrides: &[&'static str],
     ) -> Value {
-        let warnings = assessment.map(|assessment| assessment.warning_lines(usize::MAX));
+        let warnings = preview.map(|preview| preview.warning_lines(usize::MAX));
         let plan_options = PlanOptions {
             reserve: self.bulk.reserve,
             warnings: warnings.unwrap_or_default(),

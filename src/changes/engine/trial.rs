@@ -1,8 +1,8 @@
 //! The trial of a dry run, which makes the real change and rolls it back. Nothing else shows how
 //! the server would respond.
 //!
-//! If the change would lock a row that a worker could claim, the trial only predicts the outcomes,
-//! and asks the database whether they would need approval.
+//! There is no trial if it could disturb the service. That is decided by reading, before anything
+//! is locked, and the dry run is then only a [preview](super::preview).
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use super::ChangeRun;
 use super::agreement::Consent;
 use super::direct::ApprovalMode;
 use super::locks::OnLocked;
-use super::proposal::ProposedItems;
+use super::read_preview::ListedItems;
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, RunRequirements};
 use crate::domain::change::ItemOutcome;
 use crate::error::{Error, ExitStatus, Result};
@@ -36,7 +36,7 @@ enum NotTried {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct TrialRun {
+pub(super) struct Trial {
     /// The outcomes by id. Empty if the change was not tried, or was refused as a whole.
     outcomes: BTreeMap<String, ItemOutcome>,
     not_tried: Option<NotTried>,
@@ -52,8 +52,8 @@ impl ChangeRun<'_> {
     pub(super) async fn run_trial(
         &self,
         context: &mut Context<'_>,
-        items: &ProposedItems<'_>,
-    ) -> Result<TrialRun> {
+        items: &ListedItems<'_>,
+    ) -> Result<Trial> {
         let trial = self
             .try_once(context, items, ApprovalMode::Enforced)
             .await?;
@@ -61,7 +61,7 @@ impl ChangeRun<'_> {
             return Ok(trial);
         }
 
-        Ok(TrialRun {
+        Ok(Trial {
             needs_approver: true,
             ..self
                 .try_once(context, items, ApprovalMode::Bypassed)
@@ -72,13 +72,13 @@ impl ChangeRun<'_> {
     async fn try_once(
         &self,
         context: &mut Context<'_>,
-        items: &ProposedItems<'_>,
+        items: &ListedItems<'_>,
         approval_mode: ApprovalMode,
-    ) -> Result<TrialRun> {
+    ) -> Result<Trial> {
         let consent = Consent::without_preview(self.verb);
         let on_locked = match items {
-            ProposedItems::Named(_) => OnLocked::Wait,
-            ProposedItems::Selected(_) => OnLocked::Defer,
+            ListedItems::Named(_) => OnLocked::Wait,
+            ListedItems::Selected(_) => OnLocked::Defer,
         };
 
         let change = async |tx: &mut AuditedTx<'_>| {
@@ -98,7 +98,7 @@ impl ChangeRun<'_> {
             .store
             .start_operation(&self.spec, CommitMode::DryRun, change)
             .await;
-        TrialRun::from_attempt(attempt)
+        Trial::from_attempt(attempt)
     }
 
     /// Whether a trial would lock a row that a worker could claim. The worker would skip it and
@@ -126,7 +126,7 @@ impl ChangeRun<'_> {
     }
 }
 
-impl TrialRun {
+impl Trial {
     /// Builds the trial from an attempt that was rolled back. Fails only if the attempt's error
     /// would also prevent a plan.
     fn from_attempt(attempt: Result<TxResult<NotTried>>) -> Result<Self> {
@@ -164,7 +164,7 @@ impl TrialRun {
     }
 
     /// Explains why there is only a preview, if the trial was skipped or failed.
-    pub fn print_why_plan_only(&self, console: &mut Console) {
+    pub fn print_why_only_a_preview(&self, console: &mut Console) {
         if let Some(reason) = self.not_tried
             && !console.layout().is_short()
         {

@@ -1,7 +1,7 @@
 //! Says what the causes of the errors mean for a change that runs messages again.
 
 use crate::base::sentences::list_in_prose;
-use crate::changes::engine::assessment::Assessment;
+use crate::changes::engine::preview::Preview;
 use crate::domain::judgement::ErrorCause;
 
 #[derive(Default)]
@@ -13,14 +13,14 @@ pub(super) struct CauseSummary {
 }
 
 impl CauseSummary {
-    pub fn of(assessment: &Assessment) -> Self {
+    pub fn of(preview: &Preview) -> Self {
         Self {
-            counts: assessment.description.cause_counts(),
-            is_estimated: assessment.is_estimated(),
-            total: if assessment.is_estimated() {
-                assessment.description.cause_total()
+            counts: preview.description.cause_counts(),
+            is_estimated: preview.is_estimated(),
+            total: if preview.is_estimated() {
+                preview.description.cause_total()
             } else {
-                assessment.ready_if_confirmed()
+                preview.ready_if_confirmed()
             },
         }
     }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::changes::engine::assessment::PlanGroup;
+use crate::changes::engine::preview::PlanGroup;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget};
 use crate::output::format::{Cell, Column, Field, ReportKind, ReportShape};
 use crate::store::operator::bulk::ResultGroup;

@@ -20,12 +20,12 @@ use self::closing::{Subtotals, format_totals, print_follow_up};
 pub use self::kinds::{CHANGE, PLAN, PREVIEW, RESULTS};
 use self::kinds::{ChangeItemRow, ResultRow};
 pub(super) use self::preview::PreviewReport;
-use self::preview_screen::ChangePreview;
+use self::preview_screen::PreviewScreen;
 use self::remarks::RunRemarks;
 use self::warnings::ItemWarnings;
 use self::wording::ActionWording;
-use super::engine::assessment::Assessment;
 use super::engine::outcome::{HANDED_OVER, exit_status, mark_handed_over_as_pending};
+use super::engine::preview::Preview;
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_clause;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
@@ -47,14 +47,14 @@ pub(super) const MAX_LISTED_ITEMS: usize = 10;
 const MAX_PREVIEWED_ITEMS: usize = 2;
 
 /// Whether a human-readable preview describes each item individually.
-fn should_list_items(assessment: &Assessment, wide: bool) -> bool {
-    let count = assessment.items.len();
+fn should_list_items(preview: &Preview, wide: bool) -> bool {
+    let count = preview.items.len();
     let max_items = if wide {
         MAX_LISTED_ITEMS
     } else {
         MAX_PREVIEWED_ITEMS
     };
-    count as u64 == assessment.member_count && count <= max_items
+    count as u64 == preview.member_count && count <= max_items
 }
 
 /// Whether to list the items of a result one by one.
@@ -156,7 +156,7 @@ pub(super) fn print_item_warnings(
     }
 }
 
-/// Whether a report predicts a change or describes one that was made.
+/// Whether a report previews a change or describes one that was made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ReportStage {
     Preview,
@@ -186,7 +186,7 @@ pub(super) struct ItemReport<'a> {
     pub stage: ReportStage,
     pub result: &'a OperationResult,
     pub overrides: &'a [&'static str],
-    /// The outcomes that a prompt predicted, if there was one. It has also shown the warnings.
+    /// The outcomes that a prompt previewed, if there was one. It has also shown the warnings.
     pub previewed: Option<&'a Vec<ItemOutcome>>,
 }
 
@@ -315,7 +315,7 @@ impl<'a> ItemReport<'a> {
 
     fn draw(&self, outcomes: &[ItemOutcome]) -> Screen {
         match self.stage {
-            ReportStage::Preview => ChangePreview::dry_run(self.action).draw_items(outcomes),
+            ReportStage::Preview => PreviewScreen::dry_run(self.action).draw_items(outcomes),
             ReportStage::Result => {
                 let previewed = self.previewed.map(Vec::as_slice).unwrap_or_default();
                 result_screen::draw_items(ActionWording::of(self.action), outcomes, previewed)

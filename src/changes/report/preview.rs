@@ -4,12 +4,12 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::kinds::{PLAN, PlanRow};
-use super::preview_screen::{ChangePreview, print_warnings};
+use super::preview_screen::{PreviewScreen, print_warnings};
 use super::{
     ItemReport, ReportStage, abbreviate_ids, is_default_human_layout, needs_totals_line,
     preview_counts, should_list_items,
 };
-use crate::changes::engine::assessment::Assessment;
+use crate::changes::engine::preview::Preview;
 use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{ExitStatus, Result};
@@ -20,7 +20,7 @@ use crate::store::OperationResult;
 
 pub(in crate::changes) struct PreviewReport<'a> {
     pub action: ChangeAction,
-    pub assessment: &'a Assessment,
+    pub preview: &'a Preview,
     /// Whether ids selected the items.
     pub selected_by_ids: bool,
     pub overrides: &'a [&'static str],
@@ -32,16 +32,16 @@ pub(in crate::changes) struct PreviewReport<'a> {
 
 impl PreviewReport<'_> {
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let Assessment {
+        let Preview {
             member_count: members,
             items,
             ..
-        } = self.assessment;
+        } = self.preview;
 
         let layout = context.console.layout();
         let is_for_people = is_default_human_layout(layout);
         let lists_each_item = if is_for_people {
-            layout.wide && should_list_items(self.assessment, layout.wide)
+            layout.wide && should_list_items(self.preview, layout.wide)
         } else {
             self.selected_by_ids && items.len() as u64 == *members
         };
@@ -54,7 +54,7 @@ impl PreviewReport<'_> {
             self.print_groups(context)?;
         }
 
-        let skipped = self.assessment.skipped_count();
+        let skipped = self.preview.skipped_count();
         let counts = preview_counts(members.saturating_sub(skipped), skipped, items);
         let status = if self.selected_by_ids {
             ExitStatus::Ok
@@ -65,7 +65,7 @@ impl PreviewReport<'_> {
     }
 
     fn print_items(&self, context: &mut Context<'_>) -> Result<()> {
-        let mut outcomes = self.assessment.items.clone();
+        let mut outcomes = self.preview.items.clone();
         for outcome in &mut outcomes {
             if outcome.result == ItemResult::Done {
                 outcome.result = ItemResult::Pending;
@@ -83,11 +83,11 @@ impl PreviewReport<'_> {
     }
 
     fn show_screen(&self, console: &mut Console) -> Result<()> {
-        abbreviate_ids(console, self.action, &self.assessment.items);
-        let screen = ChangePreview::dry_run(self.action).draw(self.assessment, console.layout());
+        abbreviate_ids(console, self.action, &self.preview.items);
+        let screen = PreviewScreen::dry_run(self.action).draw(self.preview, console.layout());
         console.show(&screen)?;
         let max_lines = console.layout().abridged_length();
-        print_warnings(console, self.assessment, max_lines);
+        print_warnings(console, self.preview, max_lines);
 
         if needs_totals_line(console.layout()) {
             console.note(&self.format_totals());
@@ -98,13 +98,13 @@ impl PreviewReport<'_> {
     fn print_groups(&self, context: &mut Context<'_>) -> Result<()> {
         let Self {
             action,
-            assessment,
+            preview,
             digest,
             saved_operation: kept,
             ..
         } = *self;
 
-        let mut groups = assessment.groups();
+        let mut groups = preview.groups();
         if context.console.layout().format == Format::Ids {
             // Print the operation id only once. A plan that is not saved has no id.
             groups.truncate(if kept.is_some() { 1 } else { 0 });
@@ -120,10 +120,10 @@ impl PreviewReport<'_> {
         let mut summary = Summary::new();
         summary.insert("operation_id".to_owned(), json!(kept));
         summary.insert("action".to_owned(), json!(action.name()));
-        summary.insert("matched".to_owned(), json!(assessment.member_count));
+        summary.insert("matched".to_owned(), json!(preview.member_count));
         summary.insert("digest".to_owned(), json!(digest));
-        summary.insert("judged".to_owned(), json!(assessment.judged_count));
-        summary.insert("ready".to_owned(), json!(assessment.ready_count()));
+        summary.insert("judged".to_owned(), json!(preview.checked_count));
+        summary.insert("ready".to_owned(), json!(preview.ready_count()));
 
         context.console.emit(&PLAN, &rows, None, &summary)?;
         context.console.note(&self.format_totals());
@@ -132,26 +132,26 @@ impl PreviewReport<'_> {
 
     /// Formats the numbers of items that would and would not be changed as a sentence.
     fn format_totals(&self) -> String {
-        let Assessment {
+        let Preview {
             member_count: members,
-            judged_count: judged,
+            checked_count: checked,
             ..
-        } = *self.assessment;
+        } = *self.preview;
         let action = self.action.name();
-        if self.digest.is_none() && !self.selected_by_ids && judged == 0 && members > 0 {
+        if self.digest.is_none() && !self.selected_by_ids && checked == 0 && members > 0 {
             return format!("{action}: {members} matched; the items were not checked individually");
         }
 
-        let ready = judged - self.assessment.skipped_count();
+        let ready = checked - self.preview.skipped_count();
         let past_tense = self.action.past_tense();
-        let separator = if judged < members {
-            format!("; in a sample of {judged},")
+        let separator = if checked < members {
+            format!("; in a sample of {checked},")
         } else {
             ",".to_owned()
         };
         let mut text =
             format!("{action}: {members} matched{separator} {ready} would be {past_tense}");
-        let skipped = judged - ready;
+        let skipped = checked - ready;
         if skipped > 0 {
             text += &format!(", {skipped} skipped");
         }

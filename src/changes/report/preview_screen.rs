@@ -10,7 +10,7 @@ use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::base::sentences::{Sentences, as_clause, as_sentence, capitalize};
 use crate::changes::consent::approver::ApprovalNeed;
-use crate::changes::engine::assessment::{Assessment, ItemProspect, SkipReason, error_headline};
+use crate::changes::engine::preview::{ItemProspect, Preview, SkipReason, error_headline};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::recovery_policy::SCAN_INTERVAL;
 use crate::error::Result;
@@ -29,37 +29,33 @@ type ItemSubjects = BTreeMap<String, ItemSubject>;
 pub fn show_before_prompt(
     console: &mut Console,
     action: ChangeAction,
-    assessment: &Assessment,
+    preview: &Preview,
     approval: Option<ApprovalNeed>,
 ) {
-    abbreviate_ids(console, action, &assessment.items);
-    let mut screen = ChangePreview::before_prompt(action).draw(assessment, console.layout());
+    abbreviate_ids(console, action, &preview.items);
+    let mut screen = PreviewScreen::before_prompt(action).draw(preview, console.layout());
     if let Some(approval) = approval {
         screen.gap().line(approval.describe());
     }
     console.show_before_prompt(&screen);
 
     // The rarest warning may matter most, and this is the last chance to read it.
-    print_warnings(console, assessment, usize::MAX);
+    print_warnings(console, preview, usize::MAX);
 }
 
 /// Shows why a change has nothing to ask about.
-pub fn show_refusal(
-    console: &mut Console,
-    action: ChangeAction,
-    assessment: &Assessment,
-) -> Result<()> {
-    abbreviate_ids(console, action, &assessment.items);
-    let screen = ChangePreview::before_prompt(action).draw(assessment, console.layout());
+pub fn show_refusal(console: &mut Console, action: ChangeAction, preview: &Preview) -> Result<()> {
+    abbreviate_ids(console, action, &preview.items);
+    let screen = PreviewScreen::before_prompt(action).draw(preview, console.layout());
     console.show(&screen)
 }
 
-pub(super) fn print_warnings(console: &mut Console, assessment: &Assessment, max_lines: usize) {
+pub(super) fn print_warnings(console: &mut Console, preview: &Preview, max_lines: usize) {
     let wide = console.layout().wide;
-    if should_list_items(assessment, wide) {
-        print_item_warnings(console, &assessment.items, ReportStage::Preview);
+    if should_list_items(preview, wide) {
+        print_item_warnings(console, &preview.items, ReportStage::Preview);
     } else {
-        for line in assessment.warning_lines(max_lines) {
+        for line in preview.warning_lines(max_lines) {
             console.warn(&as_clause(&line));
         }
     }
@@ -75,12 +71,12 @@ pub fn draw_warnings(warnings: impl IntoIterator<Item = String>) -> Screen {
 }
 
 #[derive(Clone, Copy)]
-pub struct ChangePreview {
+pub struct PreviewScreen {
     wording: ActionWording,
     is_dry_run: bool,
 }
 
-impl ChangePreview {
+impl PreviewScreen {
     pub fn before_prompt(action: ChangeAction) -> Self {
         Self {
             wording: ActionWording::of(action),
@@ -95,20 +91,20 @@ impl ChangePreview {
         }
     }
 
-    pub fn draw(self, assessment: &Assessment, layout: &Layout) -> Screen {
-        let items = &assessment.items;
-        let subjects = &assessment.description.subjects;
-        let causes = CauseSummary::of(assessment);
+    pub fn draw(self, preview: &Preview, layout: &Layout) -> Screen {
+        let items = &preview.items;
+        let subjects = &preview.description.subjects;
+        let causes = CauseSummary::of(preview);
 
-        let (mut screen, skipped) = if should_list_items(assessment, layout.wide) {
+        let (mut screen, skipped) = if should_list_items(preview, layout.wide) {
             let mut screen = self.draw_ready_items(items, subjects, &causes);
-            if assessment.offer.count > 0 {
-                screen.gap().append(draw_offer(assessment, layout.now));
+            if preview.offer.count > 0 {
+                screen.gap().append(draw_offer(preview, layout.now));
             }
             (screen, self.draw_skipped_items(items, subjects))
         } else {
-            let skipped = self.draw_skip_reasons(assessment, layout.wide);
-            (self.draw_summary(assessment, &causes, layout), skipped)
+            let skipped = self.draw_skip_reasons(preview, layout.wide);
+            (self.draw_summary(preview, &causes, layout), skipped)
         };
 
         screen.gap().append(skipped);
@@ -116,14 +112,14 @@ impl ChangePreview {
     }
 
     /// Draws the change with its warnings, for a screen that continues below them.
-    pub fn draw_with_warnings(self, assessment: &Assessment, layout: &Layout) -> Screen {
-        let warnings = assessment.warning_lines(layout.abridged_length());
-        let mut screen = self.draw(assessment, layout);
+    pub fn draw_with_warnings(self, preview: &Preview, layout: &Layout) -> Screen {
+        let warnings = preview.warning_lines(layout.abridged_length());
+        let mut screen = self.draw(preview, layout);
         screen.gap().append(draw_warnings(warnings));
         screen
     }
 
-    /// Draws the predicted outcomes of items that have no type or error.
+    /// Draws the previewed outcomes of items that have no type or error.
     pub fn draw_items(self, items: &[ItemOutcome]) -> Screen {
         let subjects = ItemSubjects::new();
         let mut screen = self.draw_ready_items(items, &subjects, &CauseSummary::default());
@@ -148,7 +144,7 @@ impl ChangePreview {
     /// Draws the headline. A cause that speaks against the change comes right after it.
     fn begin(self, items: &str, causes: &CauseSummary) -> Screen {
         let title = if self.is_dry_run {
-            self.wording.prediction(items)
+            self.wording.dry_run_result(items)
         } else {
             self.wording.title(items)
         };
@@ -235,17 +231,12 @@ impl ChangePreview {
     }
 
     /// Describes the items by their types, their errors and the effect that they share.
-    fn draw_summary(
-        self,
-        assessment: &Assessment,
-        causes: &CauseSummary,
-        layout: &Layout,
-    ) -> Screen {
-        let matched = assessment.member_count;
+    fn draw_summary(self, preview: &Preview, causes: &CauseSummary, layout: &Layout) -> Screen {
+        let matched = preview.member_count;
         let all_matches = self.wording.count(matched);
-        let is_estimated = assessment.is_estimated();
+        let is_estimated = preview.is_estimated();
 
-        let mut screen = match assessment.expected_counts().changed() {
+        let mut screen = match preview.expected_counts().changed() {
             0 if is_estimated => {
                 let headline = format!("Probably few or none of {all_matches} can be changed.");
                 let mut screen = Screen::with_headline(headline);
@@ -253,7 +244,7 @@ impl ChangePreview {
                 screen
             }
             0 => return self.begin_without_changes(matched),
-            _ if assessment.has_unjudged_stream_ends || assessment.judged_count == 0 => {
+            _ if preview.has_unsampled_stream_ends || preview.checked_count == 0 => {
                 self.begin(&format!("up to {all_matches}"), causes)
             }
             ready if ready == matched && is_estimated => {
@@ -264,33 +255,30 @@ impl ChangePreview {
             ready => self.begin(&format!("{ready} of {all_matches}"), causes),
         };
         screen.indented(|summary| {
-            summary.entries(describe_members(assessment, layout.abridged_length()));
-            if assessment.canary_size > 0 {
-                summary.line(format!(
-                    "A canary of {} runs first.",
-                    assessment.canary_size
-                ));
+            summary.entries(describe_members(preview, layout.abridged_length()));
+            if preview.canary_size > 0 {
+                summary.line(format!("A canary of {} runs first.", preview.canary_size));
             }
-            summary.lines(explain_unjudged(assessment));
+            summary.lines(explain_sample(preview));
 
-            if assessment.offer.count > 0 {
+            if preview.offer.count > 0 {
                 summary
                     .gap()
-                    .entries(describe_order(assessment, layout.abridged_length()));
-                summary.lines(explain_offer(assessment, layout.now));
+                    .entries(describe_order(preview, layout.abridged_length()));
+                summary.lines(explain_offer(preview, layout.now));
             }
         });
         screen
     }
 
-    fn draw_skip_reasons(self, assessment: &Assessment, show_all: bool) -> Screen {
+    fn draw_skip_reasons(self, preview: &Preview, show_all: bool) -> Screen {
         let mut screen = Screen::default();
-        let skipped_count = assessment.expected_counts().of(ItemProspect::Skipped);
+        let skipped_count = preview.expected_counts().of(ItemProspect::Skipped);
         if skipped_count == 0 {
             return screen;
         }
 
-        let mut reasons = assessment.expected_skip_reasons();
+        let mut reasons = preview.expected_skip_reasons();
         if !show_all && reasons.len() > MAX_REASONS {
             let others = SkipReason {
                 count: reasons
@@ -306,9 +294,9 @@ impl ChangePreview {
         let entries = reasons.into_iter().filter_map(reason_entry);
 
         let items = self.wording.count(skipped_count);
-        let title = if assessment.is_fully_judged() {
+        let title = if preview.covers_all_members() {
             format!("Skipping {items}.")
-        } else if assessment.has_unjudged_stream_ends {
+        } else if preview.has_unsampled_stream_ends {
             format!("Skipping about {items}, and possibly many more.")
         } else {
             format!("Skipping about {items}.")
@@ -321,10 +309,10 @@ impl ChangePreview {
     }
 }
 
-/// Says what the numbers rest on, if not every item was judged.
-fn explain_unjudged(assessment: &Assessment) -> Vec<String> {
-    let mut sentences = match assessment.judged_count {
-        _ if assessment.is_fully_judged() => Vec::new(),
+/// Says what the numbers rest on, if not every item was checked.
+fn explain_sample(preview: &Preview) -> Vec<String> {
+    let mut sentences = match preview.checked_count {
+        _ if preview.covers_all_members() => Vec::new(),
         0 => vec!["They were not checked individually.".to_owned()],
         count => vec![
             format!("The numbers are estimates from a sample of {count}."),
@@ -332,7 +320,7 @@ fn explain_unjudged(assessment: &Assessment) -> Vec<String> {
         ],
     };
 
-    if assessment.has_unjudged_stream_ends {
+    if preview.has_unsampled_stream_ends {
         let caveat = "Long streams were checked only at their start. Many more may be skipped.";
         sentences.insert(1, caveat.to_owned());
     }
@@ -364,19 +352,19 @@ fn list_counts(
     listed.chain(rest).collect()
 }
 
-fn list_types(assessment: &Assessment, prospect: ItemProspect, max_lines: usize) -> String {
-    let counts = assessment.description.type_counts(prospect);
+fn list_types(preview: &Preview, prospect: ItemProspect, max_lines: usize) -> String {
+    let counts = preview.description.type_counts(prospect);
     list_counts(counts, 0, "of other types", max_lines).join(", ")
 }
 
 /// Lists the types and errors of the items that would be changed, and the effects that all of them
 /// share.
-fn describe_members(assessment: &Assessment, max_lines: usize) -> Vec<Entry> {
-    let description = &assessment.description;
+fn describe_members(preview: &Preview, max_lines: usize) -> Vec<Entry> {
+    let description = &preview.description;
 
     // If the operator has a choice, each alternative has its own types.
-    let types = list_types(assessment, ItemProspect::Ready, max_lines);
-    let types = (!types.is_empty() && assessment.offer.count == 0).then(|| Text::data(types));
+    let types = list_types(preview, ItemProspect::Ready, max_lines);
+    let types = (!types.is_empty() && preview.offer.count == 0).then(|| Text::data(types));
     let rare_count = description.undescribed_count();
     let errors = list_counts(
         description.error_counts(),
@@ -385,7 +373,7 @@ fn describe_members(assessment: &Assessment, max_lines: usize) -> Vec<Entry> {
         max_lines,
     );
     let errors = errors.iter().map(|error| Text::data(error).one_line());
-    let effects = shared_effects(assessment).into_iter().map(Text::from);
+    let effects = shared_effects(preview).into_iter().map(Text::from);
 
     let labelled = |label: &str, lines: Vec<Text>| {
         let mut lines = lines.into_iter();
@@ -406,8 +394,8 @@ fn describe_members(assessment: &Assessment, max_lines: usize) -> Vec<Entry> {
 }
 
 /// Counts the items that stay in order, and those that the operator can choose to include.
-fn describe_order(assessment: &Assessment, max_lines: usize) -> Vec<Entry> {
-    let expected = assessment.expected_counts();
+fn describe_order(preview: &Preview, max_lines: usize) -> Vec<Entry> {
+    let expected = preview.expected_counts();
     let in_order = if expected.of(ItemProspect::Ready) == 1 {
         "stays in order"
     } else {
@@ -420,7 +408,7 @@ fn describe_order(assessment: &Assessment, max_lines: usize) -> Vec<Entry> {
     ];
 
     let entry = |(prospect, words): (ItemProspect, &str)| {
-        let types = list_types(assessment, prospect, max_lines);
+        let types = list_types(preview, prospect, max_lines);
         Entry::counted(expected.of(prospect), words).cell(Text::data(types).one_line())
     };
     let parts = parts.into_iter();
@@ -431,12 +419,12 @@ fn describe_order(assessment: &Assessment, max_lines: usize) -> Vec<Entry> {
 }
 
 /// The sentences that are true of every item that would be changed, if all of those are known.
-fn shared_effects(assessment: &Assessment) -> Vec<String> {
-    if assessment.items.len() as u64 != assessment.member_count {
+fn shared_effects(preview: &Preview) -> Vec<String> {
+    if preview.items.len() as u64 != preview.member_count {
         return Vec::new();
     }
 
-    let ready = assessment
+    let ready = preview
         .items
         .iter()
         .filter(|item| item.result == ItemResult::Done);
@@ -451,10 +439,10 @@ fn shared_effects(assessment: &Assessment) -> Vec<String> {
 }
 
 /// Explains the risk of the items that the operator can choose to include.
-fn draw_offer(assessment: &Assessment, now: Instant) -> Screen {
-    let offer = &assessment.offer;
+fn draw_offer(preview: &Preview, now: Instant) -> Screen {
+    let offer = &preview.offer;
     let risk = match offer.count - offer.follower_count {
-        _ if assessment.member_count == 1 => {
+        _ if preview.member_count == 1 => {
             "It may arrive after newer messages of its stream.".to_owned()
         }
         1 => "1 may arrive after newer messages of its stream.".to_owned(),
@@ -462,21 +450,21 @@ fn draw_offer(assessment: &Assessment, now: Instant) -> Screen {
     };
 
     let mut screen = Screen::default();
-    screen.entries([Entry::marked(Mark::Warning, risk).details(explain_offer(assessment, now))]);
+    screen.entries([Entry::marked(Mark::Warning, risk).details(explain_offer(preview, now))]);
     screen
 }
 
-fn explain_offer(assessment: &Assessment, now: Instant) -> Vec<String> {
+fn explain_offer(preview: &Preview, now: Instant) -> Vec<String> {
     let mut sentences =
         vec!["Arriving late is harmless unless a receiver depends on the order.".to_owned()];
-    sentences.extend(describe_automatic_retry(assessment, now));
+    sentences.extend(describe_automatic_retry(preview, now));
     sentences
 }
 
 /// Says that leaving the items out doesn't avoid the risk, if the service retries them anyway.
-fn describe_automatic_retry(assessment: &Assessment, now: Instant) -> Option<String> {
-    let offer = &assessment.offer;
-    let is_exact = assessment.is_fully_judged();
+fn describe_automatic_retry(preview: &Preview, now: Instant) -> Option<String> {
+    let offer = &preview.offer;
+    let is_exact = preview.covers_all_members();
     let whom = match offer.automatic_count {
         count if count < offer.count && is_exact => format!("{count} of them"),
         count if count < offer.count => "some of them".to_owned(),

@@ -1,7 +1,7 @@
 //! What a run has to say about its items, beyond the counts in the audit log.
 
 use super::warnings::ItemWarnings;
-use crate::changes::engine::assessment::SkipReasons;
+use crate::changes::engine::preview::SkipReasons;
 use crate::domain::change::{ItemOutcome, ItemResult};
 
 #[derive(Debug, Default)]

@@ -3,8 +3,8 @@
 use super::preview_screen::reason_entry;
 use super::wording::ActionWording;
 use crate::base::sentences::Sentences;
-use crate::changes::engine::assessment::SkipReasons;
 use crate::changes::engine::outcome::HANDED_OVER;
+use crate::changes::engine::preview::SkipReasons;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::objection::ObjectionCode;
 use crate::domain::objection::{find_suggested_flag, with_flag};

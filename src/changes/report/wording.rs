@@ -108,7 +108,7 @@ impl ActionWording {
     }
 
     /// The result of a dry run: `This would replay 3 dead letters.`
-    pub fn prediction(self, items: &str) -> String {
+    pub fn dry_run_result(self, items: &str) -> String {
         let verb = self.imperative.to_lowercase();
         format!("This would {verb} {items}{}.", self.ending)
     }

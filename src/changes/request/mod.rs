@@ -14,7 +14,7 @@ use crate::base::ids::parse_uuid;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::ConfirmedPreview;
 use crate::domain::request::{MAX_REQUEST_WORDS, RunnerReply, RunnerSubmission};
-use crate::domain::saga::repair::RepairForecast;
+use crate::domain::saga::repair::RepairPreview;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::{CommandId, Flag, Invocation};
 use crate::session::context::{ChangeRoute, Context};
@@ -76,17 +76,17 @@ pub async fn run_probes(
 }
 
 /// Like [`run_probes`], for the preview of the current repair.
-pub async fn forecast_repair(
+pub async fn preview_repair(
     context: &mut Context<'_>,
     saga_id: &str,
-) -> Result<Option<RepairForecast>> {
+) -> Result<Option<RepairPreview>> {
     let mut invocation = current_invocation(context)?;
     invocation.enable(Flag::DryRun);
     invocation.operands = vec![saga_id.to_owned()];
 
     match ask(context, &invocation).await? {
         Some(reply) if reply.error.is_some() => reply::print(context, reply).map(|_| None),
-        reply => Ok(reply.and_then(|reply| reply.forecast)),
+        reply => Ok(reply.and_then(|reply| reply.repair)),
     }
 }
 

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 use super::follow_up::FollowUp;
-use crate::changes::verbs::replay::ReplayOutlook;
+use crate::changes::verbs::replay::ReplayPreview;
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::diagnosis::LaneDiagnosis;
@@ -35,8 +35,8 @@ pub struct HitGroup {
     statuses: BTreeMap<&'static str, usize>,
     /// The failing message with the most attempts.
     most_failed: Option<FailingMessage>,
-    /// The predicted result of replaying each dead letter. Empty if this was not evaluated.
-    pub(super) replays: Vec<ReplayOutlook>,
+    /// The previewed result of replaying each dead letter. Empty if this was not evaluated.
+    pub(super) replays: Vec<ReplayPreview>,
     /// The queues in which the messages are blocked or failing.
     pub(super) blocked_lanes: Vec<LaneDiagnosis>,
     /// Whether other messages wait behind the blocker.
@@ -284,11 +284,11 @@ impl HitGroup {
     }
 
     /// Stores what a replay would do with the group's dead letters.
-    pub fn set_replay_outlooks(&mut self, outlooks: &BTreeMap<Uuid, ReplayOutlook>) {
+    pub fn set_replay_previews(&mut self, previews: &BTreeMap<Uuid, ReplayPreview>) {
         self.replays = self
             .dead_letter_ids(usize::MAX)
             .iter()
-            .filter_map(|id| outlooks.get(id))
+            .filter_map(|id| previews.get(id))
             .cloned()
             .collect();
     }

@@ -17,7 +17,7 @@ use crate::base::duration::{self, format_exact};
 use crate::base::ids::parse_uuid;
 use crate::base::sentences::list_in_prose;
 use crate::base::time_input::parse_duration;
-use crate::changes::verbs::replay::predict_replays;
+use crate::changes::verbs::replay::preview_replays;
 use crate::domain::scope::ServiceScope;
 use crate::domain::text_search::ContentSearch;
 use crate::error::{Error, ExitStatus, Result};
@@ -148,7 +148,7 @@ impl FindArgs {
             groups.sort_by_key(|group| !group.blocks_others());
         }
 
-        add_replay_outlooks(context, &mut results).await?;
+        add_replay_previews(context, &mut results).await?;
         let sagas = self.find_sagas(context, &query).await?;
         self.print(context, &query, results, sagas)
     }
@@ -401,7 +401,7 @@ impl FindArgs {
 }
 
 /// Works out what a replay would do with the dead letters that were found.
-async fn add_replay_outlooks(
+async fn add_replay_previews(
     context: &mut Context<'_>,
     results: &mut [ServiceResults],
 ) -> Result<()> {
@@ -416,9 +416,9 @@ async fn add_replay_outlooks(
         dead_letters.extend(ids.map(|id| (service.clone(), id)));
     }
 
-    let outlooks = predict_replays(context, &dead_letters).await?;
+    let previews = preview_replays(context, &dead_letters).await?;
     for group in results.iter_mut().flat_map(|results| &mut results.groups) {
-        group.set_replay_outlooks(&outlooks);
+        group.set_replay_previews(&previews);
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ use super::report::read_full_error;
 use super::screen;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
-use crate::changes::verbs::replay::predict_replays;
+use crate::changes::verbs::replay::preview_replays;
 use crate::domain::correlation::Correlation;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
@@ -182,8 +182,8 @@ async fn advise_replay(
     };
 
     let letters = [(service.to_owned(), id)];
-    let mut outlooks = predict_replays(context, &letters).await?;
-    let Some(outlook) = outlooks.remove(&id) else {
+    let mut previews = preview_replays(context, &letters).await?;
+    let Some(preview) = previews.remove(&id) else {
         return Ok(ReplayAdvice::default());
     };
 
@@ -195,7 +195,7 @@ async fn advise_replay(
         .iter()
         .any(Incarnation::is_held_by_compensation);
 
-    Ok(match &outlook.flags {
+    Ok(match &preview.flags {
         // A line to paste would make it too easy to pay twice.
         Some(flags) if is_compensated || flags.contains(INCLUDE_CLOSED_SAGAS) => {
             let show = command!("dlq show {id}").for_service(service);
@@ -215,7 +215,7 @@ async fn advise_replay(
                 caveat: None,
             }
         }
-        _ if outlook.has_probably_run && !is_given_up => {
+        _ if preview.has_probably_run && !is_given_up => {
             let give_up = command!("dlq give-up {id}").for_service(service);
             ReplayAdvice {
                 step: Some(NextStep::new(
@@ -227,7 +227,7 @@ async fn advise_replay(
         }
         Some(flags) => {
             let replay = command!("replay {id} {flags}").for_service(service);
-            let risk = &outlook.explanation;
+            let risk = &preview.explanation;
             ReplayAdvice {
                 step: Some(NextStep::new(&replay, "run it again, despite the risk")),
                 caveat: Some(format!("A replay has a risk. {risk}")),
@@ -235,7 +235,7 @@ async fn advise_replay(
         }
         None => ReplayAdvice {
             step: None,
-            caveat: Some(outlook.describe()),
+            caveat: Some(preview.describe()),
         },
     })
 }

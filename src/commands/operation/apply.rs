@@ -9,11 +9,11 @@ use super::remaining;
 use super::show::{fetch_open_operation, inherit_reason, repeat_warnings};
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::any_verb::AnyVerb;
-use crate::changes::engine::assessment::Assessment;
 use crate::changes::engine::bulk::pace::{BulkPace, PaceArgs};
 use crate::changes::engine::bulk::{self, PlanOptions};
 use crate::changes::engine::interference::{self, GuardedVerb};
-use crate::changes::report::preview_screen::ChangePreview;
+use crate::changes::engine::preview::Preview;
+use crate::changes::report::preview_screen::PreviewScreen;
 use crate::changes::{OneStepChange, report, verbs, warn_about_unused_flags};
 use crate::commands::saga;
 use crate::domain::conclusion::Conclusion;
@@ -84,7 +84,7 @@ impl OperationApplyArgs {
             can_run && context.console.is_interactive() && !self.change.yes && !self.change.dry_run;
         let (previewed_at, preview) = if will_prompt {
             let position = interference::mark_preview(context).await?;
-            let style = ChangePreview::before_prompt;
+            let style = PreviewScreen::before_prompt;
             let preview = remaining::draw(context, self.id, &operation, style).await;
             (position, preview)
         } else {
@@ -149,9 +149,9 @@ impl OperationApplyArgs {
         // The pacer sees drift only in chunks that are committed. Whoever resumes has seen those.
         let tally = run.operation.tally();
         if run.pace.measures_drift() && tally.pending == tally.matched() {
-            let assessment = Assessment::for_remaining(context, &verb, self.id).await?;
+            let preview = Preview::for_remaining(context, &verb, self.id).await?;
             run.pace
-                .check_drift_since_plan(self.id, run.operation, assessment.skipped_count())?;
+                .check_drift_since_plan(self.id, run.operation, preview.skipped_count())?;
         }
 
         // The dead letters could not be reserved until the plan was approved.

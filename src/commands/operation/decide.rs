@@ -9,7 +9,7 @@ use super::{remaining, screen};
 use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
 use crate::changes::engine::bulk::{self, PlanOptions};
-use crate::changes::report::preview_screen::{ChangePreview, draw_warnings};
+use crate::changes::report::preview_screen::{PreviewScreen, draw_warnings};
 use crate::changes::{self, OneStepChange, PromptPolicy, report};
 use crate::commands::saga::manual_repair::find_planned_saga;
 use crate::domain::conclusion::Conclusion;
@@ -78,9 +78,9 @@ impl OperationDecideArgs {
             && !self.change.yes
             && !self.change.dry_run;
 
-        // Assessing the items takes time, so it is done only for someone who has yet to decide.
+        // Previewing the items takes time, so it is done only for someone who has yet to decide.
         let preview = if will_prompt || self.change.dry_run {
-            remaining::draw(context, self.id, &operation, ChangePreview::dry_run).await
+            remaining::draw(context, self.id, &operation, PreviewScreen::dry_run).await
         } else {
             remaining::draw_repair(&operation, context.console.layout())
         };

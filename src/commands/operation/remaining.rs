@@ -2,9 +2,9 @@
 
 use uuid::Uuid;
 
-use crate::changes::engine::assessment::Assessment;
 use crate::changes::engine::interference::GuardedVerb;
-use crate::changes::report::preview_screen::ChangePreview;
+use crate::changes::engine::preview::Preview;
+use crate::changes::report::preview_screen::PreviewScreen;
 use crate::changes::{new_operation_spec, verbs};
 use crate::commands::saga::repair_screen;
 use crate::domain::change::ChangeAction;
@@ -19,12 +19,12 @@ use crate::store::OperationSpec;
 use crate::store::operator::bulk::OperationProgress;
 
 /// Draws the remaining items as they are now. Returns `None` if the operation has no preview, or
-/// with a warning if its items can't be assessed.
+/// with a warning if its items can't be previewed.
 pub(super) async fn draw(
     context: &mut Context<'_>,
     id: Uuid,
     operation: &OperationProgress,
-    style: fn(ChangeAction) -> ChangePreview,
+    style: fn(ChangeAction) -> PreviewScreen,
 ) -> Option<Screen> {
     let action = operation.action()?;
     if action.is_repair() {
@@ -35,10 +35,8 @@ pub(super) async fn draw(
         return None;
     }
 
-    match assess(context, id, action, operation).await {
-        Ok(assessment) => {
-            Some(style(action).draw_with_warnings(&assessment, context.console.layout()))
-        }
+    match read_preview(context, id, action, operation).await {
+        Ok(preview) => Some(style(action).draw_with_warnings(&preview, context.console.layout())),
         Err(error) => {
             context.console.warn(&format!(
                 "could not preview the items, so only the recorded plan is shown: {}",
@@ -63,12 +61,12 @@ pub(super) fn repair_to_make(operation: &OperationProgress) -> Option<RepairOpti
     recorded::parse_options(&operation.parameters).ok()
 }
 
-async fn assess(
+async fn read_preview(
     context: &mut Context<'_>,
     id: Uuid,
     action: ChangeAction,
     operation: &OperationProgress,
-) -> Result<Assessment> {
+) -> Result<Preview> {
     let spec = OperationSpec {
         operation_id: id,
         parameters: operation.parameters.clone(),
@@ -80,5 +78,5 @@ async fn assess(
         verb: planned_verb.as_ref(),
         baseline: Baseline::of_plan(id),
     };
-    Assessment::for_remaining(context, &verb, id).await
+    Preview::for_remaining(context, &verb, id).await
 }

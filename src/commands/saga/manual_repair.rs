@@ -11,7 +11,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::finding::InvariantFinding;
 use crate::domain::objection::Warning;
-use crate::domain::saga::repair::{RepairForecast, SagaRepair};
+use crate::domain::saga::repair::{RepairPreview, SagaRepair};
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::parse_id_argument;
@@ -81,21 +81,21 @@ impl ManualRepairArgs {
         };
 
         let mut prober = Prober::with_rate(PROBES_PER_SECOND);
-        let forecast = match self.forecast_on_runner(context, &saga).await? {
-            Some(forecast) => forecast,
+        let preview = match self.preview_on_runner(context, &saga).await? {
+            Some(preview) => preview,
             None => {
                 task = repair::confirm_instead_of_repeating(context, task, &history, &mut prober)
                     .await?;
-                repair::forecast(context, &task, &history, &mut prober).await?
+                repair::preview(context, &task, &history, &mut prober).await?
             }
         };
 
         context.update_layout();
-        let conclusion = describe_change(change, &task, &forecast, context.console.layout())
+        let conclusion = describe_change(change, &task, &preview, context.console.layout())
             .run(context, async |context, spec| {
                 let mut spec = spec.clone();
                 if let Some(operation) =
-                    history.operation_to_continue(&task, forecast.facts.as_ref())
+                    history.operation_to_continue(&task, preview.facts.as_ref())
                 {
                     request::follow_operation(context, operation.id).await?;
                     spec.operation_id = operation.id;
@@ -109,22 +109,22 @@ impl ManualRepairArgs {
         if !self.change.dry_run {
             return Ok(conclusion);
         }
-        let status = match forecast.refusal_code {
+        let status = match preview.refusal_code {
             Some(_) => ExitStatus::Conflict,
             None => conclusion.status,
         };
         Ok(Conclusion {
-            forecast: Some(Box::new(forecast)),
+            repair: Some(Box::new(preview)),
             ..conclusion.with_status(status)
         })
     }
 
     /// Gets a requester's preview from the runner, which has the keys for the probes.
-    async fn forecast_on_runner(
+    async fn preview_on_runner(
         &self,
         context: &mut Context<'_>,
         saga: &Saga,
-    ) -> Result<Option<RepairForecast>> {
+    ) -> Result<Option<RepairPreview>> {
         if !context.is_requester() {
             Ok(None)
         } else if self.change.yes && !self.change.dry_run {
@@ -133,12 +133,12 @@ impl ManualRepairArgs {
                 .store
                 .read(async |tx| Ok(tx.capabilities().service.clone()))
                 .await?;
-            Ok(Some(RepairForecast {
+            Ok(Some(RepairPreview {
                 service,
-                ..RepairForecast::default()
+                ..RepairPreview::default()
             }))
         } else {
-            request::forecast_repair(context, &saga.saga_id).await
+            request::preview_repair(context, &saga.saga_id).await
         }
     }
 
@@ -212,45 +212,45 @@ async fn choose_invariant(
 fn describe_change(
     mut change: OneStepChange,
     task: &RepairTask<'_>,
-    forecast: &RepairForecast,
+    preview: &RepairPreview,
     layout: &Layout,
 ) -> OneStepChange {
-    let result = match forecast.refusal_code {
+    let result = match preview.refusal_code {
         Some(_) => ItemResult::Skipped,
         None => ItemResult::Pending,
     };
     let predicted = ItemOutcome {
-        code: forecast.refusal_code.clone(),
-        warnings: forecast
+        code: preview.refusal_code.clone(),
+        warnings: preview
             .warnings
             .iter()
             .cloned()
             .map(Warning::general)
             .collect(),
-        ..ItemOutcome::new(&task.saga.saga_id, result, &forecast.description)
+        ..ItemOutcome::new(&task.saga.saga_id, result, &preview.description)
     };
 
-    let precondition = if forecast.needs_approval && result == ItemResult::Skipped {
-        let message = format!("nothing was planned: {}", forecast.description);
+    let precondition = if preview.needs_approval && result == ItemResult::Skipped {
+        let message = format!("nothing was planned: {}", preview.description);
         Err(Error::conflict(message))
     } else {
         Ok(())
     };
 
-    let options = task.to_options(forecast);
-    if forecast.facts.is_some()
+    let options = task.to_options(preview);
+    if preview.facts.is_some()
         && let Some(screen) = repair_screen::draw_plan(&options, layout)
     {
         change = change.screen(screen);
     }
 
     change
-        .service(&forecast.service)
+        .service(&preview.service)
         .items(vec![predicted])
-        .decided_on(forecast.fingerprint(), forecast.facts.clone())
+        .decided_on(preview.fingerprint(), preview.facts.clone())
         .selection(options.selection())
         .parameters(json!(options))
-        .needs_approver(forecast.needs_approval)
+        .needs_approver(preview.needs_approval)
         .precondition(precondition)
 }
 

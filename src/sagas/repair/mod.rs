@@ -11,10 +11,10 @@ mod checks;
 mod confirm;
 mod effect;
 mod ending;
-mod forecast;
 mod history;
 pub mod hold;
 mod leftovers;
+mod preview;
 mod record;
 mod result;
 mod stop;
@@ -23,11 +23,11 @@ mod task;
 use uuid::Uuid;
 
 use self::attempt::RepairSession;
-pub use self::forecast::{
-    confirm_instead_of_repeating, cuts_saga_short, find_warnings, forecast, plan_for_job,
-};
 pub use self::history::RepairHistory;
 use self::leftovers::cancel_obsolete_plan;
+pub use self::preview::{
+    confirm_instead_of_repeating, cuts_saga_short, find_warnings, plan_for_job, preview,
+};
 pub use self::record::{RepairOptions, exit_status, no_unique_saga_error};
 use self::result::AttemptResult;
 pub use self::task::{RepairInitiator, RepairTask};

@@ -15,7 +15,7 @@ use crate::domain::invariant::RepairPolicy;
 use crate::domain::objection::Warning;
 use crate::domain::saga::Saga;
 use crate::domain::saga::repair::{
-    ParticipantAnswer, RepairFacts, RepairForecast, RepairKey, RepairResult, RepairState,
+    ParticipantAnswer, RepairFacts, RepairKey, RepairPreview, RepairResult, RepairState,
     SagaRepair, StepFacts,
 };
 use crate::error::{Error, ExitStatus};
@@ -103,8 +103,8 @@ impl RepairOptions {
 }
 
 impl RepairTask<'_> {
-    pub fn to_options(self, forecast: &RepairForecast) -> RepairOptions {
-        let key = self.key(forecast.service.clone());
+    pub fn to_options(self, preview: &RepairPreview) -> RepairOptions {
+        let key = self.key(preview.service.clone());
         let (by, policy) = match self.initiator {
             RepairInitiator::Job { policy, .. } => ("job", Some(policy.name().to_owned())),
             RepairInitiator::Person { .. } => ("person", None),
@@ -119,18 +119,18 @@ impl RepairTask<'_> {
             by: Some(by.to_owned()),
             policy,
             version: self.saga.version.clone(),
-            revision: Some(forecast.revision.clone()),
+            revision: Some(preview.revision.clone()),
             again: self.is_repeat(),
-            follows: forecast.follows.clone(),
-            undoes: forecast.undoes.clone(),
-            duplicates: forecast.duplicates.clone(),
-            preview: match forecast.refusal_code {
+            follows: preview.follows.clone(),
+            undoes: preview.undoes.clone(),
+            duplicates: preview.duplicates.clone(),
+            preview: match preview.refusal_code {
                 Some(_) => String::new(),
-                None => forecast.description.clone(),
+                None => preview.description.clone(),
             },
-            facts: forecast.facts.clone(),
-            confirms: forecast.confirms,
-            holds: forecast.holds.clone(),
+            facts: preview.facts.clone(),
+            confirms: preview.confirms,
+            holds: preview.holds.clone(),
         }
     }
 }

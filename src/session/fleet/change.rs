@@ -11,7 +11,7 @@ use crate::output::format::{Column, Format, Layout, ReportKind, ReportShape, Sum
 use crate::output::terminal::{RemarkKind, Transcript};
 use crate::session::context::Context;
 
-/// The predicted result of a change in one service.
+/// The dry run of a change in one service, and the command that would make it.
 pub struct FleetProposal {
     profile: String,
     item_count: Option<u64>,

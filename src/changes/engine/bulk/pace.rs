@@ -233,7 +233,7 @@ impl BulkPace {
         }
     }
 
-    /// Refuses to begin a stored plan if its `refused_count` exceeds the prediction by more than
+    /// Refuses to begin a stored plan if its `refused_count` exceeds the preview by more than
     /// `--max-drift` allows.
     pub fn check_drift_since_plan(
         &self,
@@ -262,7 +262,7 @@ impl BulkPace {
         )))
     }
 
-    /// Whether the plan has to be judged, as a baseline for drift.
+    /// Whether the plan has to be checked, as a baseline for drift.
     pub fn measures_drift(&self) -> bool {
         self.max_drift.is_some()
     }

@@ -126,7 +126,11 @@ impl DeadLetterRule for ReleaseCohortVerb {
         Ok(planned)
     }
 
-    fn judge_batch(&self, planned: &mut [PlannedItem<ResolvedLetter>], overrides: &[&'static str]) {
+    fn add_batch_notes(
+        &self,
+        planned: &mut [PlannedItem<ResolvedLetter>],
+        overrides: &[&'static str],
+    ) {
         if planned.iter().all(|item| item.is_ready(overrides)) {
             return;
         }

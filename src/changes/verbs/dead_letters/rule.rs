@@ -53,7 +53,12 @@ pub trait DeadLetterRule {
         found: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<Self::Facts>>>;
 
-    fn judge_batch(&self, _planned: &mut [PlannedItem<Self::Facts>], _overrides: &[&'static str]) {}
+    fn add_batch_notes(
+        &self,
+        _planned: &mut [PlannedItem<Self::Facts>],
+        _overrides: &[&'static str],
+    ) {
+    }
 
     async fn apply(
         &self,
@@ -100,8 +105,8 @@ impl<R: DeadLetterRule> Verb for R {
         DeadLetterRule::plan(self, tx, found).await
     }
 
-    fn judge_batch(&self, planned: &mut [PlannedItem<R::Facts>], overrides: &[&'static str]) {
-        DeadLetterRule::judge_batch(self, planned, overrides);
+    fn add_batch_notes(&self, planned: &mut [PlannedItem<R::Facts>], overrides: &[&'static str]) {
+        DeadLetterRule::add_batch_notes(self, planned, overrides);
     }
 
     async fn lock(

@@ -174,7 +174,7 @@ impl Verb for ReplayVerb {
     }
 
     /// Warns how long the service may take to pick up the messages that are handed to it.
-    fn judge_batch(&self, planned: &mut [PlannedItem<ReplayItem>], overrides: &[&'static str]) {
+    fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], overrides: &[&'static str]) {
         let handed_over = |item: &PlannedItem<ReplayItem>| {
             item.facts
                 .as_ref()

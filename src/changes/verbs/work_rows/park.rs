@@ -164,7 +164,7 @@ impl WorkRowRule for ParkRule {
         Ok(())
     }
 
-    fn predict_after(&self, facts: &PlannedRow) -> Value {
+    fn preview_after(&self, facts: &PlannedRow) -> Value {
         rescheduled_values(facts, self.reset.reset_attempts)
     }
 

@@ -440,7 +440,7 @@ impl WorkRowRule for PromoteRule {
         Ok(())
     }
 
-    fn judge_batch(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
+    fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
         if self.options.with_followers {
             tails::object_to_skipped_followers(planned, overrides);
         }
@@ -456,7 +456,7 @@ impl WorkRowRule for PromoteRule {
         }
     }
 
-    fn predict_after(&self, facts: &PlannedRow) -> Value {
+    fn preview_after(&self, facts: &PlannedRow) -> Value {
         json!(self.planned_record(&facts.row))
     }
 

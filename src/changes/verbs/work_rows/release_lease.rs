@@ -108,11 +108,11 @@ impl WorkRowRule for ReleaseLeaseRule {
         Ok(())
     }
 
-    fn judge_batch(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
+    fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
         followers::warn_about_blockers(planned, overrides);
     }
 
-    fn predict_after(&self, facts: &PlannedRow) -> Value {
+    fn preview_after(&self, facts: &PlannedRow) -> Value {
         assigned_values(facts)
     }
 

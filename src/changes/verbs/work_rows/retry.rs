@@ -121,13 +121,13 @@ impl WorkRowRule for RetryRule {
         work_rows::check_parked(tx, planned).await
     }
 
-    fn judge_batch(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
+    fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
         if self.at.at().is_none() {
             followers::warn_about_blockers(planned, overrides);
         }
     }
 
-    fn predict_after(&self, facts: &PlannedRow) -> Value {
+    fn preview_after(&self, facts: &PlannedRow) -> Value {
         rescheduled_values(facts, self.attempt_limit.reset_attempts)
     }
 

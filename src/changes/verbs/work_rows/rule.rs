@@ -65,10 +65,15 @@ pub trait WorkRowRule {
         Ok(())
     }
 
-    fn judge_batch(&self, _planned: &mut [PlannedItem<PlannedRow>], _overrides: &[&'static str]) {}
+    fn add_batch_notes(
+        &self,
+        _planned: &mut [PlannedItem<PlannedRow>],
+        _overrides: &[&'static str],
+    ) {
+    }
 
     /// The `after` value of a row, as far as it is known without making the change.
-    fn predict_after(&self, facts: &PlannedRow) -> Value;
+    fn preview_after(&self, facts: &PlannedRow) -> Value;
 
     async fn apply(
         &self,
@@ -186,8 +191,8 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         self.rule.secure_order(tx, planned).await
     }
 
-    fn judge_batch(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
-        self.rule.judge_batch(planned, overrides);
+    fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
+        self.rule.add_batch_notes(planned, overrides);
     }
 
     async fn preview_outcomes(
@@ -196,7 +201,7 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         items: &[&PlannedItem<PlannedRow>],
     ) -> Result<Vec<ItemOutcome>> {
         let outcome = |item: &&PlannedItem<PlannedRow>| {
-            let after = item.facts.as_ref().map(|row| self.rule.predict_after(row));
+            let after = item.facts.as_ref().map(|row| self.rule.preview_after(row));
             done(item, item.effect.clone(), after.unwrap_or_default())
         };
         Ok(items.iter().map(outcome).collect())

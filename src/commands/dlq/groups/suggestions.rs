@@ -9,7 +9,7 @@ use super::ErrorLine;
 use crate::base::ids::IdSpace;
 use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
 use crate::changes::engine::bulk::pace::{MAX_REPLAY_WITHOUT_CANARY, SUGGESTED_CANARY};
-use crate::changes::verbs::replay::{ReplayOutlook, harmless_flag, predict_replays};
+use crate::changes::verbs::replay::{ReplayPreview, harmless_flag, preview_replays};
 use crate::domain::judgement::ErrorCause;
 use crate::domain::objection::SuggestedFlags;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
@@ -114,20 +114,20 @@ impl<'a> GroupAdvisor<'a> {
 
         let groups = || transient.iter().map(|(_, group)| *group);
         let ids = groups().flat_map(|group| &group.newest_ids).copied();
-        let outlooks = self.predict(context, ids.take(MAX_NEWEST_IDS)).await?;
+        let previews = self.preview(context, ids.take(MAX_NEWEST_IDS)).await?;
         let member_count: i64 = groups().map(|group| group.count).sum();
         let is_sample = member_count.unsigned_abs() > MAX_NEWEST_IDS as u64;
 
         let count: i64 = groups().map(count_transient).sum();
         let will_prompt = context.console.is_interactive();
         let limits = self.required_limits(context, (count + self.unlisted_count).unsigned_abs());
-        let safe = needing_at_most(&outlooks, &[harmless_flag(will_prompt)]);
+        let safe = needing_at_most(&previews, &[harmless_flag(will_prompt)]);
 
-        if !is_sample && safe.iter().all(|(outlook, _)| outlook.follows_dead_letter) {
-            let at_risk = needing_at_most(&outlooks, &[MAX_INCARNATIONS, ALLOW_UNKNOWN_ORDER]);
+        if !is_sample && safe.iter().all(|(preview, _)| preview.follows_dead_letter) {
+            let at_risk = needing_at_most(&previews, &[MAX_INCARNATIONS, ALLOW_UNKNOWN_ORDER]);
             if at_risk
                 .iter()
-                .any(|(outlook, _)| !outlook.follows_dead_letter)
+                .any(|(preview, _)| !preview.follows_dead_letter)
             {
                 let overrides = all_flags(&at_risk).as_suffix();
                 let purpose = "replay the transient ones, unless their order matters".to_owned();
@@ -143,7 +143,7 @@ impl<'a> GroupAdvisor<'a> {
                 && !is_sample
                 && safe
                     .iter()
-                    .all(|(outlook, flags)| !flags.is_empty() || outlook.follows_dead_letter) =>
+                    .all(|(preview, flags)| !flags.is_empty() || preview.follows_dead_letter) =>
             {
                 "decide about those whose order is unknown".to_owned()
             }
@@ -172,15 +172,15 @@ impl<'a> GroupAdvisor<'a> {
         flags
     }
 
-    /// Returns `None` if a replay can't be predicted, because then it probably can't be made.
-    async fn predict(
+    /// Returns `None` if a replay can't be previewed, because then it probably can't be made.
+    async fn preview(
         &self,
         context: &mut Context<'_>,
         ids: impl Iterator<Item = Uuid>,
-    ) -> Option<BTreeMap<Uuid, ReplayOutlook>> {
+    ) -> Option<BTreeMap<Uuid, ReplayPreview>> {
         let letters: Vec<_> = ids.map(|id| (self.service.to_owned(), id)).collect();
-        let outlooks = predict_replays(context, &letters).await;
-        outlooks.ok().filter(|outlooks| !outlooks.is_empty())
+        let previews = preview_replays(context, &letters).await;
+        previews.ok().filter(|previews| !previews.is_empty())
     }
 
     /// The command that sets aside the members of a group that have a lasting cause.
@@ -256,19 +256,19 @@ impl<'a> GroupAdvisor<'a> {
 
 /// The dead letters that a replay would run if it had these overrides, with the flags they need.
 fn needing_at_most<'o>(
-    outlooks: &'o BTreeMap<Uuid, ReplayOutlook>,
+    previews: &'o BTreeMap<Uuid, ReplayPreview>,
     overrides: &[&str],
-) -> Vec<(&'o ReplayOutlook, &'o SuggestedFlags)> {
+) -> Vec<(&'o ReplayPreview, &'o SuggestedFlags)> {
     let is_allowed =
         |flags: &SuggestedFlags| flags.iter().all(|flag| overrides.contains(&flag.name));
-    outlooks
+    previews
         .values()
-        .filter_map(|outlook| Some((outlook, outlook.flags_in_bulk.as_ref()?)))
-        .filter(|(outlook, flags)| !outlook.is_redundant && is_allowed(flags))
+        .filter_map(|preview| Some((preview, preview.flags_in_bulk.as_ref()?)))
+        .filter(|(preview, flags)| !preview.is_redundant && is_allowed(flags))
         .collect()
 }
 
-fn all_flags(letters: &[(&ReplayOutlook, &SuggestedFlags)]) -> SuggestedFlags {
+fn all_flags(letters: &[(&ReplayPreview, &SuggestedFlags)]) -> SuggestedFlags {
     letters.iter().flat_map(|(_, flags)| flags.iter()).collect()
 }
 

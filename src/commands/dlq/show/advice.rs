@@ -1,7 +1,7 @@
 //! The one piece of advice about a dead letter that is left to an operator.
 
 use super::DeadLetterDetails;
-use crate::changes::verbs::replay::ReplayOutlook;
+use crate::changes::verbs::replay::ReplayPreview;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
@@ -79,7 +79,7 @@ pub(super) fn describe_obstacle(details: &DeadLetterDetails) -> Option<String> {
 }
 
 /// Returns `None` if a replay needs an override that has a risk.
-fn advise_on_transient(replay: &ReplayOutlook, state: DeadLetterState) -> Option<&'static str> {
+fn advise_on_transient(replay: &ReplayPreview, state: DeadLetterState) -> Option<&'static str> {
     let in_bulk = replay.flags_in_bulk.as_ref()?;
     let is_order_unknown = in_bulk.contains(ALLOW_UNKNOWN_ORDER);
     let mut flags = in_bulk.iter();

@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::list::{next_at, next_cell};
 use crate::base::ids::IdSpace;
 use crate::base::text::counted;
-use crate::changes::verbs::replay::{ReplayOutlook, predict_replays};
+use crate::changes::verbs::replay::{ReplayPreview, preview_replays};
 use crate::domain::campaign::HeldCohort;
 use crate::domain::correlation::Correlation;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
@@ -143,7 +143,7 @@ impl DlqShowArgs {
                 Ok(letters)
             })
             .await?;
-        let replays = fetch_replay_outlooks(context, &services).await?;
+        let replays = fetch_replay_previews(context, &services).await?;
 
         let mut report = DeadLetterShowReport::default();
         let mut seen_homes = BTreeSet::new();
@@ -221,7 +221,7 @@ impl DeadLetterShowReport {
     fn add(
         &mut self,
         mut letters: ServiceDeadLetters,
-        replays: &BTreeMap<Uuid, ReplayOutlook>,
+        replays: &BTreeMap<Uuid, ReplayPreview>,
         payload: Option<&PayloadFormatter>,
     ) {
         for row in std::mem::take(&mut letters.incarnations) {
@@ -264,10 +264,10 @@ impl DeadLetterShowReport {
 }
 
 /// Predicts the result of replaying each dead letter, if a selected column needs it.
-async fn fetch_replay_outlooks(
+async fn fetch_replay_previews(
     context: &mut Context<'_>,
     services: &[ServiceDeadLetters],
-) -> Result<BTreeMap<Uuid, ReplayOutlook>> {
+) -> Result<BTreeMap<Uuid, ReplayPreview>> {
     let columns = context.console.layout().select_columns(&KIND)?;
     if !columns.needs(ColumnLookup::ReplayPlan) {
         return Ok(BTreeMap::new());
@@ -279,7 +279,7 @@ async fn fetch_replay_outlooks(
             ids.push((letters.service.clone(), row.letter.dead_letter_id));
         }
     }
-    predict_replays(context, &ids).await
+    preview_replays(context, &ids).await
 }
 
 /// Builds a warning for each id that is malformed or matches no dead letter.
@@ -376,7 +376,7 @@ pub struct DeadLetterDetails {
     tenant: Option<String>,
     cause: Option<ErrorCause>,
     trace_url: Option<String>,
-    replay: Option<ReplayOutlook>,
+    replay: Option<ReplayPreview>,
     copies: Option<Vec<OtherSchemaCopy>>,
     campaign: Option<(HeldCohort, bool)>,
     stack: Option<Vec<String>>,
@@ -389,7 +389,7 @@ impl DeadLetterDetails {
         incarnation: Incarnation,
         letters: &mut ServiceDeadLetters,
         payload: Option<&PayloadFormatter>,
-        replay: Option<&ReplayOutlook>,
+        replay: Option<&ReplayPreview>,
     ) -> Self {
         let id = incarnation.letter.dead_letter_id;
         let state = incarnation.letter.state;
@@ -603,7 +603,7 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
         )
         .leading()
         .requires_lookup(ColumnLookup::ReplayPlan)
-        .with_cell(|row| row.replay.as_ref().map(ReplayOutlook::describe).into()),
+        .with_cell(|row| row.replay.as_ref().map(ReplayPreview::describe).into()),
         Column::new("recovery_attempts", "number of recovery attempts")
             .wide_only()
             .with_cell(|row| row.letter().recovery_attempts.into()),

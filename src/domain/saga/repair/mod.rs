@@ -287,7 +287,7 @@ pub fn steps_duplicated(answers: &[ParticipantAnswer]) -> Vec<&str> {
 
 /// What a repair would do, which is all that its operator sees before the prompt.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
-pub struct RepairForecast {
+pub struct RepairPreview {
     pub service: String,
     /// The effect, or the reason for the refusal.
     pub description: String,
@@ -317,7 +317,7 @@ pub struct RepairForecast {
     pub needs_approval: bool,
 }
 
-impl RepairForecast {
+impl RepairPreview {
     /// Identifies the facts that an operator agrees to. An attempt can take effect long before the
     /// saga's revision shows it.
     pub fn fingerprint(&self) -> String {

@@ -103,7 +103,7 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
 }
 
 /// Returns the ordinals that [`choose_canary`] would move.
-pub async fn predict_canary(
+pub async fn preview_canary(
     tx: &mut ReadTx<'_>,
     members: &MemberList,
     count: u32,

@@ -171,7 +171,7 @@ impl Pacer {
         self.processed_count += item_count;
     }
 
-    /// Stops if the refused items exceed the plan's prediction by more than `--max-drift`.
+    /// Stops if the refused items exceed the plan's preview by more than `--max-drift`.
     async fn check_drift(
         &mut self,
         context: &mut Context<'_>,

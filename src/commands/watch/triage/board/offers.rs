@@ -2,7 +2,7 @@
 
 use super::Board;
 use crate::commands::watch::triage::model::action::{ActionKey, KeyCommand, KeyResult};
-use crate::commands::watch::triage::model::facts::KeyOutlook;
+use crate::commands::watch::triage::model::facts::KeyPreview;
 use crate::commands::watch::triage::model::item::Item;
 use crate::commands::watch::triage::model::job::{Job, JobOrigin};
 use crate::commands::watch::triage::model::problem::ProblemId;
@@ -32,14 +32,14 @@ impl Board {
         }
 
         let facts = self.facts_about(selection);
-        match facts.and_then(|facts| facts.outlooks.get(&key)) {
-            Some(KeyOutlook::Works(_) | KeyOutlook::WorksOnSome(..)) => {
+        match facts.and_then(|facts| facts.previews.get(&key)) {
+            Some(KeyPreview::Works(_) | KeyPreview::WorksOnSome(..)) => {
                 KeyAvailability::Offered(command)
             }
-            Some(KeyOutlook::NeedsOverride(reason)) => {
+            Some(KeyPreview::NeedsOverride(reason)) => {
                 KeyAvailability::Refused(format!("{reason} Press `:` to add that to the command."))
             }
-            Some(KeyOutlook::SagaIsClosed(reason) | KeyOutlook::Refused(reason)) => {
+            Some(KeyPreview::SagaIsClosed(reason) | KeyPreview::Refused(reason)) => {
                 KeyAvailability::Refused(reason.clone())
             }
             None => KeyAvailability::Unchecked(command),

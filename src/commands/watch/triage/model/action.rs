@@ -89,7 +89,7 @@ impl ActionKey {
         }
     }
 
-    /// Whether the key can be offered only after its result has been predicted.
+    /// Whether the key can be offered only after its result has been previewed.
     pub fn needs_outlook(self, selection: &Selection) -> bool {
         match self {
             Self::Acknowledge | Self::Report | Self::Undo => false,

@@ -17,8 +17,8 @@ use crate::output::format::Screen;
 
 #[derive(Default)]
 pub struct SelectionFacts {
-    /// The prediction for each key. A key is missing if the result is unknown.
-    pub outlooks: BTreeMap<ActionKey, KeyOutlook>,
+    /// The preview for each key. A key is missing if the result is unknown.
+    pub previews: BTreeMap<ActionKey, KeyPreview>,
     /// The causes of the errors with their counts, the most frequent first.
     pub causes: Vec<(ErrorCause, i64)>,
     pub background: SelectionBackground,
@@ -32,7 +32,7 @@ pub struct SelectionFacts {
 
 /// What a key would do, in whole sentences.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum KeyOutlook {
+pub enum KeyPreview {
     Works(String),
     /// It would change only this many of the selected items.
     WorksOnSome(u64, String),
@@ -43,7 +43,7 @@ pub enum KeyOutlook {
     Refused(String),
 }
 
-impl KeyOutlook {
+impl KeyPreview {
     pub fn works(&self) -> bool {
         matches!(self, Self::Works(_) | Self::WorksOnSome(..))
     }
@@ -103,8 +103,8 @@ impl SelectionFacts {
 
     /// Whether a replay is refused because the sagas of the selected dead letters are closed.
     pub fn are_sagas_closed(&self) -> bool {
-        let replay = self.outlooks.get(&ActionKey::Run);
-        matches!(replay, Some(KeyOutlook::SagaIsClosed(_)))
+        let replay = self.previews.get(&ActionKey::Run);
+        matches!(replay, Some(KeyPreview::SagaIsClosed(_)))
     }
 
     /// The keys that would deal with the selection, the best one first.

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{lists, outlook};
+use super::{lists, previews};
 use crate::base::ids::IdSpace;
 use crate::commands::operation::show::fetch_operation;
 use crate::commands::saga::sources::SagaWithDefinition;
@@ -60,13 +60,15 @@ async fn add_facts(
                 .abbreviate(IdSpace::Findings, [finding.finding_id]);
             let (screen, remedy) = finding::show::explain(context, finding.finding_id).await?;
             facts.background = SelectionBackground::Screen(screen);
-            facts.outlooks.extend(outlook::for_finding(remedy.as_ref()));
+            facts
+                .previews
+                .extend(previews::for_finding(remedy.as_ref()));
         }
         Some(Item::Operation(open)) => {
             let progress = fetch_operation(context, open.operation_id).await?;
             let screen = operation::screen::draw_operation(&progress, context.console.layout());
             facts.background = SelectionBackground::Screen(screen);
-            facts.outlooks = outlook::for_operation(context, &progress).await?;
+            facts.previews = previews::for_operation(context, &progress).await?;
         }
         _ if selection.problem.id == ProblemId::QUEUE_DELAY => {
             let screen = explain::draw_oldest(context).await?;
@@ -75,8 +77,8 @@ async fn add_facts(
         _ => {
             let sagas = selection.all(Item::as_saga);
             facts
-                .outlooks
-                .extend(sagas.map(|sagas| outlook::for_sagas(&sagas)));
+                .previews
+                .extend(sagas.map(|sagas| previews::for_sagas(&sagas)));
         }
     }
     Ok(())
@@ -139,7 +141,7 @@ async fn add_message_facts(
             .abbreviate(IdSpace::Messages, message.row.stream_id);
     }
 
-    facts.outlooks = outlook::for_messages(context, messages).await?;
+    facts.previews = previews::for_messages(context, messages).await?;
     Ok(())
 }
 
@@ -162,7 +164,7 @@ async fn add_dead_letter_facts(
     if let [only] = letters {
         facts.hold_note = fetch_hold_note(context, only).await?;
     }
-    facts.outlooks = outlook::for_dead_letters(context, letters, letters.len() as u64).await?;
+    facts.previews = previews::for_dead_letters(context, letters, letters.len() as u64).await?;
     Ok(())
 }
 
@@ -202,7 +204,7 @@ async fn add_group_facts(
 
     // An old group may have none among the newest dead letters that were read with the list.
     if let [group] = groups
-        && members.len() < outlook::MAX_PREDICTED.min(total.unsigned_abs() as usize)
+        && members.len() < previews::MAX_PREVIEWED.min(total.unsigned_abs() as usize)
     {
         members = lists::group_members(context, group.id()).await?.lines;
         members.retain(|member| member.letter.dead_lettered_at <= group.counted_at);
@@ -214,10 +216,10 @@ async fn add_group_facts(
         facts.hold_note = fetch_hold_note(context, only).await?;
     }
 
-    let outlooks =
-        outlook::for_dead_letters(context, &Vec::from_iter(&members), total.unsigned_abs()).await;
+    let previews =
+        previews::for_dead_letters(context, &Vec::from_iter(&members), total.unsigned_abs()).await;
     facts.background = SelectionBackground::Members(members);
-    facts.outlooks = outlooks?;
+    facts.previews = previews?;
     Ok(())
 }
 
@@ -235,8 +237,8 @@ async fn add_saga_facts(
 
     if !listed.definition.is_library_saga() {
         facts
-            .outlooks
-            .extend([outlook::for_saga(context, listed).await?]);
+            .previews
+            .extend([previews::for_saga(context, listed).await?]);
     }
     Ok(())
 }

@@ -4,7 +4,7 @@ pub mod access;
 mod change;
 mod facts;
 mod lists;
-mod outlook;
+mod previews;
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};

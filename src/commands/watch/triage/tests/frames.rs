@@ -25,7 +25,7 @@ fn replay_form() -> ConsentForm {
 /// Walks through the incident, and calls `look` at each screen.
 fn walk(tester: &mut Tester, mut look: impl FnMut(&str, &mut Tester)) {
     tester.board.access.is_production = true;
-    tester.predict(
+    tester.preview_key(
         ErrorCause::Unknown,
         &[works(
             ActionKey::Promote,
@@ -35,19 +35,19 @@ fn walk(tester: &mut Tester, mut look: impl FnMut(&str, &mut Tester)) {
     look("a problem", tester);
 
     tester.press("l");
-    let outlooks = [
+    let previews = [
         works(ActionKey::Promote, "5 messages behind it can then run."),
         refused(ActionKey::Run, "It has no attempts left."),
     ];
-    tester.predict(ErrorCause::NeedsAFix, &outlooks);
+    tester.preview_key(ErrorCause::NeedsAFix, &previews);
     look("a message", tester);
 
     tester.press("hjl");
-    let outlooks = [
+    let previews = [
         works(ActionKey::Run, "1 of 3 can be replayed in order."),
         works(ActionKey::Pause, "All can be put on hold."),
     ];
-    tester.predict(ErrorCause::NeedsAFix, &outlooks);
+    tester.preview_key(ErrorCause::NeedsAFix, &previews);
     look("a group", tester);
 
     let (job, _) = tester.start("jr");
@@ -128,7 +128,7 @@ fn a_small_terminal_shows_the_selection_and_the_age_of_the_data() {
 fn the_details_scroll_and_stop_at_their_end() {
     let mut tester = Tester::with_incident();
     tester.press("l");
-    tester.predict(
+    tester.preview_key(
         ErrorCause::Unknown,
         &[works(ActionKey::Promote, &"Many words. ".repeat(80))],
     );

@@ -13,7 +13,7 @@ use ratatui::layout::Size;
 
 use super::board::{Board, BoardEffect, BoardEvent, JobEvent};
 use super::model::action::ActionKey;
-use super::model::facts::{KeyOutlook, SelectionFacts};
+use super::model::facts::{KeyPreview, SelectionFacts};
 use super::model::job::JobId;
 use super::read::ReadResult;
 use super::view;
@@ -84,10 +84,10 @@ impl Tester {
     }
 
     /// Supplies the facts about the selection.
-    fn predict(&mut self, cause: ErrorCause, outlooks: &[(ActionKey, KeyOutlook)]) {
+    fn preview_key(&mut self, cause: ErrorCause, previews: &[(ActionKey, KeyPreview)]) {
         let facts = SelectionFacts {
             causes: vec![(cause, 1)],
-            outlooks: outlooks.iter().cloned().collect(),
+            previews: previews.iter().cloned().collect(),
             ..SelectionFacts::default()
         };
         self.read(ReadResult::Facts(
@@ -146,10 +146,10 @@ fn to_key(character: char) -> KeyEvent {
     }
 }
 
-fn works(key: ActionKey, effect: &str) -> (ActionKey, KeyOutlook) {
-    (key, KeyOutlook::Works(effect.to_owned()))
+fn works(key: ActionKey, effect: &str) -> (ActionKey, KeyPreview) {
+    (key, KeyPreview::Works(effect.to_owned()))
 }
 
-fn refused(key: ActionKey, reason: &str) -> (ActionKey, KeyOutlook) {
-    (key, KeyOutlook::Refused(reason.to_owned()))
+fn refused(key: ActionKey, reason: &str) -> (ActionKey, KeyPreview) {
+    (key, KeyPreview::Refused(reason.to_owned()))
 }

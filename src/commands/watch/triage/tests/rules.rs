@@ -9,7 +9,7 @@ use crate::commands::watch::triage::board::{BoardEffect, JobEvent};
 use crate::commands::watch::triage::model::access::ChangeAccess;
 use crate::commands::watch::triage::model::action::ActionKey;
 use crate::commands::watch::triage::model::change::{ChangeRecord, RecordStatus};
-use crate::commands::watch::triage::model::facts::KeyOutlook;
+use crate::commands::watch::triage::model::facts::KeyPreview;
 use crate::commands::watch::triage::model::item::{Item, ListSource};
 use crate::commands::watch::triage::model::job::JobId;
 use crate::commands::watch::triage::model::problem::{ProblemFigure, ProblemId, add_operations};
@@ -333,20 +333,20 @@ fn enter_shows_the_end_of_a_long_preview_before_it_confirms() {
 fn the_advice_is_never_a_replay_that_would_be_refused() {
     let mut tester = Tester::with_incident();
     tester.press("jl");
-    tester.predict(
+    tester.preview_key(
         ErrorCause::Transient,
         &[works(ActionKey::Run, "All can be.")],
     );
     tester.assert_shows("Advice");
 
-    tester.predict(
+    tester.preview_key(
         ErrorCause::Transient,
         &[refused(ActionKey::Run, "It can't.")],
     );
     assert!(!tester.frame(80, 24).contains("Advice"));
 
-    let closed = KeyOutlook::SagaIsClosed("Its saga has ended.".to_owned());
-    tester.predict(ErrorCause::Transient, &[(ActionKey::Run, closed)]);
+    let closed = KeyPreview::SagaIsClosed("Its saga has ended.".to_owned());
+    tester.preview_key(ErrorCause::Transient, &[(ActionKey::Run, closed)]);
     tester.assert_shows("A replay would redo work");
     assert_eq!(tester.press("r"), []);
     assert_eq!(tester.notice(), "Its saga has ended.");
@@ -438,12 +438,12 @@ fn only_keys_that_will_work_are_offered() {
     tester.press("l");
     assert_eq!(tester.offered_keys(), "m", "nothing is known yet");
 
-    let outlooks = [
+    let previews = [
         works(ActionKey::Pause, "It is parked."),
         works(ActionKey::Promote, "It is moved."),
         refused(ActionKey::Run, "It has no attempts left."),
     ];
-    tester.predict(ErrorCause::Transient, &outlooks);
+    tester.preview_key(ErrorCause::Transient, &previews);
     assert_eq!(tester.offered_keys(), "dpm");
     assert_eq!(tester.press("r"), []);
     assert_eq!(tester.notice(), "It has no attempts left.");
@@ -545,7 +545,7 @@ fn quitting_asks_first_while_a_change_runs() {
 #[test]
 fn a_busy_service_causes_no_reads_of_lists_that_are_not_shown() {
     let mut tester = Tester::with_incident();
-    tester.predict(ErrorCause::Unknown, &[]);
+    tester.preview_key(ErrorCause::Unknown, &[]);
     assert!(tester.board.next_read().is_none());
 
     let mut busier = problems();

@@ -15,7 +15,7 @@ use crate::base::text::escape_terminal;
 use crate::commands::watch::triage::board::{Board, FooterPrompt, Pane, TextField};
 use crate::commands::watch::triage::model::access::ChangeAccess;
 use crate::commands::watch::triage::model::action::ActionKey;
-use crate::commands::watch::triage::model::facts::KeyOutlook;
+use crate::commands::watch::triage::model::facts::KeyPreview;
 use crate::commands::watch::triage::model::item::Item;
 use crate::commands::watch::triage::model::selection::{Selection, SelectionExtent};
 use crate::output::format::{Screen, Text, Tone};
@@ -196,8 +196,8 @@ fn count_for_footer(board: &Board, selection: &Selection, key: ActionKey) -> Opt
         return None;
     }
 
-    match board.facts_about(selection)?.outlooks.get(&key)? {
-        KeyOutlook::WorksOnSome(count, _) => Some(*count),
+    match board.facts_about(selection)?.previews.get(&key)? {
+        KeyPreview::WorksOnSome(count, _) => Some(*count),
         _ => Some(total),
     }
 }

@@ -3,7 +3,7 @@
 use super::DetailsInput;
 use crate::commands::watch::triage::board::KeyAvailability;
 use crate::commands::watch::triage::model::action::ActionKey;
-use crate::commands::watch::triage::model::facts::{KeyOutlook, SelectionFacts};
+use crate::commands::watch::triage::model::facts::{KeyPreview, SelectionFacts};
 use crate::domain::judgement::ErrorCause;
 use crate::output::format::{Entry, Text, Tone};
 
@@ -22,10 +22,10 @@ pub(super) fn key_entries(input: &DetailsInput<'_>) -> Vec<Entry> {
         facts.cause(),
         Some(ErrorCause::NeedsAFix | ErrorCause::Rejected)
     );
-    let mut outlooks = Vec::from_iter(&facts.outlooks);
-    outlooks.sort_by_key(|(key, outlook)| (Some(**key) != recommended, !outlook.works()));
+    let mut previews = Vec::from_iter(&facts.previews);
+    previews.sort_by_key(|(key, preview)| (Some(**key) != recommended, !preview.works()));
 
-    let entry = |(key, outlook): (&ActionKey, &KeyOutlook)| {
+    let entry = |(key, preview): (&ActionKey, &KeyPreview)| {
         let label = board.key_command(*key, selection).ok()?.label;
         let is_offered = matches!(
             board.availability(*key, selection),
@@ -37,8 +37,8 @@ pub(super) fn key_entries(input: &DetailsInput<'_>) -> Vec<Entry> {
             Tone::Command
         };
 
-        let explanation = outlook.explanation();
-        let effect = if !outlook.works() {
+        let explanation = preview.explanation();
+        let effect = if !preview.works() {
             Text::muted(format!("Not possible. {explanation}"))
         } else if *key == ActionKey::Run && would_fail_again {
             format!("Do this only after a fix. {explanation}").into()
@@ -55,7 +55,7 @@ pub(super) fn key_entries(input: &DetailsInput<'_>) -> Vec<Entry> {
         };
         Some(Entry::new(label).cell(effect))
     };
-    outlooks.into_iter().filter_map(entry).collect()
+    previews.into_iter().filter_map(entry).collect()
 }
 
 /// Says why the role can't use the key that would deal with the selection.
@@ -89,7 +89,7 @@ pub(super) fn on_errors(input: &DetailsInput<'_>) -> Option<String> {
     let has_error = items.any(|item| item.error().is_some_and(|error| !error.trim().is_empty()));
 
     let is_run_refused = facts
-        .outlooks
+        .previews
         .get(&ActionKey::Run)
         .is_some_and(|run| !run.works());
 

@@ -6,31 +6,31 @@
 use uuid::Uuid;
 
 use super::ChangeRun;
-use crate::changes::engine::assessment::AssessmentDetail;
-use crate::changes::engine::assessment::{Assessment, JudgeOptions};
-use crate::changes::engine::trial::TrialRun;
+use crate::changes::engine::preview::PreviewDetail;
+use crate::changes::engine::preview::{Preview, PreviewOptions};
+use crate::changes::engine::trial::Trial;
 use crate::changes::report;
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::operator::bulk::{MemberClaim, MemberList, list_members, predict_canary};
+use crate::store::operator::bulk::{MemberClaim, MemberList, list_members, preview_canary};
 
-/// The predicted effect of a change on a service.
-pub(super) struct ChangeProposal {
+/// The previewed effect of a change on a service.
+pub(super) struct ServicePreview {
     pub service: String,
-    pub assessment: Assessment,
+    pub preview: Preview,
     /// The ordinals of the members that run first.
     pub canary: Vec<i32>,
 }
 
 /// The items of a change.
-pub(super) enum ProposedItems<'a> {
+pub(super) enum ListedItems<'a> {
     /// Ids that are changed in one transaction, in the given order.
     Named(&'a [Uuid]),
     Selected(MemberList),
 }
 
-impl ProposedItems<'_> {
+impl ListedItems<'_> {
     pub fn count(&self) -> u64 {
         match self {
             Self::Named(ids) => ids.len() as u64,
@@ -48,9 +48,9 @@ impl ProposedItems<'_> {
 
 impl<'a> ChangeRun<'a> {
     /// Lists the items. Refuses a number of matches that the operator does not expect.
-    pub(super) async fn list_items(&self, context: &mut Context<'_>) -> Result<ProposedItems<'a>> {
+    pub(super) async fn list_items(&self, context: &mut Context<'_>) -> Result<ListedItems<'a>> {
         if let Some(ids) = self.named_ids {
-            return Ok(ProposedItems::Named(ids));
+            return Ok(ListedItems::Named(ids));
         }
         self.require_valid_ids()?;
 
@@ -69,7 +69,7 @@ impl<'a> ChangeRun<'a> {
         self.check_match_count(count, self.count_is_optional)?;
         self.require_any_head(count)?;
         self.require_canary_choice(count)?;
-        Ok(ProposedItems::Selected(members))
+        Ok(ListedItems::Selected(members))
     }
 
     /// Whether this is the dry run of a change that would prompt.
@@ -79,56 +79,55 @@ impl<'a> ChangeRun<'a> {
     }
 
     /// What the preview needs to show.
-    pub(super) fn choose_detail(&self, context: &Context<'_>) -> AssessmentDetail {
+    pub(super) fn choose_detail(&self, context: &Context<'_>) -> PreviewDetail {
         if self.applies_now || report::is_default_human_layout(context.console.layout()) {
-            AssessmentDetail::for_people(self.action(), &context.settings)
+            PreviewDetail::for_people(self.action(), &context.settings)
         } else {
-            AssessmentDetail::PlanGroups
+            PreviewDetail::PlanGroups
         }
     }
 
-    /// Predicts the outcomes of the items, or takes them from `trial` if it has them.
-    pub(super) async fn propose(
+    /// Previews the outcomes of the items, or takes them from `trial` if it has them.
+    pub(super) async fn read_preview(
         &self,
         context: &mut Context<'_>,
-        items: &ProposedItems<'_>,
-        trial: &TrialRun,
-    ) -> Result<ChangeProposal> {
-        let options = JudgeOptions {
+        items: &ListedItems<'_>,
+        trial: &Trial,
+    ) -> Result<ServicePreview> {
+        let options = PreviewOptions {
             overrides: &self.verb.overrides(),
             trial,
             will_prompt: self.applies_now || self.previews_prompt(context),
             detail: self.choose_detail(context),
         };
         let progress = self.start_progress(context);
-        let assess = async |tx: &mut ReadTx<'_>| {
+        let read = async |tx: &mut ReadTx<'_>| {
             let mut canary = Vec::new();
-            let assessment = match items {
-                ProposedItems::Named(ids) => {
+            let preview = match items {
+                ListedItems::Named(ids) => {
                     let malformed = &self.selected.malformed;
                     let expected = self.flags.expect;
-                    Assessment::for_ids(tx, self.verb, ids, malformed, &options, expected).await?
+                    Preview::for_ids(tx, self.verb, ids, malformed, &options, expected).await?
                 }
-                ProposedItems::Selected(members) => {
+                ListedItems::Selected(members) => {
                     if let Some(size) = self.pace.canary {
-                        canary = predict_canary(tx, members, size).await?;
+                        canary = preview_canary(tx, members, size).await?;
                     }
                     let size = canary.len();
-                    Assessment::for_members(tx, self.verb, members, size, &options, &progress)
-                        .await?
+                    Preview::for_members(tx, self.verb, members, size, &options, &progress).await?
                 }
             };
 
-            Ok(ChangeProposal {
+            Ok(ServicePreview {
                 service: tx.capabilities().service.clone(),
-                assessment,
+                preview,
                 canary,
             })
         };
 
-        let proposal = context.store.read(assess).await?;
+        let service_preview = context.store.read(read).await?;
         drop(progress);
         context.update_layout();
-        Ok(proposal)
+        Ok(service_preview)
     }
 }

@@ -1,9 +1,9 @@
-//! Assesses a change before it is made: how many items there are, of which kinds, and with which
-//! objections.
+//! What a change would do, as far as reading can tell: how many items there are, of which kinds,
+//! and with which objections.
 //!
-//! The *members* of a change are all its selected items. To *judge* a member is to plan it
-//! individually and predict its outcome, which is too slow to do for every member of a large
-//! change. Such a change is estimated from a sample.
+//! The *members* of a change are all its selected items. Checking a member means planning it
+//! individually, which is too slow to do for every member of a large change. Such a change is
+//! estimated from a sample.
 
 mod description;
 mod expected;
@@ -18,16 +18,16 @@ use std::time::{Duration, Instant};
 
 use uuid::Uuid;
 
-use self::description::AssessedRow;
+use self::description::PreviewedRow;
 pub use self::description::{ChangeDescription, ItemProspect, error_headline};
 pub use self::groups::PlanGroup;
 pub use self::offer::RiskOffer;
 pub use self::skips::{SkipReason, SkipReasons};
 use super::bulk::pace::runs_messages;
 use super::outcome::{done, malformed, refused, without_consequences};
-use super::trial::TrialRun;
+use super::trial::Trial;
 use crate::changes::consent::requirements::RunRequirements;
-use crate::changes::engine::any_verb::{AnyVerb, BatchForecast, BatchTerms, ForecastState};
+use crate::changes::engine::any_verb::{AnyVerb, BatchPreview, BatchTerms, PreviewState};
 use crate::changes::report::warnings::ItemWarnings;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemRow, PlannedItem};
 use crate::domain::judgement::Judge;
@@ -39,27 +39,27 @@ use crate::settings::Settings;
 use crate::store::operator::bulk::{self, MemberClaim, MemberList};
 use crate::store::{AuditedTx, ReadTx};
 
-/// If judging all members would take longer than this, only a sample is judged.
-const MAX_JUDGING_TIME: Duration = Duration::from_secs(3);
-/// How many items are judged at once.
+/// If checking all members would take longer than this, only a sample is checked.
+const MAX_CHECKING_TIME: Duration = Duration::from_secs(3);
+/// How many items are checked at once.
 const BATCH_SIZE: usize = 500;
 
-/// The predicted result of a change.
+/// The previewed result of a change.
 #[derive(Debug, Default)]
-pub struct Assessment {
+pub struct Preview {
     pub member_count: u64,
-    /// How many members were judged individually.
-    pub judged_count: u64,
+    /// How many members were checked individually.
+    pub checked_count: u64,
     /// Whether the sample has only the beginnings of long streams. What keeps one member out keeps
     /// out the rest of its stream, so the estimate may then be far too high.
-    pub has_unjudged_stream_ends: bool,
-    /// The predicted outcomes of all named ids, or of the first batch of a filter's matches.
+    pub has_unsampled_stream_ends: bool,
+    /// The previewed outcomes of all named ids, or of the first batch of a filter's matches.
     pub items: Vec<ItemOutcome>,
-    /// The items that would not be changed, if all were judged.
+    /// The items that would not be changed, if all were checked.
     pub refused_ids: Vec<Uuid>,
-    forecast: ForecastState,
+    state: PreviewState,
     /// The rows of the items, for the description.
-    rows: Vec<AssessedRow>,
+    rows: Vec<PreviewedRow>,
     pub description: ChangeDescription,
     /// The members grouped by table, reason, type and error, with the numbers of streams and canary
     /// messages.
@@ -90,9 +90,9 @@ struct ObjectionKey {
     flag: Option<&'static str>,
 }
 
-/// What an assessment reads besides the outcomes of the items.
+/// What a preview reads besides the outcomes of the items.
 #[derive(Clone)]
-pub(super) enum AssessmentDetail {
+pub(super) enum PreviewDetail {
     Nothing,
     /// The rows of the `plan` report, which cover all members.
     PlanGroups,
@@ -100,23 +100,23 @@ pub(super) enum AssessmentDetail {
     Description(Option<Arc<Judge>>),
 }
 
-impl AssessmentDetail {
+impl PreviewDetail {
     pub fn for_people(action: ChangeAction, settings: &Settings) -> Self {
         let judge = settings.judge.require("how to classify errors").ok();
         Self::Description(judge.filter(|_| runs_messages(action)).cloned())
     }
 }
 
-pub(super) struct JudgeOptions<'a> {
+pub(super) struct PreviewOptions<'a> {
     pub overrides: &'a [&'static str],
     /// The result of the dry run's rolled-back attempt.
-    pub trial: &'a TrialRun,
+    pub trial: &'a Trial,
     /// Whether the change has a prompt, at which the operator can accept a risk.
     pub will_prompt: bool,
-    pub detail: AssessmentDetail,
+    pub detail: PreviewDetail,
 }
 
-impl JudgeOptions<'_> {
+impl PreviewOptions<'_> {
     fn terms(&self) -> BatchTerms<'_> {
         BatchTerms {
             overrides: self.overrides,
@@ -129,8 +129,8 @@ impl JudgeOptions<'_> {
 pub(super) async fn resolve_options(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) -> Result<()> {
     let claim = bulk::fetch_first_member(tx).await?;
 
-    let state = ForecastState::default();
-    verb.forecast(tx, &claim.ids, claim.table, BatchTerms::default(), &state)
+    let state = PreviewState::default();
+    verb.preview(tx, &claim.ids, claim.table, BatchTerms::default(), &state)
         .await?;
     Ok(())
 }
@@ -141,98 +141,96 @@ fn batches(claims: &[MemberClaim]) -> impl Iterator<Item = (Option<WorkTable>, &
         .flat_map(|claim| claim.ids.chunks(BATCH_SIZE).map(|ids| (claim.table, ids)))
 }
 
-impl Assessment {
-    fn new(member_count: u64, options: &JudgeOptions<'_>) -> Self {
+impl Preview {
+    fn new(member_count: u64, options: &PreviewOptions<'_>) -> Self {
         Self {
             member_count,
-            forecast: ForecastState {
+            state: PreviewState {
                 will_prompt: options.will_prompt,
                 needs_outcomes: options.trial.was_skipped(),
-                ..ForecastState::default()
+                ..PreviewState::default()
             },
             ..Self::default()
         }
     }
 
-    /// Predicts what a prompt would offer for these ids, without locking or writing anything.
-    pub async fn predict(tx: &mut ReadTx<'_>, verb: &dyn AnyVerb, ids: &[Uuid]) -> Result<Self> {
-        let options = JudgeOptions {
+    /// Previews what a prompt would offer for these ids, without locking or writing anything.
+    pub async fn for_prompt(tx: &mut ReadTx<'_>, verb: &dyn AnyVerb, ids: &[Uuid]) -> Result<Self> {
+        let options = PreviewOptions {
             overrides: &verb.overrides(),
-            trial: &TrialRun::default(),
+            trial: &Trial::default(),
             will_prompt: true,
-            detail: AssessmentDetail::Nothing,
+            detail: PreviewDetail::Nothing,
         };
         Self::for_ids(tx, verb, ids, &[], &options, None).await
     }
 
-    /// Assesses the given ids in a read-only transaction.
+    /// Previews the given ids in a read-only transaction.
     pub(super) async fn for_ids(
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
         ids: &[Uuid],
         malformed_ids: &[String],
-        options: &JudgeOptions<'_>,
+        options: &PreviewOptions<'_>,
         expected: Option<u64>,
     ) -> Result<Self> {
         let member_count = (ids.len() + malformed_ids.len()) as u64;
-        let mut assessment = Self::new(member_count, options);
+        let mut preview = Self::new(member_count, options);
 
         let terms = BatchTerms {
             expected_count: expected,
             ..options.terms()
         };
-        let forecast = verb
-            .forecast(tx, ids, None, terms, &assessment.forecast)
-            .await?;
-        assessment.judge_batch(forecast, options, usize::MAX);
+        let batch = verb.preview(tx, ids, None, terms, &preview.state).await?;
+        preview.add_batch(batch, options, usize::MAX);
 
-        assessment.judged_count = assessment.member_count;
+        preview.checked_count = preview.member_count;
         for argument in malformed_ids {
             let outcome = malformed(argument);
-            assessment.skips.add_outcome(&outcome);
-            assessment.items.push(outcome);
+            preview.skips.add_outcome(&outcome);
+            preview.items.push(outcome);
         }
 
-        if let AssessmentDetail::Description(judge) = &options.detail {
-            assessment.describe(tx, judge.as_deref()).await?;
+        if let PreviewDetail::Description(judge) = &options.detail {
+            preview.describe(tx, judge.as_deref()).await?;
         }
-        Ok(assessment)
+        Ok(preview)
     }
 
-    /// Judges the members, or a sample if there are too many. `canary_size` of them run first.
+    /// Checks the members, or a sample if there are too many. `canary_size` of them run first.
     pub(super) async fn for_members(
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
         members: &MemberList,
         canary_size: usize,
-        options: &JudgeOptions<'_>,
+        options: &PreviewOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<Self> {
-        let mut assessment = Self::judge_members(tx, members, verb, options, progress).await?;
-        assessment.canary_size = canary_size;
-        assessment
+        let mut preview = Self::read_members(tx, members, verb, options, progress).await?;
+        preview.canary_size = canary_size;
+        preview
             .add_detail(tx, verb.action(), members, &options.detail)
             .await?;
 
         if verb.action() == ChangeAction::Replay {
-            assessment.common_warnings = bulk::fetch_warnings(tx, members).await?;
+            preview.common_warnings = bulk::fetch_warnings(tx, members).await?;
         }
-        Ok(assessment)
+        Ok(preview)
     }
 
-    /// Counts the members of a change without judging them.
-    pub(super) async fn without_judging(
+    /// Counts the members of a change without checking them.
+    pub(super) async fn counts_only(
         tx: &mut ReadTx<'_>,
         action: ChangeAction,
         members: &MemberList,
-        detail: &AssessmentDetail,
+        detail: &PreviewDetail,
     ) -> Result<Self> {
-        let mut assessment = Self {
+        let mut preview = Self {
             member_count: members.count(),
             ..Self::default()
         };
-        assessment.add_detail(tx, action, members, detail).await?;
-        Ok(assessment)
+        preview.add_detail(tx, action, members, detail).await?;
+        Ok(preview)
     }
 
     async fn add_detail(
@@ -240,28 +238,28 @@ impl Assessment {
         tx: &mut ReadTx<'_>,
         action: ChangeAction,
         members: &MemberList,
-        detail: &AssessmentDetail,
+        detail: &PreviewDetail,
     ) -> Result<()> {
         match detail {
-            AssessmentDetail::Nothing => Ok(()),
-            AssessmentDetail::PlanGroups => self.group_members(tx, action, members).await,
-            AssessmentDetail::Description(judge) => {
-                self.add_unjudged_rows(members);
+            PreviewDetail::Nothing => Ok(()),
+            PreviewDetail::PlanGroups => self.group_members(tx, action, members).await,
+            PreviewDetail::Description(judge) => {
+                self.add_rows_outside_sample(members);
                 self.describe(tx, judge.as_deref()).await
             }
         }
     }
 
-    fn add_unjudged_rows(&mut self, members: &MemberList) {
-        if self.is_fully_judged() {
+    fn add_rows_outside_sample(&mut self, members: &MemberList) {
+        if self.covers_all_members() {
             return;
         }
 
-        let judged: BTreeSet<Uuid> = self.rows.iter().map(|item| item.requested_id).collect();
+        let sampled: BTreeSet<Uuid> = self.rows.iter().map(|item| item.requested_id).collect();
         for claim in &members.claims {
             let table = claim.table;
-            let unjudged = claim.ids.iter().filter(|id| !judged.contains(id));
-            self.rows.extend(unjudged.map(|&id| AssessedRow {
+            let others = claim.ids.iter().filter(|id| !sampled.contains(id));
+            self.rows.extend(others.map(|&id| PreviewedRow {
                 requested_id: id,
                 row: ItemRow { table, id },
                 prospect: None,
@@ -278,12 +276,12 @@ impl Assessment {
         Ok(())
     }
 
-    /// Judges all members, or starts again with a sample once it is clear that they take too long.
-    async fn judge_members(
+    /// Checks all members, or starts again with a sample once it is clear that they take too long.
+    async fn read_members(
         tx: &mut ReadTx<'_>,
         members: &MemberList,
         verb: &dyn AnyVerb,
-        options: &JudgeOptions<'_>,
+        options: &PreviewOptions<'_>,
         progress: &ProgressIndicator,
     ) -> Result<Self> {
         progress.begin(members.count());
@@ -294,56 +292,56 @@ impl Assessment {
             if !members.sample.is_empty() && all.would_take_too_long(started_at.elapsed()) {
                 break;
             }
-            all.forecast_batch(tx, verb, batch, options).await?;
-            progress.set_position(all.judged_count);
+            all.read_batch(tx, verb, batch, options).await?;
+            progress.set_position(all.checked_count);
         }
-        if all.is_fully_judged() {
+        if all.covers_all_members() {
             return Ok(all);
         }
 
         let mut sample = Self::new(members.count(), options);
         for batch in batches(&members.sample) {
-            sample.forecast_batch(tx, verb, batch, options).await?;
+            sample.read_batch(tx, verb, batch, options).await?;
         }
         // A refusal may be due to a member outside the sample, so the change checks these again.
         sample.refused_ids.clear();
-        sample.has_unjudged_stream_ends = members.has_long_streams && runs_messages(verb.action());
+        sample.has_unsampled_stream_ends = members.has_long_streams && runs_messages(verb.action());
         Ok(sample)
     }
 
     fn would_take_too_long(&self, elapsed: Duration) -> bool {
-        self.judged_count > 0
-            && elapsed.mul_f64(self.member_count as f64 / self.judged_count as f64)
-                > MAX_JUDGING_TIME
+        self.checked_count > 0
+            && elapsed.mul_f64(self.member_count as f64 / self.checked_count as f64)
+                > MAX_CHECKING_TIME
     }
 
-    async fn forecast_batch(
+    async fn read_batch(
         &mut self,
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
         (table, ids): (Option<WorkTable>, &[Uuid]),
-        options: &JudgeOptions<'_>,
+        options: &PreviewOptions<'_>,
     ) -> Result<()> {
-        let forecast = verb
-            .forecast(tx, ids, table, options.terms(), &self.forecast)
+        let batch = verb
+            .preview(tx, ids, table, options.terms(), &self.state)
             .await?;
-        self.judge_batch(forecast, options, BATCH_SIZE);
-        self.forecast.needs_outcomes &= self.items.len() < BATCH_SIZE;
+        self.add_batch(batch, options, BATCH_SIZE);
+        self.state.needs_outcomes &= self.items.len() < BATCH_SIZE;
         Ok(())
     }
 
     /// Adds a batch of items, and keeps up to `max_outcomes` outcomes in total.
-    fn judge_batch(
+    fn add_batch(
         &mut self,
-        forecast: BatchForecast,
-        options: &JudgeOptions<'_>,
+        batch: BatchPreview,
+        options: &PreviewOptions<'_>,
         max_outcomes: usize,
     ) {
-        self.offer.flags.extend(forecast.offered_flags);
+        self.offer.flags.extend(batch.offered_flags);
 
-        for item in &forecast.items {
-            let previewed = forecast.outcomes.get(&item.requested_id);
-            let (outcome, prospect) = match forecast.confirmable.get(&item.requested_id) {
+        for item in &batch.items {
+            let previewed = batch.outcomes.get(&item.requested_id);
+            let (outcome, prospect) = match batch.confirmable.get(&item.requested_id) {
                 Some(&happens_anyway_at) => {
                     let has_own_risk = item
                         .remaining_objections(options.overrides)
@@ -352,26 +350,26 @@ impl Assessment {
                     self.offer
                         .add(item.requested_id, has_own_risk, happens_anyway_at);
                     // A trial has no prompt, so it has skipped the item.
-                    let outcome = self.predict_done(item, options.overrides, previewed);
+                    let outcome = self.add_changed_item(item, options.overrides, previewed);
                     if has_own_risk {
                         (outcome, ItemProspect::AtRisk)
                     } else {
                         (outcome, ItemProspect::BehindRisk)
                     }
                 }
-                None => match self.judge_item(item, options, previewed) {
+                None => match self.add_item(item, options, previewed) {
                     outcome if outcome.result == ItemResult::Done => (outcome, ItemProspect::Ready),
                     outcome => (outcome, ItemProspect::Skipped),
                 },
             };
 
-            self.judged_count += 1;
-            self.forecast.judged_ids.extend(item.dead_letter_id());
+            self.checked_count += 1;
+            self.state.checked_ids.extend(item.dead_letter_id());
             if prospect == ItemProspect::Skipped {
                 self.refused_ids.push(item.requested_id);
             }
             if let Some(row) = item.target.as_ref().and_then(|target| target.row()) {
-                self.rows.push(AssessedRow {
+                self.rows.push(PreviewedRow {
                     requested_id: item.requested_id,
                     row,
                     prospect: Some(prospect),
@@ -383,11 +381,11 @@ impl Assessment {
         }
     }
 
-    /// Predicts the outcome of an item, and counts its objections and warnings.
-    fn judge_item(
+    /// Previews the outcome of an item, and counts its objections and warnings.
+    fn add_item(
         &mut self,
         item: &PlannedItem<()>,
-        options: &JudgeOptions<'_>,
+        options: &PreviewOptions<'_>,
         previewed: Option<&ItemOutcome>,
     ) -> ItemOutcome {
         let overrides = options.overrides;
@@ -409,21 +407,19 @@ impl Assessment {
             return refused(item, overrides);
         }
 
-        self.forecast.ready_ids.extend(item.dead_letter_id());
+        self.state.ready_ids.extend(item.dead_letter_id());
         let outcome = options.trial.outcome(item.requested_id).or(previewed);
-        self.predict_done(item, overrides, outcome)
+        self.add_changed_item(item, overrides, outcome)
     }
 
-    /// Predicts the outcome of an item that would be changed, and counts its warnings.
-    fn predict_done(
+    /// Previews the outcome of an item that would be changed, and counts its warnings.
+    fn add_changed_item(
         &mut self,
         item: &PlannedItem<()>,
         overrides: &[&'static str],
         known_outcome: Option<&ItemOutcome>,
     ) -> ItemOutcome {
-        self.forecast
-            .ready_if_confirmed
-            .extend(item.dead_letter_id());
+        self.state.ready_if_confirmed.extend(item.dead_letter_id());
 
         // An operator who overrides an objection with a flag is still told about it.
         let overridden: Vec<Warning> = item
@@ -454,7 +450,7 @@ impl Assessment {
 
         // The prompt deals with those that can be confirmed, so something else keeps the item out.
         let mut objections = item.decisive_objections(overrides);
-        objections.retain(|objection| !(objection.can_be_confirmed() && self.forecast.will_prompt));
+        objections.retain(|objection| !(objection.can_be_confirmed() && self.state.will_prompt));
 
         for objection in &objections {
             let key = ObjectionKey {
@@ -471,7 +467,7 @@ impl Assessment {
     /// Lists the warnings, the most frequent first.
     pub fn warning_lines(&self, max_lines: usize) -> Vec<String> {
         let of_items = if self.is_estimated() {
-            let scale = self.member_count as f64 / self.judged_count as f64;
+            let scale = self.member_count as f64 / self.checked_count as f64;
             self.warnings.format_estimates(scale)
         } else {
             self.warnings.format_lines(self.ready_if_confirmed())
@@ -488,14 +484,14 @@ impl Assessment {
         lines
     }
 
-    /// How many of the judged items would be changed.
+    /// How many of the checked items would be changed.
     pub fn ready_count(&self) -> u64 {
         self.requirements.ready_count
     }
 
-    /// An upper bound for the number of changed items, which assumes that unjudged items are ready.
+    /// An upper bound for the number of changed items, which assumes that unchecked items are ready.
     pub fn ready_at_most(&self) -> u64 {
-        self.ready_count() + self.member_count - self.judged_count
+        self.ready_count() + self.member_count - self.checked_count
     }
 
     /// An upper bound for the number of changed items if the operator confirms at the prompt.
@@ -503,19 +499,19 @@ impl Assessment {
         self.ready_at_most() + self.offer.count
     }
 
-    /// How many of the judged items stay unchanged, whatever the operator answers.
+    /// How many of the checked items stay unchanged, whatever the operator answers.
     pub fn skipped_count(&self) -> u64 {
-        self.judged_count - self.ready_count() - self.offer.count
+        self.checked_count - self.ready_count() - self.offer.count
     }
 
-    pub fn is_fully_judged(&self) -> bool {
-        self.judged_count == self.member_count
+    pub fn covers_all_members(&self) -> bool {
+        self.checked_count == self.member_count
     }
 
     pub fn requirements(&self) -> RunRequirements {
         RunRequirements {
             ready_count: self.ready_if_confirmed(),
-            is_partial: !self.is_fully_judged(),
+            is_partial: !self.covers_all_members(),
             ..self.requirements.clone()
         }
     }

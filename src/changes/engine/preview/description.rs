@@ -37,10 +37,10 @@ pub enum ItemProspect {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct AssessedRow {
+pub(super) struct PreviewedRow {
     pub requested_id: Uuid,
     pub row: ItemRow,
-    /// `None` if the item has not been judged.
+    /// `None` if the item has not been checked.
     pub prospect: Option<ItemProspect>,
 }
 
@@ -65,7 +65,7 @@ struct ItemCase {
 impl ChangeDescription {
     pub(super) async fn read(
         tx: &mut ReadTx<'_>,
-        items: &[AssessedRow],
+        items: &[PreviewedRow],
         judge: Option<&Judge>,
     ) -> Result<Self> {
         // The skipped items of a sample stand for others that are like them.
@@ -213,7 +213,7 @@ impl ChangeDescription {
 
 /// Counts the rows of a group that would be changed, by prospect.
 ///
-/// The judged rows stand for the others. If there are none, the whole group counts as ready.
+/// The checked rows stand for the others. If there are none, the whole group counts as ready.
 fn count_prospects(
     group: &[ItemRow],
     prospects: &BTreeMap<ItemRow, Option<ItemProspect>>,
@@ -237,12 +237,12 @@ fn count_possible_changes(
     rows: &[ItemRow],
     prospects: &BTreeMap<ItemRow, Option<ItemProspect>>,
 ) -> u64 {
-    let judged: Vec<ItemProspect> = rows.iter().filter_map(|row| *prospects.get(row)?).collect();
-    if judged.len() >= MIN_REPRESENTATIVE_ROWS {
+    let checked: Vec<ItemProspect> = rows.iter().filter_map(|row| *prospects.get(row)?).collect();
+    if checked.len() >= MIN_REPRESENTATIVE_ROWS {
         return count_prospects(rows, prospects).values().sum();
     }
 
-    let skipped = judged
+    let skipped = checked
         .iter()
         .filter(|&&prospect| prospect == ItemProspect::Skipped);
     (rows.len() - skipped.count()) as u64

@@ -1,7 +1,7 @@
-//! The numbers that a preview shows. They are exact if every member was judged, and otherwise
+//! The numbers that a preview shows. They are exact if every member was checked, and otherwise
 //! scaled up from the sample.
 
-use super::{Assessment, ItemProspect, SkipReason};
+use super::{ItemProspect, Preview, SkipReason};
 
 /// How many members are expected to have each prospect. They add up to the number of members.
 #[derive(Clone, Copy, Debug)]
@@ -28,13 +28,13 @@ impl ExpectedCounts {
     }
 }
 
-impl Assessment {
-    /// Whether only a sample of the members was judged.
+impl Preview {
+    /// Whether only a sample of the members was checked.
     pub fn is_estimated(&self) -> bool {
-        self.judged_count > 0 && !self.is_fully_judged()
+        self.checked_count > 0 && !self.covers_all_members()
     }
 
-    /// If no member was judged, all count as ready.
+    /// If no member was checked, all count as ready.
     pub fn expected_counts(&self) -> ExpectedCounts {
         let mut counts = [
             self.ready_count(),
@@ -42,7 +42,7 @@ impl Assessment {
             self.offer.follower_count,
             self.skipped_count(),
         ];
-        if self.judged_count == 0 {
+        if self.checked_count == 0 {
             counts[0] = self.member_count;
         }
         scale_to_total(counts.iter_mut().collect(), self.member_count);

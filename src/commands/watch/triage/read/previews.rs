@@ -1,4 +1,4 @@
-//! Predicts what each key would do. For messages and dead letters, it asks the verb that the key's
+//! Previews what each key would do. For messages and dead letters, it asks the verb that the key's
 //! command uses, so the two can't disagree.
 
 use std::collections::BTreeMap;
@@ -9,7 +9,7 @@ use uuid::Uuid;
 use crate::base::sentences::{Sentences, as_sentence};
 use crate::base::text::counted;
 use crate::changes::engine::any_verb::AnyVerb;
-use crate::changes::engine::assessment::Assessment;
+use crate::changes::engine::preview::Preview;
 use crate::changes::verbs::dead_letters::give_up::GiveUpVerb;
 use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
@@ -24,7 +24,7 @@ use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::verbs::work_rows::retry::RetryVerb;
 use crate::changes::verbs::work_rows::unpark::UnparkVerb;
 use crate::commands::watch::triage::model::action::{ActionKey, are_all_parked, common_table};
-use crate::commands::watch::triage::model::facts::KeyOutlook;
+use crate::commands::watch::triage::model::facts::KeyPreview;
 use crate::commands::watch::triage::model::item::{ListedLetter, ListedSaga, QueuedMessage};
 use crate::domain::change::ChangeAction;
 use crate::domain::invariant::{RepairPolicy, ViolationRemedy};
@@ -40,17 +40,17 @@ use crate::store::ReadTx;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::service::schema::privileges;
 
-/// How many items of a larger selection are assessed.
-pub const MAX_PREDICTED: usize = 100;
+/// How many items of a larger selection are previewed.
+pub const MAX_PREVIEWED: usize = 100;
 /// The timeout of each statement. It is short, because the user only moved the cursor.
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 
-pub type KeyOutlooks = BTreeMap<ActionKey, KeyOutlook>;
+pub type KeyPreviews = BTreeMap<ActionKey, KeyPreview>;
 
 pub async fn for_messages(
     context: &mut Context<'_>,
     messages: &[&QueuedMessage],
-) -> Result<KeyOutlooks> {
+) -> Result<KeyPreviews> {
     let guards = || WorkRowGuardArgs::default().with_table(common_table(messages));
     let retention = RetentionFlag::default();
 
@@ -88,15 +88,15 @@ pub async fn for_messages(
         (ActionKey::Pause, pause),
     ];
     let ids = messages.iter().map(|message| message.row.message_id);
-    predict(context, verbs, ids, messages.len() as u64).await
+    preview_key(context, verbs, ids, messages.len() as u64).await
 }
 
-/// Predicts the keys for `total` dead letters, of which `letters` are known.
+/// Previews the keys for `total` dead letters, of which `letters` are known.
 pub async fn for_dead_letters(
     context: &mut Context<'_>,
     letters: &[&ListedLetter],
     total: u64,
-) -> Result<KeyOutlooks> {
+) -> Result<KeyPreviews> {
     let will_prompt = true;
     let replay = ReplayVerb::new(ReplayOptions::plain(will_prompt), &context.settings)?;
     let hold = HoldVerb {
@@ -121,58 +121,58 @@ pub async fn for_dead_letters(
     let mut letters = letters.to_vec();
     letters.sort_by_key(|listed| listed.letter.chronological_key());
     let ids = letters.iter().map(|listed| listed.letter.dead_letter_id);
-    predict(context, verbs, ids, total).await
+    preview_key(context, verbs, ids, total).await
 }
 
-async fn predict(
+async fn preview_key(
     context: &mut Context<'_>,
     verbs: [(ActionKey, &dyn AnyVerb); 3],
     ids: impl Iterator<Item = Uuid>,
     total: u64,
-) -> Result<KeyOutlooks> {
-    let ids: Vec<Uuid> = ids.take(MAX_PREDICTED).collect();
+) -> Result<KeyPreviews> {
+    let ids: Vec<Uuid> = ids.take(MAX_PREVIEWED).collect();
 
-    let mut outlooks = KeyOutlooks::new();
+    let mut previews = KeyPreviews::new();
     for (key, verb) in verbs {
-        let assess = async |tx: &mut ReadTx<'_>| {
+        let read = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
-            Assessment::predict(tx, verb, &ids).await
+            Preview::for_prompt(tx, verb, &ids).await
         };
 
-        let outlook = match context.store.read(assess).await {
-            Ok(assessment) => describe(&assessment, verb.action(), total),
+        let preview = match context.store.read(read).await {
+            Ok(preview) => describe(&preview, verb.action(), total),
             Err(error) => match error.status() {
                 ExitStatus::Unavailable => return Err(error),
                 ExitStatus::Timeout => None,
-                _ => Some(KeyOutlook::Refused(as_sentence(&error.to_string()))),
+                _ => Some(KeyPreview::Refused(as_sentence(&error.to_string()))),
             },
         };
-        outlooks.extend(outlook.map(|outlook| (key, outlook)));
+        previews.extend(preview.map(|preview| (key, preview)));
     }
-    Ok(outlooks)
+    Ok(previews)
 }
 
-/// Sums up the assessment of some of `total` items. Returns `None` if that can't tell whether the
+/// Sums up the preview of some of `total` items. Returns `None` if that can't tell whether the
 /// key works.
-fn describe(assessment: &Assessment, action: ChangeAction, total: u64) -> Option<KeyOutlook> {
+fn describe(preview: &Preview, action: ChangeAction, total: u64) -> Option<KeyPreview> {
     let changed = match action {
         ChangeAction::Promote => "moved to the dead letters",
         ChangeAction::Retry => "retried",
         ChangeAction::Hold => "put on hold",
         other => other.past_tense(),
     };
-    let judged = assessment.member_count;
-    let possible = assessment.ready_if_confirmed();
-    let at_risk = assessment.offer.count;
+    let checked = preview.member_count;
+    let possible = preview.ready_if_confirmed();
+    let at_risk = preview.offer.count;
 
-    let refusal = match &assessment.skips.list()[..] {
+    let refusal = match &preview.skips.list()[..] {
         [] => None,
         [only] => Some(only.sentences.join(" ")),
         _ => Some("The reasons differ.".to_owned()),
     };
 
     if possible == 0 {
-        if judged < total {
+        if checked < total {
             return None;
         }
         let reason = refusal?;
@@ -180,12 +180,12 @@ fn describe(assessment: &Assessment, action: ChangeAction, total: u64) -> Option
             1 => reason,
             _ => format!("All {total} would be skipped. {reason}"),
         };
-        return Some(describe_refusal(assessment, reason));
+        return Some(describe_refusal(preview, reason));
     }
 
     let safe = possible - at_risk;
-    let whole = if judged < total {
-        format!("a sample of {judged}")
+    let whole = if checked < total {
+        format!("a sample of {checked}")
     } else {
         total.to_string()
     };
@@ -210,12 +210,12 @@ fn describe(assessment: &Assessment, action: ChangeAction, total: u64) -> Option
         }
     }
 
-    match (refusal, judged - possible) {
+    match (refusal, checked - possible) {
         (Some(reason), count @ 1..) => {
             sentences.push(format!("{count} would be skipped. {reason}"));
         }
         _ if total == 1 => {
-            let item = assessment.items.first()?;
+            let item = preview.items.first()?;
             sentences.push(&item.message);
             sentences.extend(
                 item.warnings
@@ -232,34 +232,34 @@ fn describe(assessment: &Assessment, action: ChangeAction, total: u64) -> Option
         }),
     }
 
-    Some(if judged == total && possible < total {
-        KeyOutlook::WorksOnSome(possible, sentences.to_string())
+    Some(if checked == total && possible < total {
+        KeyPreview::WorksOnSome(possible, sentences.to_string())
     } else {
-        KeyOutlook::Works(sentences.to_string())
+        KeyPreview::Works(sentences.to_string())
     })
 }
 
 /// Classifies a change of which every item is refused.
-fn describe_refusal(assessment: &Assessment, reason: String) -> KeyOutlook {
-    let mut codes = assessment.items.iter().map(|item| item.objection_code());
+fn describe_refusal(preview: &Preview, reason: String) -> KeyPreview {
+    let mut codes = preview.items.iter().map(|item| item.objection_code());
     if codes.all(|code| code == Some(ObjectionCode::SagaClosed)) {
-        let reason = match assessment.member_count {
+        let reason = match preview.member_count {
             1 => "Its saga has ended or is being undone.",
             _ => "Their sagas have ended or are being undone.",
         };
-        KeyOutlook::SagaIsClosed(reason.to_owned())
-    } else if assessment.requirements().ready_with_flags.is_empty() {
-        KeyOutlook::Refused(reason)
+        KeyPreview::SagaIsClosed(reason.to_owned())
+    } else if preview.requirements().ready_with_flags.is_empty() {
+        KeyPreview::Refused(reason)
     } else {
-        KeyOutlook::NeedsOverride(reason)
+        KeyPreview::NeedsOverride(reason)
     }
 }
 
-/// Predicts a compensation as far as that is possible without asking the participants.
+/// Previews a compensation as far as that is possible without asking the participants.
 pub async fn for_saga(
     context: &mut Context<'_>,
     listed: &ListedSaga,
-) -> Result<(ActionKey, KeyOutlook)> {
+) -> Result<(ActionKey, KeyPreview)> {
     const REPEAT_HINT: &str = "Use --again to compensate it anyway.";
 
     let ListedSaga { definition, stuck } = listed;
@@ -268,70 +268,70 @@ pub async fn for_saga(
     let mut repairs = history.repairs.iter().rev();
     let earlier = repairs.find(|repair| repair.next_step() != NextRepairStep::Retry);
 
-    let outlook = match earlier {
-        _ if definition.compensate.is_none() => KeyOutlook::Refused(format!(
+    let preview = match earlier {
+        _ if definition.compensate.is_none() => KeyPreview::Refused(format!(
             "The configuration has no [saga.{name}.compensate]."
         )),
         _ if definition.probes.is_empty() => {
-            KeyOutlook::Refused(format!("[saga.{name}] has no probe to confirm the result."))
+            KeyPreview::Refused(format!("[saga.{name}] has no probe to confirm the result."))
         }
         Some(earlier) if earlier.next_step() == NextRepairStep::Probe => {
-            KeyOutlook::Works(format!(
+            KeyPreview::Works(format!(
                 "This asks the participants whether the repair by {} took effect.",
                 earlier.actor
             ))
         }
-        Some(earlier) => KeyOutlook::NeedsOverride(format!(
+        Some(earlier) => KeyPreview::NeedsOverride(format!(
             "{} ran a {} that {}. {REPEAT_HINT}",
             earlier.actor,
             earlier.repair.noun(),
             earlier.result().state.predicate()
         )),
         None if stuck.status == SagaStatus::Compensating => {
-            KeyOutlook::NeedsOverride(format!("The service is compensating it. {REPEAT_HINT}"))
+            KeyPreview::NeedsOverride(format!("The service is compensating it. {REPEAT_HINT}"))
         }
-        None => KeyOutlook::Works(
+        None => KeyPreview::Works(
             "This asks the participants which steps took effect, and undoes those.".to_owned(),
         ),
     };
-    Ok((ActionKey::Compensate, outlook))
+    Ok((ActionKey::Compensate, preview))
 }
 
-pub fn for_sagas(sagas: &[&ListedSaga]) -> (ActionKey, KeyOutlook) {
+pub fn for_sagas(sagas: &[&ListedSaga]) -> (ActionKey, KeyPreview) {
     let is_automatic = |saga: &&ListedSaga| {
         let policy = saga.definition.repair;
         policy.is_some_and(|policy| policy != RepairPolicy::Human)
     };
 
-    let outlook = if sagas.iter().all(is_automatic) {
-        KeyOutlook::Works(format!(
+    let preview = if sagas.iter().all(is_automatic) {
+        KeyPreview::Works(format!(
             "This asks the participants about {}, and then completes or compensates each by the \
              configured policy.",
             counted(sagas.len(), "saga", "sagas")
         ))
     } else {
-        KeyOutlook::Refused("The policy requires a manual repair. Select one saga.".to_owned())
+        KeyPreview::Refused("The policy requires a manual repair. Select one saga.".to_owned())
     };
-    (ActionKey::Compensate, outlook)
+    (ActionKey::Compensate, preview)
 }
 
 /// Offers a repair only if `finding show` suggests the same.
-pub fn for_finding(remedy: Option<&ViolationRemedy>) -> Option<(ActionKey, KeyOutlook)> {
+pub fn for_finding(remedy: Option<&ViolationRemedy>) -> Option<(ActionKey, KeyPreview)> {
     let remedy = remedy?;
-    let outlook = if remedy.command.outline()?.command == CommandId::Reconcile {
-        KeyOutlook::Works(
+    let preview = if remedy.command.outline()?.command == CommandId::Reconcile {
+        KeyPreview::Works(
             "This completes or compensates its saga by the configured policy.".to_owned(),
         )
     } else {
-        KeyOutlook::Refused(format!("Run {} to {}.", remedy.command, remedy.purpose))
+        KeyPreview::Refused(format!("Run {} to {}.", remedy.command, remedy.purpose))
     };
-    Some((ActionKey::Compensate, outlook))
+    Some((ActionKey::Compensate, preview))
 }
 
 pub async fn for_operation(
     context: &mut Context<'_>,
     operation: &OperationProgress,
-) -> Result<KeyOutlooks> {
+) -> Result<KeyPreviews> {
     let read = async |tx: &mut ReadTx<'_>| {
         let role = privileges::fetch_current_role(tx).await?;
         Ok((role, tx.capabilities().is_requester))
@@ -339,8 +339,8 @@ pub async fn for_operation(
     let (role, is_requester) = context.store.read(read).await?;
     let is_own = role == operation.database_role;
     let is_active = operation.wait.is_some() || operation.is_busy;
-    let works = |effect: &str| KeyOutlook::Works(effect.to_owned());
-    let refused = |reason: &str| KeyOutlook::Refused(reason.to_owned());
+    let works = |effect: &str| KeyPreview::Works(effect.to_owned());
+    let refused = |reason: &str| KeyPreview::Refused(reason.to_owned());
 
     let run = if operation.awaits {
         refused("It needs an approval first.")
@@ -364,7 +364,7 @@ pub async fn for_operation(
         works("The items that are left stay as they are.")
     };
 
-    Ok(KeyOutlooks::from([
+    Ok(KeyPreviews::from([
         (ActionKey::Run, run),
         (ActionKey::Approve, approve),
         (ActionKey::Abandon, abandon),

@@ -14,7 +14,7 @@ use crate::base::text::counted;
 use crate::changes::new_operation_spec;
 use crate::domain::saga::SagaStatus;
 use crate::domain::saga::repair::{
-    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairFacts, RepairForecast, SagaRepair,
+    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairFacts, RepairPreview, SagaRepair,
     first_unproved_answer, has_taken_effect, steps_done, steps_duplicated,
 };
 use crate::error::Result;
@@ -52,26 +52,26 @@ pub async fn confirm_instead_of_repeating<'t>(
     Ok(task)
 }
 
-/// Probes the participants, and predicts the outcome of an operator's repair.
-pub async fn forecast(
+/// Probes the participants, and previews the outcome of an operator's repair.
+pub async fn preview(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
     history: &RepairHistory,
     prober: &mut Prober,
-) -> Result<RepairForecast> {
+) -> Result<RepairPreview> {
     let answers = match history.repair_to_verify(task) {
         Some(_) => Vec::new(),
         None => task.probe(context, prober).await?,
     };
-    let mut forecast = forecast_from_answers(context, task, history, &answers, prober).await?;
+    let mut preview = preview_from_answers(context, task, history, &answers, prober).await?;
 
     if history
-        .operation_to_continue(task, forecast.facts.as_ref())
+        .operation_to_continue(task, preview.facts.as_ref())
         .is_none()
     {
         let environment = context.settings.environment_name();
-        let hold_count = forecast.holds.len();
-        forecast.needs_approval = context
+        let hold_count = preview.holds.len();
+        preview.needs_approval = context
             .store
             .read(async |tx| {
                 let environment = environment.as_deref();
@@ -79,7 +79,7 @@ pub async fn forecast(
             })
             .await?;
     }
-    Ok(forecast)
+    Ok(preview)
 }
 
 /// Builds the operation for a job's repair, whose participants have just given `answers`. It is
@@ -92,54 +92,54 @@ pub async fn plan_for_job(
     prober: &mut Prober,
 ) -> Result<OperationSpec> {
     let history = RepairHistory::fetch(context, task.definition, &task.saga.saga_id).await?;
-    let forecast = forecast_from_answers(context, task, &history, answers, prober).await?;
+    let preview = preview_from_answers(context, task, &history, answers, prober).await?;
     let mut spec = new_operation_spec(context, task.action(), reason)?;
     spec.requested_ids = vec![task.saga.saga_id.clone()];
 
-    if let Some(operation) = history.operation_to_continue(task, forecast.facts.as_ref()) {
+    if let Some(operation) = history.operation_to_continue(task, preview.facts.as_ref()) {
         spec.operation_id = operation.id;
         spec.action = operation.action;
         return Ok(spec);
     }
 
-    let options = task.to_options(&forecast);
+    let options = task.to_options(&preview);
     spec.selection = options.selection();
     spec.parameters = json!(options);
     Ok(spec)
 }
 
-async fn forecast_from_answers(
+async fn preview_from_answers(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
     history: &RepairHistory,
     answers: &[ParticipantAnswer],
     prober: &mut Prober,
-) -> Result<RepairForecast> {
-    let mut forecast = RepairForecast {
+) -> Result<RepairPreview> {
+    let mut preview = RepairPreview {
         service: history.service.clone(),
         revision: task.saga.revision(),
-        ..RepairForecast::default()
+        ..RepairPreview::default()
     };
     if let Some(earlier) = history.repair_to_verify(task) {
-        forecast.description = describe_verification(task, earlier);
-        forecast.confirms = Some(earlier.operation_id);
-        return Ok(forecast);
+        preview.description = describe_verification(task, earlier);
+        preview.confirms = Some(earlier.operation_id);
+        return Ok(preview);
     }
     if task.is_repeat() {
         let attempts = history.attempts();
-        forecast.follows = Some(attempts.map(|attempt| attempt.operation_id).collect());
+        preview.follows = Some(attempts.map(|attempt| attempt.operation_id).collect());
     }
 
     let mut facts = RepairFacts::new(task.saga, answers);
     match find_holds(context, task, history, answers).await {
         Ok(holds) => {
-            forecast.description = describe_effect(task, history, holds.len(), answers);
-            forecast.holds = holds;
+            preview.description = describe_effect(task, history, holds.len(), answers);
+            preview.holds = holds;
             if task.repair == SagaRepair::Compensate {
                 let steps = steps_done(answers).into_iter();
-                forecast.undoes = Some(steps.map(str::to_owned).collect());
+                preview.undoes = Some(steps.map(str::to_owned).collect());
                 let duplicates = steps_duplicated(answers).into_iter();
-                forecast.duplicates = duplicates.map(str::to_owned).collect();
+                preview.duplicates = duplicates.map(str::to_owned).collect();
             }
 
             if facts.needs_further_readings() {
@@ -148,17 +148,17 @@ async fn forecast_from_answers(
                 facts.unbind_changed_details(&first, &task.probe(context, prober).await?);
             }
             facts.warnings = find_warnings(task, history, answers);
-            forecast.warnings.clone_from(&facts.warnings);
+            preview.warnings.clone_from(&facts.warnings);
         }
         Err(RepairStop::Error(error)) => return Err(error),
         Err(RepairStop::Refused(refusal)) => {
-            forecast.description = refusal.reason;
-            forecast.refusal_code = Some(refusal.code.to_owned());
+            preview.description = refusal.reason;
+            preview.refusal_code = Some(refusal.code.to_owned());
         }
     }
 
-    forecast.facts = Some(facts);
-    Ok(forecast)
+    preview.facts = Some(facts);
+    Ok(preview)
 }
 
 /// Finds the messages that the repair would hold, unless it would be refused.

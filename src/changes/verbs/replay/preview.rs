@@ -1,4 +1,4 @@
-//! Predicts what a replay would do, for read-only commands. It uses the replay's own plan.
+//! Previews what a replay would do, for read-only commands. It uses the replay's own plan.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,9 +21,9 @@ use crate::store::ReadTx;
 /// The timeout of each statement. It is short, because read-only commands must answer at once.
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The predicted result of replaying a dead letter without override flags.
+/// The previewed result of replaying a dead letter without override flags.
 #[derive(Clone, Debug)]
-pub struct ReplayOutlook {
+pub struct ReplayPreview {
     pub is_replayable: bool,
     /// The effect, or the reasons for the refusal, as whole sentences.
     pub explanation: String,
@@ -45,7 +45,7 @@ pub struct ReplayOutlook {
     pub is_redundant: bool,
 }
 
-impl ReplayOutlook {
+impl ReplayPreview {
     fn new(item: &PlannedItem<ReplayItem>, is_due: bool) -> Self {
         let is_handover = item
             .facts
@@ -82,7 +82,7 @@ impl ReplayOutlook {
         }
     }
 
-    /// Describes the outlook in whole sentences.
+    /// Describes the preview in whole sentences.
     pub fn describe(&self) -> String {
         let verdict = if self.is_replayable {
             "It can be replayed."
@@ -114,46 +114,46 @@ pub fn harmless_flag(will_prompt: bool) -> &'static str {
     }
 }
 
-/// Predicts the replay of each dead letter in its service.
+/// Previews the replay of each dead letter in its service.
 ///
 /// The dead letters of a service are left out if the role lacks privileges, the schema is too old,
 /// the configuration is unreadable, or the check times out.
-pub async fn predict_replays(
+pub async fn preview_replays(
     context: &mut Context<'_>,
     dead_letter_ids: &[(String, Uuid)],
-) -> Result<BTreeMap<Uuid, ReplayOutlook>> {
+) -> Result<BTreeMap<Uuid, ReplayPreview>> {
     let mut ids_by_service: BTreeMap<&str, Vec<Uuid>> = BTreeMap::new();
     for (service, id) in dead_letter_ids {
         ids_by_service.entry(service).or_default().push(*id);
     }
 
     let options = ReplayOptions::plain(context.console.is_interactive());
-    let mut outlooks = BTreeMap::new();
+    let mut previews = BTreeMap::new();
     for (service, dead_letter_ids) in ids_by_service {
         let plan_replay = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
             let verb = ReplayVerb::new(options, &context.settings)?;
             let planned = verb.plan(tx, ItemBatch::from_ids(&dead_letter_ids)).await?;
 
-            let predict = |item: &PlannedItem<ReplayItem>| {
+            let to_preview = |item: &PlannedItem<ReplayItem>| {
                 let due_at = verb.happens_anyway_at(item);
                 let is_due = due_at.is_some_and(|at| at <= tx.now());
-                (item.requested_id, ReplayOutlook::new(item, is_due))
+                (item.requested_id, ReplayPreview::new(item, is_due))
             };
-            Ok(Vec::from_iter(planned.iter().map(predict)))
+            Ok(Vec::from_iter(planned.iter().map(to_preview)))
         };
 
         match context.store.read_service(service, plan_replay).await {
-            Ok(predicted) => outlooks.extend(predicted),
-            Err(error) if prevents_prediction(error.status()) => {}
+            Ok(previewed) => previews.extend(previewed),
+            Err(error) if prevents_preview(error.status()) => {}
             Err(error) => return Err(error),
         }
     }
 
-    Ok(outlooks)
+    Ok(previews)
 }
 
-fn prevents_prediction(status: ExitStatus) -> bool {
+fn prevents_preview(status: ExitStatus) -> bool {
     matches!(
         status,
         ExitStatus::Forbidden | ExitStatus::Schema | ExitStatus::Config | ExitStatus::Timeout

@@ -1,9 +1,9 @@
-//! Groups the items of an assessment into the rows of the `plan` report.
+//! Groups the items of a preview into the rows of the `plan` report.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::{Assessment, ObjectionKey};
+use super::{ObjectionKey, Preview};
 use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::ErrorGroupKey;
@@ -48,7 +48,7 @@ impl PlanGroup {
     }
 }
 
-impl Assessment {
+impl Preview {
     /// Groups all members, whether or not they would be changed.
     pub(super) async fn group_members(
         &mut self,
@@ -78,7 +78,7 @@ impl Assessment {
 
     /// The rows of the `plan` report.
     pub fn groups(&self) -> Vec<PlanGroup> {
-        let at_least = self.judged_count < self.member_count;
+        let at_least = self.checked_count < self.member_count;
         let mut groups = self.member_groups.clone();
 
         for (ObjectionKey { code, flag }, count) in &self.objections {
@@ -110,7 +110,7 @@ impl Assessment {
     }
 
     fn warning_groups(&self) -> Vec<PlanGroup> {
-        let at_least = self.judged_count < self.member_count;
+        let at_least = self.checked_count < self.member_count;
         let mut groups = Vec::new();
         for ((code, flag), count) in &self.overridden {
             let text = format!("{code}, overridden by {flag}");

@@ -1,16 +1,16 @@
-//! Previews a change and its requirements, for `--dry-run` and `--plan-only`.
+//! Shows a change and its requirements without making it, for `--dry-run` and `--plan-only`.
 
 use super::ChangeRun;
 use super::agreement::Consent;
 use super::bulk::pace::SUGGESTED_CANARY;
 use super::plan::{RESERVED_LATER_NOTE, StoredPlan};
-use super::proposal::{ChangeProposal, ProposedItems};
+use super::read_preview::{ListedItems, ServicePreview};
 use crate::base::ids::IdSpace;
 use crate::changes::consent::approver;
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, confirmation_flags, has_implied_count};
-use crate::changes::engine::assessment::Assessment;
 use crate::changes::engine::bulk;
-use crate::changes::engine::trial::TrialRun;
+use crate::changes::engine::preview::Preview;
+use crate::changes::engine::trial::Trial;
 use crate::changes::report::PreviewReport;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
@@ -30,42 +30,45 @@ impl ChangeRun<'_> {
             .read(async |tx| Ok(tx.capabilities().is_reader()))
             .await?;
         let mut trial = if is_reader {
-            TrialRun::default()
+            Trial::default()
         } else {
             self.run_trial(context, &items).await?
         };
 
-        let proposal = match (self.propose(context, &items, &trial).await, &items) {
-            (Err(error), ProposedItems::Selected(members)) if lacks_access(&error) => {
+        let service_preview = match (self.read_preview(context, &items, &trial).await, &items) {
+            (Err(error), ListedItems::Selected(members)) if lacks_access(&error) => {
                 return self.preview_counts_only(context, members, error).await;
             }
-            (proposal, _) => proposal?,
+            (service_preview, _) => service_preview?,
         };
 
         let mut digest = None;
         if !is_requester && trial.refusal.is_none() {
-            let is_filter = matches!(items, ProposedItems::Selected(_));
-            let changes_something = proposal.assessment.ready_count() > 0;
+            let is_filter = matches!(items, ListedItems::Selected(_));
+            let changes_something = service_preview.preview.ready_count() > 0;
             if is_filter || (trial.was_skipped() && changes_something) {
-                let count = proposal.assessment.member_count;
-                trial.needs_approver |= self.predict_approval(context, count).await?;
+                let count = service_preview.preview.member_count;
+                trial.needs_approver |= self.ask_policy(context, count).await?;
             }
-            if let ProposedItems::Selected(members) = &items
+            if let ListedItems::Selected(members) = &items
                 && !is_reader
             {
-                digest = Some(self.predict_digest(context, members, &proposal).await?);
+                digest = Some(
+                    self.compute_digest(context, members, &service_preview)
+                        .await?,
+                );
             }
         }
 
-        let assessment = &proposal.assessment;
+        let preview = &service_preview.preview;
         let conclusion = PreviewReport {
             digest: digest.as_deref(),
-            ..self.preview_report(assessment, &self.verb.overrides())
+            ..self.preview_report(preview, &self.verb.overrides())
         }
         .print(context)?;
 
-        trial.print_why_plan_only(context.console);
-        self.print_requirements(context, assessment, &trial);
+        trial.print_why_only_a_preview(context.console);
+        self.print_requirements(context, preview, &trial);
         if is_requester {
             context.console.note(
                 "This dry run is only a preview, because requesters can't make a trial. The runner \
@@ -82,12 +85,12 @@ impl ChangeRun<'_> {
     pub(super) async fn save_plan(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let consent = Consent::without_preview(self.verb);
         let StoredPlan { plan, draft } = self.store_plan(context, &consent).await?;
-        let assessment = draft
-            .assessment
-            .ok_or_else(|| Error::bug("a plan has no assessment"))?;
+        let preview = draft
+            .preview
+            .ok_or_else(|| Error::bug("a plan has no preview"))?;
         context.update_layout();
 
-        let is_saved = assessment.member_count > 0;
+        let is_saved = preview.member_count > 0;
         if is_saved && self.bulk.reserve {
             if plan.awaits {
                 context.console.note(RESERVED_LATER_NOTE);
@@ -99,26 +102,26 @@ impl ChangeRun<'_> {
         let conclusion = PreviewReport {
             digest: Some(&plan.digest),
             saved_operation: is_saved.then_some(self.spec.operation_id),
-            ..self.preview_report(&assessment, &consent.overrides)
+            ..self.preview_report(&preview, &consent.overrides)
         }
         .print(context)?;
 
         if is_saved {
             self.print_how_to_apply(context, plan.awaits);
         } else {
-            self.print_requirements(context, &assessment, &TrialRun::default());
+            self.print_requirements(context, &preview, &Trial::default());
         }
         Ok(conclusion)
     }
 
     fn preview_report<'r>(
         &self,
-        assessment: &'r Assessment,
+        preview: &'r Preview,
         overrides: &'r [&'static str],
     ) -> PreviewReport<'r> {
         PreviewReport {
             action: self.action(),
-            assessment,
+            preview,
             selected_by_ids: self.named_ids.is_some(),
             overrides,
             digest: None,
@@ -127,27 +130,24 @@ impl ChangeRun<'_> {
     }
 
     /// Computes the digest that `--plan-only` would store.
-    async fn predict_digest(
+    async fn compute_digest(
         &self,
         context: &mut Context<'_>,
         members: &MemberList,
-        proposal: &ChangeProposal,
+        service_preview: &ServicePreview,
     ) -> Result<String> {
-        let parameters = self.plan_parameters(Some(&proposal.assessment), &self.verb.overrides());
+        let parameters =
+            self.plan_parameters(Some(&service_preview.preview), &self.verb.overrides());
         let digest = async |tx: &mut ReadTx<'_>| {
             members
-                .digest(tx, self.action(), parameters, &proposal.canary)
+                .digest(tx, self.action(), parameters, &service_preview.canary)
                 .await
         };
         context.store.read(digest).await
     }
 
     /// Asks the policy about a change that may not have had a trial.
-    pub(super) async fn predict_approval(
-        &self,
-        context: &mut Context<'_>,
-        count: u64,
-    ) -> Result<bool> {
+    pub(super) async fn ask_policy(&self, context: &mut Context<'_>, count: u64) -> Result<bool> {
         let ask = async |tx: &mut ReadTx<'_>| approvals::is_required(tx, &self.spec, count).await;
         match context.store.read(ask).await {
             // The grants of the first release don't allow the question.
@@ -171,13 +171,8 @@ impl ChangeRun<'_> {
     }
 
     /// Prints the requirements of the real run.
-    fn print_requirements(
-        &self,
-        context: &mut Context<'_>,
-        assessment: &Assessment,
-        trial: &TrialRun,
-    ) {
-        let count = assessment.member_count;
+    fn print_requirements(&self, context: &mut Context<'_>, preview: &Preview, trial: &Trial) {
+        let count = preview.member_count;
         let count_is_optional = has_implied_count(self.action())
             || self.flags.expect.is_some()
             || self.bulk.max_items.is_some();
@@ -201,13 +196,13 @@ impl ChangeRun<'_> {
         };
         trial.print_conclusion(
             context.console,
-            &assessment.requirements(),
+            &preview.requirements(),
             &required_flags,
             other_needs,
         );
     }
 
-    /// Groups the matches without judging them. A dry run falls back to this if it can't read what
+    /// Groups the matches without checking them. A dry run falls back to this if it can't read what
     /// the checks need.
     async fn preview_counts_only(
         &self,
@@ -217,9 +212,9 @@ impl ChangeRun<'_> {
     ) -> Result<Conclusion> {
         let detail = self.choose_detail(context);
         let count = async |tx: &mut ReadTx<'_>| {
-            Assessment::without_judging(tx, self.action(), members, &detail).await
+            Preview::counts_only(tx, self.action(), members, &detail).await
         };
-        let assessment = context.store.read(count).await?;
+        let preview = context.store.read(count).await?;
         context.update_layout();
 
         let cause = refusal.message_with_causes();
@@ -231,7 +226,7 @@ impl ChangeRun<'_> {
         }
 
         let conclusion = self
-            .preview_report(&assessment, &self.verb.overrides())
+            .preview_report(&preview, &self.verb.overrides())
             .print(context)?;
         context.console.note(&format!(
             "{DRY_RUN_NOTE} The real run would be refused: {refusal}"
