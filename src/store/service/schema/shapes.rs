@@ -4,6 +4,24 @@
 //! definition just before the statement is sent. The definition is a subquery and not a CTE,
 //! because PostgreSQL reads all of a CTE if a row-level security policy of its table calls a
 //! volatile function.
+//!
+//! | Shape | Rows |
+//! |---|---|
+//! | `outbox_rows`, `perspective_rows` | The table's. `tries` decides when a projection item is dead-lettered. |
+//! | `inbox_rows`, `inbox_states` | Messages with their work state, or only the state |
+//! | `stateful_inbox`, `stateless_inbox` | The two kinds of `inbox_rows` in a split inbox, for plans that need them apart |
+//! | `work` | The state of all three work tables |
+//! | `outbox_part`, `dead_letters_part` | The table's, up to the scan cutoff if there is one |
+//! | `events`, `event_rows` | Stored events, with or without a lookup of their bodies |
+//! | `any_dead_letters` | The dead letters, or none if the service keeps none |
+//! | `recorded_items`, `recorded_operations` | The audit log, or none before `migrate run` |
+//! | `job_states` | What monitoring jobs remember between runs, or none if that is unreadable |
+//!
+//! The others are described in their files in `shapes/`, or listed in [`OPTIONAL_SHAPES`].
+//!
+//! A statement that names a table directly can still read a column that some schemas lack. It names
+//! the column without its table, inside `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN
+//! LATERAL (..)`, so that the name falls back to the outer null.
 
 use super::capabilities::Capabilities;
 use super::macros;

@@ -18,7 +18,8 @@ time_of_uuid($id) := to_timestamp(('x' || left(replace($id::text, '-', ''), 12))
 first_uuid_of_tomorrow() :=
     rpad(lpad(to_hex((extract(epoch FROM now() + interval '1 day') * 1000)::bigint), 12, '0'), 32, '0')::uuid;
 
--- The part of an error that whizbang reads. left() counts characters even in a short text, which is slow.
+-- The part of an error that whizbang reads, so that all commands agree on its signature and verdict.
+-- left() counts characters even in a short text, which is slow.
 error_start($text) :=
     CASE WHEN octet_length($text) > max_error_length() THEN left($text, max_error_length()) ELSE $text END;
 
