@@ -1,10 +1,10 @@
-//! The shared repository layer: the only place that knows SQL.
+//! The shared repository layer: the only place that knows SQL, apart from the demo.
 //!
 //! [`Store`] owns the connection. [`Store::read`] lends it as a [`ReadTx`], which the server keeps
 //! read-only. [`Store::run_operation`] and its relatives lend it as an [`AuditedTx`], the only type
 //! that the functions that change messages accept.
 //!
-//! Each layer uses only those before it: `postgres` for connections and transactions, `service` for
+//! Each layer imports only those before it: `postgres` for connections and transactions, `service` for
 //! the service's `wh_*` tables, and `operator` for our own `whizbang_operator` schema.
 //!
 //! # Writing a statement
@@ -32,15 +32,17 @@
 //!
 //! Three kinds of names keep a rule in one place:
 //!
-//! - A *macro*, such as `is_open(d)`, is an expression. Look for one in `service/schema/macros/`
-//!   before you write a condition about a state, an error or a type name.
+//! - A *macro*, such as `is_open(d)`, is an expression, a subquery or a select list. Look for one
+//!   in `service/schema/macros/` and `macros.rs` before you write a condition about a state, an
+//!   error or a type name.
 //! - A *shape*, such as `outbox_rows`, is a table as the newest schema has it. They are listed in
 //!   `service::schema::shapes`. A shape has only the columns that the statement mentions, so name
 //!   the table itself to lock, write or copy a row.
 //! - A *fragment* is a `WITH` clause that statements begin with. See [`service::fragments`].
 //!
-//! SQL is ASCII outside of comments. Write `COLLATE "default"` after a service's column in `LIKE`,
-//! `~` and substring searches, which refuse a nondeterministic collation.
+//! SQL is ASCII outside of comments, where "facts §3" refers to `docs/development/facts.md`. Write
+//! `COLLATE "default"` after a service's column in `LIKE`, `~` and substring searches, which refuse
+//! a nondeterministic collation.
 //!
 //! The tables of a service in trouble are large, and their statistics may be old. A statement that
 //! runs often must not read one from end to end: ask for a value by a subquery rather than by

@@ -2,9 +2,9 @@
 -- schedule is parked only if one of our operations set that schedule.
 CASE
     WHEN p.state_missing THEN NULL
-    WHEN 'parked' = ANY ($no_op_states::text[]) AND p.scheduled_for = 'infinity' THEN 'parked'
+    WHEN 'parked' = ANY ($no_op_states::text[]) AND is_parked(p) THEN 'parked'
     WHEN 'not-leased' = ANY ($no_op_states) AND p.instance_id IS NULL THEN 'not-leased'
-    WHEN 'not-parked' = ANY ($no_op_states) AND (p.scheduled_for IS NULL OR p.scheduled_for <> 'infinity' AND (
+    WHEN 'not-parked' = ANY ($no_op_states) AND (p.scheduled_for IS NULL OR NOT is_parked(p) AND (
         SELECT true
         FROM recorded_items AS i
         JOIN recorded_operations AS o ON o.operation_id = i.operation_id

@@ -3,11 +3,9 @@
 SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS message_type, o.action, o.started_at,
        coalesce((i.after ->> 'attempts')::int, (i.before ->> 'attempts')::int, 0) AS attempts,
 
-       -- Whether the service has requeued a message that was left to it, and run it. It leaves this note if it discards
-       -- the message instead (facts §16.2).
+       -- Whether the service has requeued a message that was left to it, and run it.
        was_handed_over(i) AS handed_over,
-       (own.last_recovery_at >= o.started_at
-        AND coalesce(own.operator_notes, '') COLLATE "default" !~ 'recovery did not complete') IS TRUE AS was_requeued,
+       (own.last_recovery_at >= o.started_at AND was_requeued_by_service(own)) IS TRUE AS was_requeued,
        CASE WHEN own.last_recovery_at >= o.started_at
             THEN (SELECT true FROM handled_events AS h WHERE h.event_id = i.message_id) END IS TRUE AS is_handled,
        (SELECT true FROM damaged_letters AS r
@@ -20,7 +18,7 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
        was_settled_by_maintenance(coalesce(again.operator_notes, own.operator_notes)) AS never_ran,
 
        -- This is null unless a later operation has put the message on hold.
-       (SELECT coalesce(parent.action IN ('compensate', 'reconcile'), false)
+       (SELECT coalesce(may_hold_messages(parent), false)
         FROM whizbang_operator.items AS later
         JOIN whizbang_operator.operations AS holder ON holder.operation_id = later.operation_id
         LEFT JOIN whizbang_operator.operations AS parent ON parent.operation_id = holder.parent_id

@@ -4,7 +4,7 @@ SELECT held.operation_id, held.parent_id, held.action, array_agg(i.named::uuid O
 FROM whizbang_operator.operations AS own
 JOIN whizbang_operator.operations AS try
     ON try.operation_id = own.operation_id
-    OR try.action IN ('compensate', 'reconcile') AND try.parameters -> 'repair_key' = own.parameters -> 'repair_key'
+    OR may_hold_messages(try) AND try.parameters -> 'repair_key' = own.parameters -> 'repair_key'
        AND try.started_at < own.started_at AND (try.skipped > 0 OR try.settled_at IS NULL)
        AND NOT EXISTS (SELECT FROM whizbang_operator.repairs AS r WHERE r.operation_id = try.operation_id)
 JOIN whizbang_operator.operations AS held ON held.started_at >= try.started_at AND held.parent_id = try.operation_id

@@ -16,7 +16,8 @@ WITH heartbeat AS (
     ON CONFLICT (runner_id) DO UPDATE
     SET seen_at = excluded.seen_at, expected_until = excluded.expected_until, problem = excluded.problem
 ), available AS MATERIALIZED (
-    -- The requests that are waiting or orphaned.
+    -- The requests that are waiting or orphaned. One that has been started 10 times may be what kills the runners, and
+    -- nobody expects an orphan to go on after 10 minutes.
     SELECT q.request_id, q.database_role,
            q.command #>> '{words,0}' = 'operation' AND q.command #>> '{words,1}' = 'cancel' AS is_cancellation,
            q.attempts >= 10 OR CASE q.state
@@ -33,7 +34,8 @@ WITH heartbeat AS (
     SET state = CASE WHEN q.is_abandoned THEN 'cancelled' ELSE 'expired' END, command = NULL
     WHERE q.request_id IN (SELECT a.request_id FROM available AS a WHERE a.must_end)
 ), queued AS (
-    -- How many of this runner's slots the requester's role would have with this request.
+    -- How many of this runner's slots the requester's role would have with this request. A role gets at most 4, so that
+    -- it can't keep the others waiting.
     SELECT a.request_id,
            row_number() OVER (PARTITION BY a.database_role ORDER BY a.request_id) + (
                SELECT count(*) FROM whizbang_operator.requests AS q

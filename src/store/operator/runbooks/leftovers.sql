@@ -1,6 +1,6 @@
--- The open operations that runs of a runbook have left behind: first those of their steps, and then the runs themselves.
--- A plan that was only stored or that involves an approver is left out, and so is one that somebody has resumed since the run
--- ended. A repair has its own way to end.
+-- The open operations that runs of a runbook have left behind: first those of their steps, and then the runs
+-- themselves. A plan that was only stored or that involves an approver is left out, and so is one that somebody has
+-- resumed since the run ended. A repair has its own way to end.
 SELECT o.operation_id, o.action
 FROM whizbang_operator.operations AS o
 JOIN whizbang_operator.operations AS run ON run.operation_id = coalesce(o.parent_id, o.operation_id)

@@ -5,7 +5,7 @@
 , matching AS NOT MATERIALIZED (
     SELECT DISTINCT ON (CASE WHEN $one_per_message::boolean THEN d.source_id ELSE d.dead_letter_id END, d.source_table)
            d.*,
-           CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' END AS event_id,
+           CASE WHEN is_projection_item(d) THEN d.envelope ->> 'event_id' END AS event_id,
            sent_stream_of(d) AS sent_stream_id,
            CASE
                WHEN is_recovered(d) THEN CASE WHEN 'recovered' = ANY ($no_op_states::text[]) THEN 'recovered' END
@@ -40,9 +40,9 @@
                 FROM wh_dead_letters AS other
                 WHERE other.source_table = d.source_table AND other.source_id = d.source_id
             )
-    ) AS outcome (counts_as_recovered)
-    WHERE $include_recovered OR NOT outcome.counts_as_recovered
+    ) AS outcome (is_recovered_or_superseded)
+    WHERE $include_recovered OR NOT outcome.is_recovered_or_superseded
     -- Sorting is much faster if the first key is distinctive.
     ORDER BY CASE WHEN $one_per_message::boolean THEN d.source_id ELSE d.dead_letter_id END, d.source_table,
-             outcome.counts_as_recovered, d.dead_lettered_at DESC, d.dead_letter_id DESC
+             outcome.is_recovered_or_superseded, d.dead_lettered_at DESC, d.dead_letter_id DESC
 )

@@ -1,4 +1,5 @@
 -- Defines `passing`: the dead letters that pass a filter. A null parameter turns its condition off.
+-- `dead_letters_part` is the whole table, unless a report reads only a part of a very large one.
 WITH passing AS NOT MATERIALIZED (
     SELECT d.*
     FROM dead_letters_part AS d

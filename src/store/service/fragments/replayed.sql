@@ -16,8 +16,7 @@ WITH replayed AS MATERIALIZED (
                    from_image.columns ->> 'priority', item.inferred ->> 'priority', from_letter.columns ->> 'priority',
                    from_message.columns ->> 'priority'
                )::int
-               -- The background priority, which the service's own recovery gives too.
-               ELSE 250
+               ELSE background_priority()
            END AS priority
     FROM unnest($dead_letters::uuid[], $placement_times::timestamptz[], $image_operations::uuid[],
                 $image_ordinals::int[], $inferred_columns::jsonb[])
@@ -25,16 +24,17 @@ WITH replayed AS MATERIALIZED (
     JOIN LATERAL sent_letter_by_id(item.dead_letter_id) AS d ON d.recovered_at IS NULL
     LEFT JOIN LATERAL item_at(item.operation_id, item.ordinal) AS image ON true
     CROSS JOIN LATERAL (
-        -- Scope and priority are read from the body only if the dead letter did not save them. 150 is the default
-        -- priority. A handler is named after its type, cut to fit the column's 500 characters.
+        -- Scope and priority are read from the body only if the dead letter did not save them. A handler is named
+        -- after its type, cut to fit the column's 500 characters.
         SELECT jsonb_build_object(
             'envelope_type', format('Whizbang.Core.Observability.MessageEnvelope`1[[%s]], Whizbang.Core', d.sent_type),
             'is_event', false, 'flags', 0,
             'scope', CASE WHEN NOT has_saved_row(d) THEN scope_in_hops(d.envelope #> '{event_data,h}') END,
             'priority', CASE WHEN NOT has_saved_row(d) OR d.envelope ->> 'priority' IS NULL
-                THEN coalesce(substring(d.envelope #>> '{event_data,pri}' FROM '^\d{1,9}$'), '150')::int END
+                THEN coalesce(try_int(d.envelope #>> '{event_data,pri}'), default_priority()) END
         ) || CASE WHEN is_received(d) THEN jsonb_build_object(
-            'handler_name', left(substring(regexp_replace(d.sent_type, '[`,[].*$', '') FROM '[^.+]+$'), 493) || 'Handler',
+            'handler_name', left(substring(regexp_replace(d.sent_type, '[`,[].*$', '') FROM '[^.+]+$'),
+                                 500 - length('Handler')) || 'Handler',
             'source_service_id', try_uuid(d.envelope #>> '{event_data,sid}'),
             'source_commit_sequence', coalesce(origin_sequence_of(d.envelope -> 'event_data'), 0)
         ) ELSE '{}' END AS columns

@@ -1,4 +1,5 @@
--- Finds the first outbox row beyond the newest or oldest ones. Message ids are UUIDv7, so the primary key sorts by time.
+-- Finds the first outbox row beyond the newest or oldest ones. Message ids are UUIDv7, so the primary key sorts by
+-- time.
 SELECT edge.message_id
 FROM (
     (SELECT w.message_id FROM outbox_rows AS w WHERE $newest_first ORDER BY w.message_id DESC OFFSET $rows_to_skip::int

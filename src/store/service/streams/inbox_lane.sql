@@ -1,6 +1,6 @@
--- Reads a stream's waiting inbox rows using idx_inbox_state_stream_order. An unstored event that can't be claimed blocks
--- the unstored events behind it (facts §4). Rows without state are not indexed, so they are found by a scan if the table
--- is small.
+-- Reads a stream's waiting inbox rows using idx_inbox_state_stream_order. An unstored event that can't be claimed
+-- blocks the unstored events behind it (facts §4). Rows without state are not indexed, so they are found by a scan if
+-- the table is small.
 WITH waiting AS (
     SELECT s.message_id, s.received_at, is_postponed(s) AS troubled, s.is_unstored,
            s.is_unstored AND event_blocks(s) AS blocks

@@ -1,5 +1,5 @@
--- The inbox rows of a stream that wait for a later time. Before the inbox was split, none of them blocks (facts §4), and
--- an index finds only these rows of a stream, so this answers at once where inbox_lane.sql would have to scan.
+-- The inbox rows of a stream that wait for a later time. Before the inbox was split, none of them blocks (facts §4),
+-- and an index finds only these rows of a stream, so this answers at once where inbox_lane.sql would have to scan.
 SELECT
     'wh_inbox' AS source_table, NULL::text AS perspective_name, NULL::bigint AS waiting, 0::bigint AS blockers,
     0::bigint AS followers, 0::bigint AS freed, NULL::timestamptz AS oldest_follower_at, NULL::bigint AS ahead,

@@ -1,7 +1,7 @@
 -- Reads a stream's waiting outbox rows. A row waits for blocking rows that are strictly earlier (facts §4).
 -- idx_outbox_scheduled_for finds the blockers, and idx_outbox_stream_run finds the rest. Without that index this is a
--- scan and needs a timeout. Rows waiting to be grouped are never followers. They block if $grouped_rows_block is set, and otherwise
--- one of them is returned as an example.
+-- scan and needs a timeout. Rows waiting to be grouped are never followers. They block if $grouped_rows_block is set,
+-- and otherwise one of them is returned as an example.
 SELECT
     'wh_outbox' AS source_table, NULL::text AS perspective_name, w.waiting, b.blockers, w.followers, w.freed,
     w.oldest_follower_at, w.ahead, coalesce(b.ids[:$max_ids], '{}') || coalesce(w.ids[:$max_ids], '{}')

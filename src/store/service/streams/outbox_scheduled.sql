@@ -1,6 +1,6 @@
 -- The outbox rows of a stream that wait for a later time: the ones that block (facts §4), and those that wait to be
--- grouped, which block only where $grouped_rows_block says so (facts §6.16). idx_outbox_scheduled_for finds them in every era, so this
--- answers at once where idx_outbox_stream_run is missing and outbox_lane.sql would have to scan.
+-- grouped, which block only where $grouped_rows_block says so (facts §6.16). idx_outbox_scheduled_for finds them in
+-- every era, so this answers at once where idx_outbox_stream_run is missing and outbox_lane.sql would have to scan.
 SELECT
     'wh_outbox' AS source_table, NULL::text AS perspective_name,
     NULL::bigint AS waiting,

@@ -10,7 +10,9 @@ SELECT r.dead_letter_id, r.source_table, r.source_id, r.stream_id,
 FROM unnest($lines::text[]) WITH ORDINALITY AS l (line, ordinal)
 CROSS JOIN LATERAL json_populate_record(NULL::wh_dead_letters, l.line::json) AS r
 CROSS JOIN (
-    SELECT '{recovery_status,recovery_attempts,last_recovery_at,next_recovery_at,recovered_at,retried_on_generations,operator_disposition,operator_notes,operator_actor,error_fingerprint,error_fingerprint_version,stack_id}'::text[]
+    SELECT '{recovery_status, recovery_attempts, last_recovery_at, next_recovery_at, recovered_at,
+             retried_on_generations, operator_disposition, operator_notes, operator_actor, error_fingerprint,
+             error_fingerprint_version, stack_id}'::text[]
 ) AS k (changing)
 LEFT JOIN wh_dead_letters AS d ON d.dead_letter_id = r.dead_letter_id
 ORDER BY l.ordinal

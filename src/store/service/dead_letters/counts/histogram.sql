@@ -1,5 +1,5 @@
--- Counts dead letters by the attribute in $group_by. There are only two keys, a number and a text, because each extra key
--- slows the grouping down.
+-- Counts dead letters by the attribute in $group_by. There are only two keys, a number and a text, because each extra
+-- key slows the grouping down.
 SELECT CASE WHEN NOT $by_error THEN coalesce(g.number::text, g.word) END AS key, CASE
     WHEN $by_error THEN g.word END AS error,
        g.count, g.needs_decision, g.oldest, g.newest,

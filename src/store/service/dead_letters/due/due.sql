@@ -1,6 +1,6 @@
 -- Lists the dead letters that the service recovers automatically, soonest first. This is the condition of
--- fetch_dead_letters_due (facts §3.1) without the time check. A dead letter with no retry time is due from its creation,
--- or immediately if that is in the future.
+-- fetch_dead_letters_due (facts §3.1) without the time check. A dead letter with no retry time is due from its
+-- creation, or immediately if that is in the future.
 SELECT due.at AS due_at,
        dead_letter_columns(d), d.stream_id, d.message_type,
        error_start(d.error_text) AS error_text

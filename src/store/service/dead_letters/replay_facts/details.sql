@@ -44,7 +44,7 @@ SELECT
     ) AS conflicting_item,
 
     -- The work row as it was. An older service's recovery made up most of its columns (facts §1.9).
-    (image.before ->> 'envelope_type' = 'recovered' OR is_made_up_handler(image.before ->> 'handler_name')) IS TRUE
+    (is_made_up_envelope(image.before ->> 'envelope_type') OR is_made_up_handler(image.before ->> 'handler_name')) IS TRUE
         AS before_is_made_up,
     coalesce(image.before ->> 'created_at', image.before ->> 'received_at')::timestamptz AS before_created_at,
     (image.before ->> 'emission_position')::bigint AS before_position,

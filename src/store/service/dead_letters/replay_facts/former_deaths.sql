@@ -1,4 +1,5 @@
--- Reads from our before-images the dead letters that we replayed. The service may since have deleted them (facts §6.11).
+-- Reads from our before-images the dead letters that we replayed. The service may since have deleted them (facts
+-- §6.11).
 SELECT i.message_id, i.before ->> 'source_table' AS source_table, i.before ->> 'generation' AS generation,
        error_start(i.before ->> 'error_text') AS error_text,
        i.dead_letter_id, (i.before ->> 'attempts_when_dlq')::int AS attempts,

@@ -15,7 +15,7 @@ WITH dead AS MATERIALIZED (
         WHERE NOT $full_scan
         UNION ALL
         -- The same rows by a scan. The columns of is_in_line are stored late in the row, so this states it in a form
-        -- that the planner thinks costly, and therefore tests after the stream.
+        -- that the planner thinks costly, and therefore tests after the stream. The nullif is always null.
         SELECT w.stream_id, w.message_id, w.created_at, w.is_event, w.instance_id, w.lease_expiry, w.emission_position
         FROM outbox_rows AS w
         WHERE $full_scan AND w.stream_id = ANY ($streams)

@@ -12,7 +12,8 @@ WITH letter AS NOT MATERIALIZED (
 ), member AS (
     -- The newest dead letter of a message stands for it. Era B has no index to look up the others, but they are in the
     -- same stream.
-    SELECT l.*, (l.is_unclosed AND l.dead_lettered_at = max(l.dead_lettered_at) OVER same_message) IS NOT FALSE AS is_open
+    SELECT l.*,
+           (l.is_unclosed AND l.dead_lettered_at = max(l.dead_lettered_at) OVER same_message) IS NOT FALSE AS has_yet_to_run
     FROM letter AS l
     WINDOW same_message AS (PARTITION BY l.queue, l.source_id)
 ), open_member AS (
@@ -21,11 +22,11 @@ WITH letter AS NOT MATERIALIZED (
            CASE WHEN NOT is_uuid_v7(m.ordering_id)
                 THEN (SELECT e.version FROM event_rows AS e WHERE e.event_id = m.source_id) END AS version
     FROM member AS m
-    WHERE m.is_open
+    WHERE m.has_yet_to_run
 ), chosen AS (
     -- Any earlier dead letter is enough to refuse a message, so a few stand for a long queue: the first 100 of each
     -- kind, and those just ahead of a given one.
-    SELECT other.dead_letter_id, true AS is_open
+    SELECT other.dead_letter_id, true AS has_yet_to_run
     FROM (
         SELECT m.dead_letter_id, m.is_given, row_number() OVER same_kind AS place,
                lead(m.is_given) OVER lane AS is_ahead_of_given
@@ -36,7 +37,7 @@ WITH letter AS NOT MATERIALIZED (
     ) AS other
     WHERE NOT other.is_given AND (other.place <= 100 OR other.is_ahead_of_given)
     UNION ALL
-    SELECT m.dead_letter_id, m.is_open FROM member AS m WHERE m.dead_letter_id = ANY ($dead_letters)
+    SELECT m.dead_letter_id, m.has_yet_to_run FROM member AS m WHERE m.dead_letter_id = ANY ($dead_letters)
     UNION ALL
     -- The given dead letters that are in none of the streams.
     (SELECT asked.id, false FROM unnest($dead_letters::uuid[]) AS asked (id)
@@ -45,7 +46,7 @@ WITH letter AS NOT MATERIALIZED (
 SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id,
        coalesce(d.sent_type, '') AS message_type,
        CASE WHEN is_projection_item(d) THEN projection_of(d) ELSE d.perspective_name END AS perspective_name,
-       message.is_open, message.ordering_id, event.version,
+       message.has_yet_to_run, message.ordering_id, event.version,
 
        -- What orders a received event that the service has yet to store.
        CASE WHEN is_received(d) THEN d.envelope #>> '{event_data,sid}' END AS origin,
@@ -72,7 +73,7 @@ FROM chosen
 CROSS JOIN LATERAL sent_letter_by_id(chosen.dead_letter_id) AS d
 CROSS JOIN LATERAL (
     -- A message that waits in its queue will run without its dead letter. The OFFSET evaluates this only once.
-    SELECT chosen.is_open AND NOT waits_in_work_table(d) AS is_open, event_of(d) AS ordering_id OFFSET 0
+    SELECT chosen.has_yet_to_run AND NOT waits_in_work_table(d) AS has_yet_to_run, event_of(d) AS ordering_id OFFSET 0
 ) AS message
 LEFT JOIN LATERAL (SELECT e.version FROM event_rows AS e WHERE e.event_id = message.ordering_id OFFSET 0) AS event ON true
 LEFT JOIN LATERAL (
@@ -83,5 +84,5 @@ LEFT JOIN LATERAL (
       AND NOT is_made_up_handler(i.before ->> 'handler_name')
     LIMIT 1
 ) AS promoted ON true
-WHERE (message.is_open OR d.dead_letter_id = ANY ($dead_letters))
+WHERE (message.has_yet_to_run OR d.dead_letter_id = ANY ($dead_letters))
   AND d.source_table IS NOT NULL AND d.source_id IS NOT NULL

@@ -37,7 +37,7 @@ queries! {
         SELECT p.message_id AS id, p.source_table, p.message_id, error_start(p.error) AS error,
                p.failure_reason, p.tries AS attempts,
                coalesce(p.message_type, p.perspective_name) AS message_type,
-               CASE WHEN p.scheduled_for = 'infinity' AND may_be_occurrence(p.metadata)
+               CASE WHEN is_parked(p) AND may_be_occurrence(p.metadata)
                     THEN p.metadata END AS occurrence
         FROM passing AS p");
 }

@@ -4,7 +4,7 @@ SELECT w.message_id::text AS key,
        jsonb_build_object('stream_id', w.stream_id, 'message_type', w.message_type, 'created_at', w.created_at) AS details,
        w.metadata
 FROM outbox_rows AS w
-WHERE w.processed_at IS NULL AND w.scheduled_for = 'infinity' AND w.stream_id IS NOT NULL
+WHERE w.processed_at IS NULL AND is_parked(w) AND w.stream_id IS NOT NULL
   AND (w.coalesce_group IS NULL OR $grouped_rows_block)
   AND may_be_occurrence(w.metadata)
 LIMIT $limit

@@ -1,5 +1,5 @@
--- Finds work rows still parked after the end of our park. Their schedule and attempts show that nothing has touched them
--- since.
+-- Finds work rows still parked after the end of our park. Their schedule and attempts show that nothing has touched
+-- them since.
 SELECT DISTINCT ON (w.name, w.id)
        w.id::text AS key,
        jsonb_build_object(

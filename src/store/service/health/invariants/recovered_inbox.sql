@@ -1,5 +1,5 @@
--- Finds recovered inbox dead letters with no work row, no later dead letter, no event and no handler for their type. The
--- service deletes such rows (facts §6.11). Messages recovered in the last 5 minutes may still be in flight.
+-- Finds recovered inbox dead letters with no work row, no later dead letter, no event and no handler for their type.
+-- The service deletes such rows (facts §6.11). Messages recovered in the last 5 minutes may still be in flight.
 SELECT d.source_id::text AS key,
        jsonb_build_object(
            'dead_letter_id', d.dead_letter_id, 'message_type', d.message_type, 'recovered_at', d.recovered_at,

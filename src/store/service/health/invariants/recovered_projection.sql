@@ -1,5 +1,6 @@
--- Finds recovered projection dead letters with no work row, no later dead letter and no cursor activity that could account
--- for them. Those recovered in the last 5 minutes may still be in flight. The sink for collective events has no cursor.
+-- Finds recovered projection dead letters with no work row, no later dead letter and no cursor activity that could
+-- account for them. Those recovered in the last 5 minutes may still be in flight. The sink for collective events has no
+-- cursor.
 SELECT d.source_id::text AS key,
        jsonb_build_object(
            'dead_letter_id', d.dead_letter_id, 'stream_id', d.stream_id, 'perspective_name', d.perspective_name,

@@ -1,5 +1,5 @@
--- Reads what receptors did with an event, for other_tables.rs. There is no index, so it runs only while the table is small
--- (see unsearched.sql).
+-- Reads what receptors did with an event, for other_tables.rs. There is no index, so it runs only while the table is
+-- small (see unsearched.sql).
 SELECT 'receptor' AS source, NULL::uuid AS id, NULL::uuid AS stream_id, r.receptor_name::text AS name,
        r.started_at, r.completed_at AS ended_at, NULL::bigint AS number, NULL::int AS version,
        NULL::int AS flags, NULL::boolean AS has_body, r.status::int AS status, r.attempts AS count,

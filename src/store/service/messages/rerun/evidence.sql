@@ -69,7 +69,7 @@ CROSS JOIN LATERAL (
     -- What the stored event or the dead letter says. In metadata, 'sk' and 'sg' are the supersede key and group.
     SELECT (event.event_id IS NOT NULL OR was_refused_by_stream(m) OR m.envelope -> 'is_event' = 'true') IS TRUE AS is_event,
            coalesce(event.supersede_key, m.metadata ->> 'sk', m.envelope #>> '{metadata,sk}') AS supersede_key,
-           coalesce(substring(m.envelope ->> 'flags' FROM '^\d{1,9}$')::int, event.flags) AS flags
+           coalesce(try_int(m.envelope ->> 'flags'), event.flags) AS flags
     OFFSET 0
 ) AS known
 LEFT JOIN LATERAL (

@@ -11,7 +11,13 @@ WITH saga_documents AS NOT MATERIALIZED (
     WHERE 'item tables' IS NULL
 ), saga_facts AS NOT MATERIALIZED (
     -- The documents don't always record an outcome that the service has claimed to announce.
-    SELECT s.*, lower(s.data ->> 'Status') AS status,
+    SELECT s.*,
+           CASE s.data ->> 'Status'
+               WHEN '0' THEN 'Pending' WHEN '1' THEN 'Running' WHEN '2' THEN 'Completed'
+               WHEN '3' THEN 'CompletedWithFailures' WHEN '4' THEN 'Failed' WHEN '5' THEN 'Reset'
+               WHEN '6' THEN 'Abandoned' ELSE s.data ->> 'Status'
+           END AS status,
+           lower(s.data ->> 'Outcome') IN ('2', 'rollback') AS is_rolled_back,
            has_saga_claim(s, 'saga-abandoned:') AS has_abandonment_claim,
            has_saga_claim(s, 'saga-outcome:') AS has_outcome_claim,
            has_saga_claim(s, 'saga-completed:') AS has_completion_claim
@@ -19,21 +25,18 @@ WITH saga_documents AS NOT MATERIALIZED (
 ), saga AS NOT MATERIALIZED (
     SELECT s.*, coalesce(nullif(s.data ->> 'SagaName', ''), s.table_name) AS name,
            CASE
-               WHEN s.status IN ('3', 'completedwithfailures') THEN 'CompletedWithFailures'
-               WHEN s.status IN ('4', 'failed') THEN 'Failed'
+               WHEN lower(s.status) = 'completedwithfailures' THEN 'CompletedWithFailures'
+               WHEN lower(s.status) = 'failed' THEN 'Failed'
                -- A rollback and a dispatched completion may leave the status as it was.
-               WHEN lower(s.data ->> 'Outcome') IN ('2', 'rollback') THEN 'RolledBack'
-               WHEN s.status IN ('2', 'completed') THEN 'Completed'
+               WHEN s.is_rolled_back THEN 'RolledBack'
+               WHEN lower(s.status) = 'completed' THEN 'Completed'
                WHEN s.data ->> 'CompletionEventDispatched' = 'true' THEN 'CompletionDispatched'
                -- The only outcome of an abandoned saga is a rollback.
-               WHEN s.status IN ('6', 'abandoned') OR s.has_abandonment_claim
+               WHEN lower(s.status) = 'abandoned' OR s.has_abandonment_claim
                    THEN CASE WHEN s.has_outcome_claim THEN 'RolledBack' ELSE 'Abandoned' END
                WHEN s.has_completion_claim THEN 'CompletionDispatched'
                WHEN s.has_outcome_claim THEN 'OutcomeSignalled'
-               WHEN s.status = '0' THEN 'Pending'
-               WHEN s.status = '1' THEN 'Running'
-               WHEN s.status = '5' THEN 'Reset'
-               ELSE s.data ->> 'Status'
+               ELSE s.status
            END AS state
     FROM saga_facts AS s
 ), item AS NOT MATERIALIZED (
@@ -58,6 +61,7 @@ WITH saga_documents AS NOT MATERIALIZED (
           AND NOT EXISTS (SELECT FROM item_documents AS i WHERE i.data ->> 'SagaId' = s.id::text)
     ) AS i
 ), failed_hook AS NOT MATERIALIZED (
+    -- A hook's status is a number or a name too.
     SELECT s.id, s.updated_at, left(hook ->> 'HookName', 200) AS name, hook ->> 'ErrorMessage' AS error
     FROM saga_documents AS s, jsonb_path_query(s.data, '$.Hooks[*] ? (@.Status == 3 || @.Status == "Failed")') AS hook
 )

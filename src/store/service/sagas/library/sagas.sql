@@ -20,7 +20,7 @@
           UNION ALL
           SELECT stream_id, message_type, received_at, scheduled_for, processed_at FROM inbox_rows AS t) AS w
     WHERE EXISTS (SELECT FROM open) AND w.stream_id IN (SELECT open.id FROM open) AND w.processed_at IS NULL
-      AND w.scheduled_for IS DISTINCT FROM 'infinity'
+      AND is_parked(w) IS NOT TRUE
       AND is_watchdog_tick(w)
     GROUP BY 1
 ), hook AS MATERIALIZED (
@@ -30,7 +30,7 @@ SELECT s.id AS saga_id, CASE WHEN ended.is_probable THEN 'ProbablyComplete' ELSE
        s.created_at AS started_at, greatest(s.updated_at, p.updated_at) AS updated_at,
        tick.stream_id IS NOT NULL AS watched, tick.due_at AS tick_due_at, tick.armed_at AS tick_armed_at,
        CASE WHEN s.state = 'Abandoned' THEN s.has_abandonment_claim END AS has_abandonment_claim,
-       CASE WHEN s.state = 'Abandoned' THEN s.status IN ('6', 'abandoned') END AS needs_reset,
+       CASE WHEN s.state = 'Abandoned' THEN lower(s.status) = 'abandoned' END AS needs_reset,
        hook.name AS failed_hook, s.data ->> 'TotalItems' AS total_items,
        items.done AS done_items, items.failed AS failed_items, p.skipped AS skipped_items, p.running AS running_items
 FROM saga AS s
@@ -40,10 +40,10 @@ CROSS JOIN LATERAL (
            coalesce(p.failed::text, s.data ->> 'FailedItems') AS failed
 ) AS items
 CROSS JOIN LATERAL (
-    -- A saga whose items have all ended may have only a claim to show that it has too, and the service deletes some
-    -- claims after a day (facts §1.15).
+    -- A claim may be the only record that a saga has ended, and the service deletes some claims after a day (facts
+    -- §1.15).
     SELECT s.state = 'Running' AND greatest(s.updated_at, p.updated_at) < now() - interval '1 day'
-           AND substring(items.done FROM '^\d{1,9}$')::int + substring(items.failed FROM '^\d{1,9}$')::int
+           AND try_int(items.done) + try_int(items.failed)
                >= substring(s.data ->> 'TotalItems' FROM '^[1-9]\d{0,8}$')::int AS is_probable
 ) AS ended
 LEFT JOIN tick ON tick.stream_id = s.id

@@ -9,7 +9,7 @@ FROM (
           UNION ALL SELECT stream_id, status, scheduled_for, processed_at FROM inbox_rows AS t
           UNION ALL SELECT stream_id, status, scheduled_for, processed_at FROM perspective_rows AS t) AS w
     WHERE w.processed_at IS NULL
-      AND (NOT $only_in_trouble OR has_failed(w) OR w.scheduled_for = 'infinity')
+      AND (NOT $only_in_trouble OR has_failed(w) OR is_parked(w))
 ) AS w
 WHERE w.stream_id IN (SELECT i.id FROM item AS i WHERE i.has_stream AND i.saga_id = $saga_id)
 GROUP BY w.stream_id

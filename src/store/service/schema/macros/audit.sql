@@ -2,6 +2,9 @@
 
 is_repair($operation) := $operation.action IN ('compensate', 'complete', 'reconcile');
 
+-- Whether it is a repair that may be a compensation. Only those hold a saga's messages.
+may_hold_messages($operation) := $operation.action IN ('compensate', 'reconcile');
+
 is_undo_of($undo, $operation_id) := $undo.action = 'undo' AND $undo.parameters ->> 'operation' = $operation_id::text;
 
 -- A row for each undo of an item. An undo records the item with ordinal n under the ordinal -1 - n.
@@ -38,7 +41,7 @@ wh_table_name($name) := CASE $name WHEN 'perspective' THEN 'wh_perspective_event
 -- Whether an operation sets a row's schedule or moves the row, which ends an earlier park.
 can_end_park($operation) := $operation.action IN ('park', 'unpark', 'retry', 'promote', 'replay');
 
--- Whether a try of a repair has had an effect, or may have.
+-- Whether an attempt at a repair has had an effect, or may have.
 may_have_effect($repair) := $repair.state <> 'refused' AND ($repair.state <> 'started' OR $repair.outside);
 
 -- Whether this session's actor started the operation. Requesters can claim any name, so their changes count only for
@@ -89,7 +92,8 @@ is_finished_step($operation) :=
     AND (SELECT parent.action = 'runbook' OR is_repair(parent) FROM whizbang_operator.operations AS parent
          WHERE parent.operation_id = $operation.parent_id) IS TRUE;
 
--- Whether it ran unattended, changed nothing and didn't fail.
+-- Whether it ran unattended, changed nothing and didn't fail. The log doesn't say whether a person was there, so a step
+-- of another operation counts as unattended, and so does a filter with --yes, which is how jobs select.
 is_idle_run($operation) :=
     $operation.action <> 'look'
     AND ($operation.state IN ('settled', 'refused') AND $operation.failed = 0 OR has_only_found_problems($operation))

@@ -95,15 +95,16 @@ append_note($letter, $actor, $text) :=
     coalesce($letter.operator_notes || E'\n', '')
     || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || $actor || ': ' || $text;
 
--- One dead letter. The OFFSET makes the planner look it up by its key, instead of scanning for a few thousand.
+-- One dead letter. The OFFSET makes the planner look it up by its key, even if there are thousands of ids.
 dead_letter_by_id($id) := SELECT * FROM wh_dead_letters AS letter WHERE letter.dead_letter_id = $id OFFSET 0;
 
 -- Like dead_letter_by_id, with the columns of `dead_letters_as_sent`.
 sent_letter_by_id($id) := SELECT * FROM dead_letters_as_sent AS letter WHERE letter.dead_letter_id = $id OFFSET 0;
 
--- Whether its envelope has the other columns of the row too, as it has since October 2026. They are worthless if the row
--- came from an earlier recovery by the service, which made them up (facts §1.9).
-has_saved_row($letter) := $letter.envelope ? 'is_event' AND $letter.envelope ->> 'envelope_type' IS DISTINCT FROM 'recovered';
+-- Whether its envelope has the other columns of the row too, as it has since October 2026. They are worthless if the
+-- row came from an earlier recovery by the service, which made them up (facts §1.9).
+has_saved_row($letter) :=
+    $letter.envelope ? 'is_event' AND is_made_up_envelope($letter.envelope ->> 'envelope_type') IS NOT TRUE;
 
 -- A row for each dead letter from which an outbox message has yet to run. The index on streams finds them.
 open_letters_of($message_id, $stream_id) :=

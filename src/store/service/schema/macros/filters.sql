@@ -1,6 +1,7 @@
 -- Macros for paging, and for the conditions of the filters in fragments/. Patterns are for LIKE.
 
--- Whether `--type` selects a dead letter. Only an exact name selects a projection, because released wildcards never did.
+-- Whether `--type` selects a dead letter. Only an exact name selects a projection, because wildcards didn't match
+-- projections in earlier releases.
 has_type($letter, $patterns) :=
     $letter.message_type COLLATE "default" LIKE ANY ($patterns)
     OR replace($letter.perspective_name, '_', '\_') = ANY ($patterns)

@@ -5,6 +5,9 @@
 -- The id in a text, or null if it is not one.
 try_uuid($text) := substring($text FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid;
 
+-- The number in a text, or null if it is not one or is negative.
+try_int($text) := substring($text FROM '^\d{1,9}$')::int;
+
 -- Old producers write this id for "no stream" (facts §6.17).
 nil_uuid() := '00000000-0000-0000-0000-000000000000'::uuid;
 
@@ -40,8 +43,13 @@ schedule_metadata($metadata) := CASE WHEN may_be_occurrence($metadata) THEN $met
 -- The sequence number that the sending service gave to the event in an envelope, or null.
 origin_sequence_of($body) := nullif(substring($body ->> 'sseq' FROM '^\d{1,18}$')::bigint, 0);
 
--- Whether a handler's name is one that the service's recovery made up (facts §6.1).
+-- Whether an envelope's type or a handler's name is one that the service's recovery made up (facts §6.1).
+is_made_up_envelope($type) := $type = 'recovered';
 is_made_up_handler($name) := $name IN ('recovered', 'broker-recovered');
+
+-- The priority of a message that states none, and the one that the service's own recovery gives.
+default_priority() := 150;
+background_priority() := 250;
 
 -- Projections wait until an event has its commit sequence, in the schemas that have those.
 is_ready_for_projections($event) := NOT has_commit_sequences() OR $event.commit_sequence IS NOT NULL;

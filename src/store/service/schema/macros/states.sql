@@ -34,11 +34,17 @@ state_of($letter) :=
         END
     END;
 
--- Whether nobody has decided about it yet.
+-- Four conditions say that something is left to do. They differ in which dead letters they include:
+--
+--                       on hold   back in its queue   given up   replaced
+--   is_undecided          no             no              no         no
+--   is_open               yes            no              no         yes
+--   is_unsettled          yes            yes             no         yes
+--   stands_for_message    yes            yes             yes        no
 is_undecided($letter) := next_recovery_of($letter) NOT IN ('done', 'in-queue', 'given-up', 'held');
-
--- Whether the message has yet to be requeued from it or given up.
 is_open($letter) := next_recovery_of($letter) NOT IN ('done', 'in-queue', 'given-up');
+is_unsettled($letter) := NOT is_recovered($letter) AND NOT is_given_up($letter);
+stands_for_message($letter) := $letter.recovered_at IS NULL AND NOT is_replaced($letter);
 
 is_recovered($letter) := $letter.recovered_at IS NOT NULL OR has_status($letter, 'recovered');
 
@@ -46,9 +52,6 @@ is_recovered($letter) := $letter.recovered_at IS NOT NULL OR has_status($letter,
 is_finished($letter) := $letter.recovered_at IS NOT NULL OR has_status($letter, 'recovered', 'given-up');
 
 is_given_up($letter) := has_status($letter, 'given-up') OR has_disposition($letter, 'mark-permanently-failed');
-
--- Whether it is neither recovered nor given up. Unlike is_open, this ignores where the message is.
-is_unsettled($letter) := NOT is_recovered($letter) AND NOT is_given_up($letter);
 
 -- A newer service keeps a dead letter in the status "recovering" while its message is queued (facts §6.31).
 is_back_in_queue($letter) := recovery_follows_message() AND has_status($letter, 'recovering');
@@ -58,9 +61,6 @@ is_linked($letter) := has_status($letter, 'recovering') AND $letter.recovered_at
 
 -- Whether the service has begun to recover it at some time.
 was_tried($letter) := $letter.last_recovery_at IS NOT NULL OR has_status($letter, 'recovering');
-
--- Whether it stands for a message that hasn't been recovered, even if it was given up.
-stands_for_message($letter) := $letter.recovered_at IS NULL AND NOT is_replaced($letter);
 
 -- Whether an older service's scan would fetch it at its time (facts §3.1). A newer one skips those that are queued.
 is_fetchable($letter) :=

@@ -9,6 +9,9 @@ has_failed($row) := ($row.status & failed_bit()) = failed_bit();
 
 is_due($row) := $row.scheduled_for IS NULL OR $row.scheduled_for <= now();
 
+-- Whether it is parked without an end. This is null for a row without a schedule.
+is_parked($row) := $row.scheduled_for = 'infinity';
+
 is_postponed($row) := coalesce($row.scheduled_for > now(), false);
 
 -- Whether a row stays scheduled for longer than a change's transaction usually lasts.
@@ -35,7 +38,8 @@ event_blocks($event) := is_postponed($event) OR is_leased_forever($event);
 -- Whether a projection item blocks the later ones of its stream and projection.
 item_blocks($item) := is_postponed($item) OR has_timed_lease($item);
 
--- Whether the coalesce worker is late for an outbox row. Five minutes is its longest pause between two tries (facts §1.1).
+-- Whether the coalesce worker is late for an outbox row. Five minutes is its longest pause between two tries (facts
+-- §1.1).
 is_overdue_for_grouping($row) := coalesce($row.scheduled_for, $row.created_at) < now() - interval '5 minutes';
 
 -- Whether the service may still postpone a received event or a projection item on purpose (facts §17.2).
@@ -49,6 +53,8 @@ is_collective($item) := $item.perspective_name = '__collective__';
 
 -- Whether an outbox or inbox row is the timer of a saga's watchdog (facts §1.15).
 is_watchdog_tick($row) := strpos($row.message_type COLLATE "C", 'SagaCompletionWatchdogTickEvent') > 0;
+
+is_active_schedule($schedule) := $schedule.status = 0;
 
 is_cursor_locked($cursor) := $cursor.stream_lock_instance_id IS NOT NULL AND $cursor.stream_lock_expiry > now();
 
@@ -70,7 +76,7 @@ is_connected($instance) :=
 uses_partition_map() :=
     EXISTS (SELECT FROM wh_settings AS s WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map');
 
--- Whether a work table is too large to scan unasked.
+-- Whether a work table is too large to scan by default.
 is_large_work_table($name) := pg_relation_size($name) > 2000 * current_setting('block_size')::bigint;
 
 -- Whether a table of receptor or schedule runs is small enough to search without an index.

@@ -99,7 +99,7 @@ WITH RECURSIVE need AS (
         ('USAGE', '''', '')
     ) AS way (privilege, before, after) ON r.is_sequence = (way.privilege = 'USAGE')
     WHERE f.source ~* (way.before || '(only\s+)?("?\w+"?\.)?"?' || r.name || '\M' || way.after)
-      -- The patterns can mistake a read for a lock. No change of is_audit_log ever alters a stored event.
+      -- The patterns can mistake a read for a lock. No change of ours ever alters a stored event.
       AND NOT (r.name IN ('wh_event_store', 'wh_event_body') AND way.privilege IN ('UPDATE', 'DELETE'))
 ), verb_write AS (
     SELECT need.verb, r.oid, r.schema, r.name, r.is_sequence, need.privilege

@@ -1,4 +1,5 @@
--- The open repairs and runbooks whose lock a session holds. `lock_saga` in sagas/repair and `runbook` build the same names.
+-- The open repairs and runbooks whose lock a session holds. `lock_saga` in sagas/repair and `runbook` build the same
+-- names.
 SELECT o.operation_id
 FROM whizbang_operator.operations AS o
 WHERE o.settled_at IS NULL AND (is_repair(o) OR o.action = 'runbook') AND EXISTS (

@@ -2,8 +2,8 @@
 --
 -- Older imports from a broker have the type of the envelope, which wraps that of the message. An import has a stream
 -- only if it came with a session. Otherwise the stream is the one that the service would have given it on arrival. The
--- inbox inherits both faults if the service recovers an import and the message fails again. An offloaded message has the
--- type of its claim, whose payload names the original envelope (facts §15.4).
+-- inbox inherits both faults if the service recovers an import and the message fails again. An offloaded message has
+-- the type of its claim, whose payload names the original envelope (facts §15.4).
 SELECT d.*,
        CASE WHEN is_received(d) THEN coalesce(
            substring(

@@ -1,5 +1,5 @@
--- Those who continued a stored plan after the first one who applied it, in the order in which they joined. A runner acts
--- for the role that made the request.
+-- Those who continued a stored plan after the first one who applied it, in the order in which they joined. A runner
+-- acts for the role that made the request.
 SELECT o.operation_id, coalesce((
     SELECT jsonb_agg(jsonb_build_object('actor', applier.actor, 'role', applier.role) ORDER BY applier.joined)
     FROM (

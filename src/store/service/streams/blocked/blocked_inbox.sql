@@ -6,13 +6,13 @@ WITH suspect (stream_id, message_id, received_at, blocks, stalled) AS (
     SELECT s.stream_id, s.message_id, s.received_at, s.is_unstored, true
     FROM inbox_states AS s
     WHERE ($is_thorough OR $has_schedule_index) AND s.processed_at IS NULL
-      AND (s.scheduled_for = 'infinity' OR $is_thorough AND is_leased_forever(s) AND is_due(s))
+      AND (is_parked(s) OR $is_thorough AND is_leased_forever(s) AND is_due(s))
     UNION ALL
     -- The event is postponed for a while.
     SELECT s.stream_id, s.message_id, s.received_at, true, false
     FROM inbox_states AS s
     WHERE ($is_thorough OR $has_schedule_index) AND s.processed_at IS NULL
-      AND s.scheduled_for > now() AND s.scheduled_for <> 'infinity' AND s.is_unstored
+      AND s.scheduled_for > now() AND NOT is_parked(s) AND s.is_unstored
     UNION ALL
     -- An instance that owns streams claims no row without one. If only one of the live instances owns any, this
     -- affects the partitions of the others. With more, it affects all.

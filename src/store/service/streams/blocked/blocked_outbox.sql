@@ -5,12 +5,12 @@
 -- A grouped row waits for the coalesce worker, and not for a claim.
 WITH suspect AS NOT MATERIALIZED (
     SELECT w.stream_id, w.message_id, w.created_at, is_postponed(w) AS is_postponed,
-           coalesce(w.scheduled_for = 'infinity', false) AS is_parked, w.coalesce_group IS NOT NULL AS is_grouped,
+           coalesce(is_parked(w), false) AS is_parked, w.coalesce_group IS NOT NULL AS is_grouped,
            $is_thorough AND is_overdue_for_grouping(w) AS is_overdue
     FROM outbox_part AS w
     WHERE (w.scheduled_for > now() OR $is_thorough AND (is_leased_forever(w) OR w.coalesce_group IS NOT NULL))
       -- A saga's watchdog always has a tick waiting, which is no problem until it fails (facts §1.15).
-      AND (w.scheduled_for = 'infinity' OR w.attempts > 0 OR w.instance_id IS NOT NULL OR NOT is_watchdog_tick(w))
+      AND (is_parked(w) OR w.attempts > 0 OR w.instance_id IS NOT NULL OR NOT is_watchdog_tick(w))
       AND w.processed_at IS NULL
       AND ($streams::uuid[] IS NULL OR w.stream_id = ANY ($streams))
 ), waiting AS MATERIALIZED (

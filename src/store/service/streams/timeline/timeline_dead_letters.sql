@@ -4,7 +4,7 @@ SELECT placed.*, NULL::bigint AS position, 0::bigint AS before
 FROM (
     SELECT coalesce(d.stream_id, d.sent_stream_id) AS stream_id,
            CASE d.source_table WHEN 'wh_outbox' THEN 1 WHEN 'wh_perspective_events' THEN 3 ELSE 2 END AS place,
-           coalesce(CASE d.source_table WHEN 'wh_perspective_events' THEN d.perspective_name END, '') COLLATE "C" AS perspective,
+           coalesce(CASE WHEN is_projection_item(d) THEN d.perspective_name END, '') COLLATE "C" AS perspective,
            CASE
                WHEN is_projection_item(d) THEN '-infinity'::timestamptz
                WHEN is_uuid_v7(d.source_id) THEN time_of_uuid(d.source_id)

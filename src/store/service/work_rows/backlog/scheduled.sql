@@ -1,7 +1,7 @@
 -- Counts unprocessed rows scheduled for later, by table, reason and time left. A wait counts as back-off if the row
 -- failed and the back-off rule puts that failure in the past (facts §3.2).
 SELECT row.source_table, row.waits, least(row.tries, cardinality($delay_seconds::bigint[]) - 1) AS tries,
-       CASE WHEN row.scheduled_for = 'infinity' THEN NULL
+       CASE WHEN is_parked(row) THEN NULL
            ELSE width_bucket(row.scheduled_for, $bucket_bounds::timestamptz[]) END
            AS bucket,
        count(*) AS count, min(row.scheduled_for) AS next, max(row.scheduled_for) AS latest
@@ -10,7 +10,7 @@ FROM (
         s.source_table, greatest(s.tries, 0) AS tries, s.scheduled_for,
         CASE
             WHEN s.coalescing THEN 'coalescing'
-            WHEN s.scheduled_for = 'infinity' THEN 'parked'
+            WHEN is_parked(s) THEN 'parked'
             WHEN has_failed(s)
                 AND s.scheduled_for <= now()
                     + interval '1 second' * ($delay_seconds::bigint[])[least(greatest(s.tries, 0) + 1,

@@ -1,6 +1,7 @@
 -- Lists the waiting rows of these streams in order, matching idx_outbox_stream_run if it exists. Rows waiting to be
--- grouped never wait for another row, and block only if $grouped_rows_block is set (facts §6.16). "blocks" means that later rows cannot
--- be claimed before "until". "due" means that the row's own schedule and lease allow a claim (facts §4).
+-- grouped never wait for another row, and block only if $grouped_rows_block is set (facts §6.16). "blocks" means that
+-- later rows cannot be claimed before "until". "due" means that the row's own schedule and lease allow a claim (facts
+-- §4).
 SELECT line.message_id, line.stream_id, NULL::text AS perspective_name,
        -- Rows created at the same instant do not wait for each other.
        rank() OVER (PARTITION BY line.stream_id ORDER BY line.created_at) AS place,

@@ -1,11 +1,11 @@
--- Counts the unprocessed rows of one work table by the states of `WorkRow::state`.
--- Most rows have neither an instance nor a time, so each condition tests for null first. That is faster than grouping by state.
+-- Counts the unprocessed rows of one work table by the states of `WorkRow::state`. Most rows have neither an instance
+-- nor a time, so each condition tests for null first. That is faster than grouping by state.
 SELECT count(*) AS total,
        count(w.coalesce_group) AS coalescing,
        count(*) FILTER (WHERE held AND w.coalesce_group IS NULL) AS leased,
        count(*) FILTER (WHERE delayed) AS delayed,
-       count(*) FILTER (WHERE delayed AND w.scheduled_for = 'infinity') AS parked,
-       count(*) FILTER (WHERE delayed AND w.scheduled_for <> 'infinity' AND failed) AS retrying,
+       count(*) FILTER (WHERE delayed AND is_parked(w)) AS parked,
+       count(*) FILTER (WHERE delayed AND NOT is_parked(w) AND failed) AS retrying,
        count(*) FILTER (WHERE failed) AS failed,
        count(*) FILTER (WHERE w.tries >= $poison_tries) AS poison,
        count(*) FILTER (WHERE w.is_damaged) AS damaged,

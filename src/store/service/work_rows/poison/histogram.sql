@@ -1,4 +1,5 @@
--- Counts the failed rows of one work table by the attribute in $group_by. A number becomes text only once for each group.
+-- Counts the failed rows of one work table by the attribute in $group_by. A number becomes text only once for each
+-- group.
 SELECT coalesce(row.number::text, row.word) AS key, row.error,
        count(*) AS count, min(row.created_at) AS oldest, max(row.created_at) AS newest
 FROM (

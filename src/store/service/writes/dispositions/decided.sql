@@ -1,6 +1,6 @@
 -- The columns of a decision that the service's functions do not write. The functions report nothing, so this covers
--- only rows that reached the expected status. If only the service can put inbox messages back, a requested retry
--- (disposition 1) resets the recovery attempts, because a dead letter with none left would be held immediately.
+-- only rows that reached the expected status. If only the service can put inbox messages back, a requested retry resets
+-- the recovery attempts, because a dead letter with none left would be held immediately.
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(
         'recovery_attempts', CASE WHEN recovery_follows_message() AND $disposition = disposition_code('retry-now')

@@ -1,5 +1,5 @@
--- A temporary copy of a dead letter with a new message id and body, to be replayed. Where the body or the metadata names
--- the old id, it gets the new one. Yields no row if the original's body has changed since the edit began.
+-- A temporary copy of a dead letter with a new message id and body, to be replayed. Where the body or the metadata
+-- names the old id, it gets the new one. Yields no row if the original's body has changed since the edit began.
 WITH given AS (
     SELECT $copy_id::uuid AS id, to_jsonb(d) || jsonb_build_object(
         'dead_letter_id', $copy_id::uuid, 'source_id', $new_message_id::uuid,

@@ -1,4 +1,5 @@
--- Makes these rows the only progress rows of the events. A row that is not abandoned belongs to a running handler and stays.
+-- Makes these rows the only progress rows of the events. A row that is not abandoned belongs to a running handler and
+-- stays.
 WITH wanted AS (
     SELECT * FROM jsonb_populate_recordset(NULL::wh_collective_apply_progress, $rows)
 ), unwanted AS (

@@ -1,5 +1,5 @@
--- The generations that may be running. No table lists them, so these are all that have recently dead-lettered a message,
--- swept one, or started a canary.
+-- The generations that may be running. No table lists them, so these are all that have recently dead-lettered a
+-- message, swept one, or started a canary.
 WITH newest AS (
     SELECT d.generation,
            -- A replay appends to the list too.

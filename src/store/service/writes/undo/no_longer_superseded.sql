@@ -8,6 +8,7 @@ WITH given AS MATERIALIZED (
     JOIN wh_dead_letters AS d ON d.dead_letter_id = (image.was ->> 'dead_letter_id')::uuid
     WHERE has_status(d, 'given-up') AND has_disposition(d, 'mark-permanently-failed') AND d.recovered_at IS NULL
       AND left(d.operator_notes, notes.length) = coalesce(image.was ->> 'operator_notes' || E'\n', '')
-      AND substr(d.operator_notes COLLATE "default", notes.length + 1) LIKE '% give-up: superseded by the replay of ' || i.dead_letter_id || ': %'
+      AND substr(d.operator_notes COLLATE "default", notes.length + 1)
+          LIKE '% give-up: superseded by the replay of ' || i.dead_letter_id || ': %'
       AND substr(d.operator_notes COLLATE "default", notes.length + 1) NOT LIKE E'%\n%'
 )

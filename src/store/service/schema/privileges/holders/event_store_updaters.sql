@@ -1,5 +1,5 @@
--- Lists the roles that were set up for whizbang's changes, and were also granted UPDATE on the event store. The service's
--- own role needs that privilege, and is left out because it can't record an operation.
+-- Lists the roles that were set up for whizbang's changes, and were also granted UPDATE on the event store. The
+-- service's own role needs that privilege, and is left out because it can't record an operation.
 WITH granted AS (
     SELECT n.nspname AS schema, c.relname AS name, entry.grantee, entry.privilege_type
     FROM pg_class AS c
