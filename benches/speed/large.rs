@@ -48,7 +48,7 @@ const BODY_SEARCH: &str = "SELECT count(*) FROM wh_outbox WHERE event_data::text
 
 /// Commands that read everything, each with the query that it is compared with. Their time limits
 /// are long enough to never cut them short.
-const SCANS: [(&str, &str); 8] = [
+pub const SCANS: [(&str, &str); 8] = [
     ("overview", OUTBOX_SCAN),
     ("check", OUTBOX_SCAN),
     ("report --within 10m", OUTBOX_SCAN),

@@ -11,13 +11,14 @@
 //! (see [`many`]). `quick` measures the reads and the replay with a third of the runs.
 //! `large` measures only the reports on ten million rows and `scans` only the commands
 //! that read every row (see [`large`]). `fleet` measures only ten databases at once, and
-//! `watch` only the triage screen.
+//! `watch` only the triage screen. `baseline` compares two builds (see [`baseline`]).
 //!
 //! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead
 //! letters and streams.
 #![allow(clippy::unwrap_used, clippy::print_stdout, missing_docs)]
 
 mod answers;
+mod baseline;
 mod bulk;
 mod child;
 mod data;
@@ -49,6 +50,9 @@ fn main() {
     words.retain(|word| word != "quick");
     measure::be_quick(quick);
 
+    if words.iter().any(|word| word == "baseline") {
+        return baseline::run(outbox_rows());
+    }
     if words.iter().any(|word| word == "large") {
         return large::run();
     }
@@ -72,10 +76,14 @@ fn main() {
     }
 }
 
+fn outbox_rows() -> u64 {
+    std::env::var("WHIZBANG_BENCH_ROWS").map_or(1_000_000, |rows| rows.parse().unwrap())
+}
+
 /// Times the read-only commands.
 fn reads(words: &[String]) {
     let started = Instant::now();
-    let rows = std::env::var("WHIZBANG_BENCH_ROWS").map_or(1_000_000, |rows| rows.parse().unwrap());
+    let rows = outbox_rows();
     let bench = Bench::start(false);
     println!(
         "filling: {rows} outbox rows, {0} streams, {0} dead letters; and a tenth of all that",

@@ -146,7 +146,7 @@ const CASES: &[Case] = &[
 ];
 
 /// Every check, with thresholds that never alert.
-const EVERY_CHECK: &[&str] = &[
+pub const EVERY_CHECK: &[&str] = &[
     "check",
     "-w=dead-letters=~:",
     "-c=dead-letters=~:",

@@ -30,7 +30,7 @@ pub fn run() {
     let bench = Bench::start(false);
     let url = large::fill(&bench, 1_000_000);
     let current = PathBuf::from(env!("CARGO_BIN_EXE_whizbang"));
-    let baseline = std::env::var_os("WHIZBANG_BENCH_BASELINE").map(PathBuf::from);
+    let baseline = super::baseline::path();
 
     let samples_alone = measure_load(&bench, &url, || {
         let mut command = bench.whizbang(&url);
