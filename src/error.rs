@@ -191,6 +191,10 @@ impl Error {
         self
     }
 
+    pub fn is_caused_by<T: std::error::Error + Send + Sync + 'static>(&self) -> bool {
+        self.source.as_ref().is_some_and(anyhow::Error::is::<T>)
+    }
+
     /// The error for a question that the user answered with no.
     pub fn answered_no(message: impl Into<String>) -> Self {
         Self {

@@ -31,7 +31,6 @@ use crate::session::context::{ChangeRoute, Context};
 use crate::settings::Sourced;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::service::writes::lock_scope::LockScope;
 use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec, ReadTx};
 
 /// One kind of change, such as replay or park.
@@ -97,15 +96,6 @@ pub trait Verb {
     /// The ids of the rows that changing an item touches, as [`lock`](Self::lock) returns them.
     fn rows_to_lock(&self, item: &PlannedItem<Self::Facts>) -> Vec<Uuid> {
         vec![item.requested_id]
-    }
-
-    /// Reads what changing the batch would lock. Only a verb that may lock work rows has to say.
-    async fn lock_scope(
-        &self,
-        _tx: &mut ReadTx<'_>,
-        _batch: ItemBatch<'_, Self::Prefetched>,
-    ) -> Result<LockScope> {
-        Ok(LockScope::default())
     }
 
     /// Finds the rows of the batch and locks them, so that [`plan`](Self::plan) can run under

@@ -17,7 +17,6 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberClaim;
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::service::writes::lock_scope::LockScope;
 use crate::store::{AuditedTx, ReadTx};
 
 /// The operator's overrides and expectations for a batch of items.
@@ -76,13 +75,6 @@ pub trait AnyVerb {
         terms: BatchTerms<'a>,
         state: &'a PreviewState,
     ) -> LocalBoxFuture<'a, Result<BatchPreview>>;
-
-    /// Reads what [`change`](Self::change) would lock.
-    fn lock_scope<'a>(
-        &'a self,
-        tx: &'a mut ReadTx<'_>,
-        claim: &'a MemberClaim,
-    ) -> LocalBoxFuture<'a, Result<LockScope>>;
 
     /// Locks the claimed rows, plans the batch under those locks and applies it.
     fn change<'a>(
@@ -180,18 +172,6 @@ impl<V: Verb> AnyVerb for V {
                 outcomes,
             })
         })
-    }
-
-    fn lock_scope<'a>(
-        &'a self,
-        tx: &'a mut ReadTx<'_>,
-        claim: &'a MemberClaim,
-    ) -> LocalBoxFuture<'a, Result<LockScope>> {
-        Box::pin(Verb::lock_scope(
-            self,
-            tx,
-            ItemBatch::new(&claim.ids, claim.table),
-        ))
     }
 
     fn change<'a>(

@@ -18,7 +18,6 @@ use crate::session::context::Context;
 use crate::store::operator::bulk::MemberClaim;
 use crate::store::operator::later_changes::{self, LaterChange};
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::service::writes::lock_scope::LockScope;
 use crate::store::{AuditedTx, ReadTx};
 
 /// Reads the position of a preview that is about to begin. Reading it afterwards would miss the
@@ -116,14 +115,6 @@ impl AnyVerb for GuardedVerb<'_> {
     ) -> LocalBoxFuture<'a, Result<BatchPreview>> {
         self.verb
             .preview(tx, ids, table, self.complete(terms), state)
-    }
-
-    fn lock_scope<'a>(
-        &'a self,
-        tx: &'a mut ReadTx<'_>,
-        claim: &'a MemberClaim,
-    ) -> LocalBoxFuture<'a, Result<LockScope>> {
-        self.verb.lock_scope(tx, claim)
     }
 
     fn change<'a>(

@@ -1,8 +1,8 @@
 //! The trial of a dry run, which makes the real change and rolls it back. Nothing else shows how
 //! the server would respond.
 //!
-//! There is no trial if it could disturb the service. That is decided by reading, before anything
-//! is locked, and the dry run is then only a [preview](super::preview).
+//! There is no trial if it could disturb the service. Each verb finds that out by reading, before
+//! it takes its locks, and the dry run is then only a [preview](super::preview).
 
 use std::collections::BTreeMap;
 
@@ -18,8 +18,8 @@ use crate::domain::change::ItemOutcome;
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::terminal::Console;
 use crate::session::context::Context;
-use crate::store::operator::bulk::MemberClaim;
 use crate::store::operator::operations;
+use crate::store::service::writes::claimable::ClaimableRows;
 use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult};
 
 /// The largest number of items in a trial. Other changes wait for the rows that a trial locks, so
@@ -87,42 +87,22 @@ impl ChangeRun<'_> {
                 return Ok(TxDecision::RollBack(NotTried::TooMany));
             }
 
-            let claims = items.to_claims();
-            if self.would_lock_claimable_rows(tx, &claims).await? {
-                return Ok(TxDecision::RollBack(NotTried::RowsClaimable));
+            let decision = self
+                .change_claims(tx, items.to_claims(), on_locked, &consent, approval_mode)
+                .await;
+            match decision {
+                Err(error) if error.is_caused_by::<ClaimableRows>() => {
+                    operations::require_privileges(tx).await?;
+                    Ok(TxDecision::RollBack(NotTried::RowsClaimable))
+                }
+                decision => decision,
             }
-            self.change_claims(tx, claims, on_locked, &consent, approval_mode)
-                .await
         };
         let attempt = context
             .store
             .start_operation(&self.spec, CommitMode::DryRun, change)
             .await;
         Trial::from_attempt(attempt)
-    }
-
-    /// Whether a trial would lock a row that a worker could claim. The worker would skip it and
-    /// take the rows behind it, out of order.
-    ///
-    /// If so, this checks the schema and the role's privileges in place of the trial.
-    async fn would_lock_claimable_rows(
-        &self,
-        tx: &mut AuditedTx<'_>,
-        claims: &[MemberClaim],
-    ) -> Result<bool> {
-        if self.action().changes_the_service() {
-            tx.require_usable_schema().await?;
-        }
-
-        for claim in claims {
-            let scope = self.verb.lock_scope(tx, claim).await?;
-            if scope.has_claimable_rows(tx).await? {
-                scope.require_privileges(tx).await?;
-                operations::require_privileges(tx).await?;
-                return Ok(true);
-            }
-        }
-        Ok(false)
     }
 }
 

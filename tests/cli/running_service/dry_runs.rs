@@ -2,17 +2,20 @@
 //! what the trial would have.
 
 use serde_json::Value;
+use sqlx::Executor;
 use uuid::Uuid;
 
 use super::{change, die, send_stream};
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
+use crate::support::message::{Message, MessageKind};
 use crate::support::worker::Worker;
 use crate::{on_era_e, on_every_era_and_e, on_two_eras};
 
 on_every_era_and_e!(a_dry_run_locks_nothing_that_could_be_claimed);
 on_era_e!(
     a_dry_run_without_a_trial_locks_no_dead_letter,
+    a_row_that_arrives_while_a_dry_run_waits_is_not_locked,
     a_preview_says_how_a_replay_would_leave_the_dead_letter,
 );
 on_two_eras!(
@@ -80,6 +83,30 @@ async fn a_dry_run_without_a_trial_locks_no_dead_letter(db: TestDatabase) {
         let new_lockers = fetch_last_lockers(&db, "wh_dead_letters").await;
         assert_eq!(new_lockers, lockers, "{line}");
     }
+}
+
+async fn a_row_that_arrives_while_a_dry_run_waits_is_not_locked(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [dead] = send_stream(&db).await;
+    let dead_letter = die(&mut worker, &dead).await;
+    let mut holder = db.connect().await;
+    let hold = "BEGIN; SELECT FROM wh_dead_letters FOR UPDATE";
+    holder.execute(hold).await.unwrap();
+
+    let replay = dry_run(&db, &format!("replay {dead_letter} --lock-timeout 1m")).spawn();
+    db.wait_until(
+        "SELECT EXISTS (SELECT FROM pg_stat_activity
+                        WHERE datname = current_database() AND wait_event_type = 'Lock')",
+    )
+    .await;
+    let arrival = Message::new(MessageKind::Event, dead.stream, 2);
+    arrival.send(&db).await;
+    let lockers = fetch_last_lockers(&db, "wh_outbox").await;
+    holder.execute("ROLLBACK").await.unwrap();
+    let output = replay.wait();
+
+    assert!(output.stderr.contains(NO_TRIAL), "{output:?}");
+    assert_eq!(fetch_last_lockers(&db, "wh_outbox").await, lockers);
 }
 
 async fn a_preview_says_how_a_replay_would_leave_the_dead_letter(db: TestDatabase) {

@@ -98,7 +98,7 @@ impl Verb for EditVerb {
         _: OnLocked,
     ) -> Result<Locks> {
         // An edit always names one id.
-        self.replay.lock(tx, batch, OnLocked::Wait).await
+        self.replay.lock_named(tx, batch.ids).await
     }
 
     async fn apply(

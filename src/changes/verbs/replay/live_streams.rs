@@ -14,6 +14,7 @@ use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::service::dead_letters::{replay_order, replay_owners};
+use crate::store::service::writes::claimable;
 use crate::store::service::writes::stream_holds::{self, StreamHold};
 use crate::store::{AuditedTx, ReadTx};
 
@@ -26,7 +27,11 @@ pub(super) async fn hold(
     planned: &mut [PlannedItem<ReplayItem>],
     overrides: &[&'static str],
 ) -> Result<()> {
-    // A trial is rolled back, so nothing can overtake it.
+    // A trial is rolled back, so nothing can overtake it. But rows may have arrived while it waited
+    // for its locks.
+    if is_trial_through_service(tx) {
+        stop_trial_at_waiting_rows(tx, planned, overrides).await?;
+    }
     if tx.is_dry_run() {
         return Ok(());
     }
@@ -61,11 +66,31 @@ pub(super) async fn hold(
     Ok(())
 }
 
+/// Whether this is a trial that calls the service's store functions. They lock a row of the stream,
+/// which our own INSERT doesn't.
+pub(super) fn is_trial_through_service(tx: &AuditedTx<'_>) -> bool {
+    tx.is_dry_run() && tx.capabilities().recovery_rules().follows_message
+}
+
+pub(super) async fn stop_trial_at_waiting_rows(
+    tx: &mut AuditedTx<'_>,
+    planned: &[PlannedItem<ReplayItem>],
+    overrides: &[&'static str],
+) -> Result<()> {
+    let may_be_replayed = planned.iter().filter(|item| {
+        let mut objections = item.remaining_objections(overrides);
+        objections.all(|objection| objection.lapses_with.is_some())
+    });
+    let replays = Vec::from_iter(may_be_replayed.filter_map(|item| item.facts.as_ref()));
+
+    for (table, streams) in streams_to_hold(tx, &replays) {
+        claimable::stop_trial_at_streams(tx, table, &streams).await?;
+    }
+    Ok(())
+}
+
 /// For each work table, the streams whose waiting rows matter when these messages are requeued.
-pub(super) fn streams_to_hold(
-    tx: &ReadTx<'_>,
-    items: &[&ReplayItem],
-) -> BTreeMap<WorkTable, Vec<Uuid>> {
+fn streams_to_hold(tx: &ReadTx<'_>, items: &[&ReplayItem]) -> BTreeMap<WorkTable, Vec<Uuid>> {
     let uses_store_functions = tx.capabilities().recovery_rules().follows_message;
     // The service's store functions lock a row of the stream, wherever the message goes in it.
     let needs_hold = |item: &ReplayItem, table| match table {

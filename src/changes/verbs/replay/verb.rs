@@ -35,7 +35,6 @@ use crate::store::operator::closed_sagas::SagaLookup;
 use crate::store::operator::operations;
 use crate::store::service::dead_letters;
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::service::writes::lock_scope::LockScope;
 use crate::store::service::writes::recovery::{self, LetterToRecover};
 use crate::store::service::writes::replay::{self, MessageToRequeue, ObservationChange};
 use crate::store::service::writes::wakeups::{self, WokenInstances};
@@ -231,52 +230,25 @@ impl Verb for ReplayVerb {
             .collect()
     }
 
-    async fn lock_scope(&self, tx: &mut ReadTx<'_>, batch: ItemBatch<'_>) -> Result<LockScope> {
-        // Our own INSERT locks no other row, but the service's store functions do.
-        if !tx.capabilities().recovery_rules().follows_message {
-            return Ok(LockScope::default());
-        }
-
-        let overrides = self.overrides();
-        let planned = self.plan(tx, batch).await?;
-        let may_be_replayed = planned.iter().filter(|item| {
-            let mut objections = item.remaining_objections(&overrides);
-            objections.all(|objection| objection.lapses_with.is_some())
-        });
-        let replays = may_be_replayed.filter_map(|item| item.facts.as_ref());
-        Ok(LockScope {
-            streams: live_streams::streams_to_hold(tx, &Vec::from_iter(replays)),
-            has_dead_letters: true,
-            ..LockScope::default()
-        })
-    }
-
     async fn lock(
         &self,
         tx: &mut AuditedTx<'_>,
         batch: &mut ItemBatch<'_>,
         on_locked: OnLocked,
     ) -> Result<Locks> {
+        if live_streams::is_trial_through_service(tx) {
+            // Finding this out under the locks would keep the service from the dead letters.
+            let planned = self.plan(tx, ItemBatch::from_ids(batch.ids)).await?;
+            live_streams::stop_trial_at_waiting_rows(tx, &planned, &self.overrides()).await?;
+        }
+
         if on_locked != OnLocked::Wait {
             // A bulk change locks all dead letters of the messages, so that it need not look up
             // their owners first.
             return replay::lock(tx, batch.ids).await.map(Locks::without_lookup);
         }
 
-        let located = locate(tx, batch.ids, &self.options).await?;
-        let choices = || located.iter().filter_map(|item| item.facts.as_ref());
-        let dead_letter_ids: BTreeSet<Uuid> = choices().flat_map(affected_dead_letters).collect();
-        let dead_letter_ids = Vec::from_iter(dead_letter_ids);
-        let wait_for_lock = batch.ids.len() == 1;
-        let locked = dead_letters::lock(tx, &dead_letter_ids, wait_for_lock).await?;
-
-        let streams: Vec<Uuid> = choices()
-            .filter(|choice| replay_table(&choice.chosen.letter) == Some(WorkTable::Outbox))
-            .filter_map(|choice| choice.chosen.letter.stream())
-            .collect();
-        replay::lock_streams(tx, &streams).await?;
-
-        Ok(Locks::new(locked, located))
+        self.lock_named(tx, batch.ids).await
     }
 
     async fn secure_order(
@@ -474,6 +446,24 @@ fn items_in_stream_order<'a>(
 }
 
 impl ReplayVerb {
+    /// Locks the dead letters of a few ids, and their outbox streams.
+    pub(super) async fn lock_named(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
+        let located = locate(tx, ids, &self.options).await?;
+        let choices = || located.iter().filter_map(|item| item.facts.as_ref());
+        let dead_letter_ids: BTreeSet<Uuid> = choices().flat_map(affected_dead_letters).collect();
+        let dead_letter_ids = Vec::from_iter(dead_letter_ids);
+        let wait_for_lock = ids.len() == 1;
+        let locked = dead_letters::lock(tx, &dead_letter_ids, wait_for_lock).await?;
+
+        let streams: Vec<Uuid> = choices()
+            .filter(|choice| replay_table(&choice.chosen.letter) == Some(WorkTable::Outbox))
+            .filter_map(|choice| choice.chosen.letter.stream())
+            .collect();
+        replay::lock_streams(tx, &streams).await?;
+
+        Ok(Locks::new(locked, located))
+    }
+
     /// Hands the messages to the service's recovery, and wakes the service.
     async fn hand_to_service(
         &self,

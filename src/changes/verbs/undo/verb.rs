@@ -15,7 +15,6 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::operator::undo::DoneItem;
 use crate::store::operator::{self, images};
-use crate::store::service::writes::lock_scope::LockScope;
 use crate::store::service::writes::stream_holds::{self, StreamHold};
 use crate::store::service::writes::undo::{self, PromotedItem};
 use crate::store::service::writes::wakeups::{self, WokenInstances};
@@ -345,18 +344,6 @@ impl Verb for UndoVerb {
         rows
     }
 
-    async fn lock_scope(&self, tx: &mut ReadTx<'_>, batch: ItemBatch<'_>) -> Result<LockScope> {
-        if !self.settings.method.touches_work_row() {
-            return Ok(LockScope::default());
-        }
-
-        let (rows, dead_letter_ids) = existing_rows(&find(tx, batch.ids, self.settings).await?);
-        Ok(LockScope {
-            has_dead_letters: !dead_letter_ids.is_empty(),
-            ..LockScope::of_work_rows(rows)
-        })
-    }
-
     async fn lock(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -373,8 +360,18 @@ impl Verb for UndoVerb {
             return Ok(locks);
         }
 
+        // Rows that no longer exist need no lock.
         let located = find(tx, batch.ids, self.settings).await?;
-        let (rows, dead_letter_ids) = existing_rows(&located);
+        let items = || located.iter().filter_map(|item| item.facts.as_ref());
+        let rows: Vec<_> = items()
+            .filter(|item| item.row_exists)
+            .map(|item| (item.table, item.recorded.row_id))
+            .collect();
+        let dead_letter_ids: Vec<_> = items()
+            .filter(|item| item.letter_exists)
+            .filter_map(|item| item.recorded.dead_letter_id)
+            .collect();
+
         let locked = lock(tx, &rows, &dead_letter_ids, wait_for_lock).await?;
         Ok(Locks::new(locked, located))
     }
@@ -415,18 +412,6 @@ impl Verb for UndoVerb {
             .map(|(_, item)| self.build_outcome(item, &results))
             .collect())
     }
-}
-
-/// The work rows and the dead letters of the items that still exist, and so need a lock.
-fn existing_rows(located: &[PlannedItem<UndoItem>]) -> (Vec<(WorkTable, Uuid)>, Vec<Uuid>) {
-    let items = || located.iter().filter_map(|item| item.facts.as_ref());
-    let rows = items()
-        .filter(|item| item.row_exists)
-        .map(|item| (item.table, item.recorded.row_id));
-    let dead_letter_ids = items()
-        .filter(|item| item.letter_exists)
-        .filter_map(|item| item.recorded.dead_letter_id);
-    (rows.collect(), dead_letter_ids.collect())
 }
 
 /// Locks work rows and dead letters. Returns the ids that were locked in all their tables.

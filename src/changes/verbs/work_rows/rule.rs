@@ -14,7 +14,6 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded;
 use crate::store::operator::bulk::MemberSelection;
-use crate::store::service::writes::lock_scope::LockScope;
 use crate::store::{AuditedTx, ReadTx};
 
 /// A change to work rows. Finding, locking and describing them is left to [`WorkRowVerb`].
@@ -205,18 +204,6 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             done(item, item.effect.clone(), after.unwrap_or_default())
         };
         Ok(items.iter().map(outcome).collect())
-    }
-
-    async fn lock_scope(
-        &self,
-        tx: &mut ReadTx<'_>,
-        batch: ItemBatch<'_, StreamQueues>,
-    ) -> Result<LockScope> {
-        let located = lookup::locate(tx, batch.ids, batch.table.or(self.guards.table)).await?;
-        let rows = located.iter().filter_map(|item| item.facts.as_ref());
-        Ok(LockScope::of_work_rows(
-            rows.map(|row| (row.table, row.message_id)),
-        ))
     }
 
     async fn lock(

@@ -14,7 +14,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::writes::{rows, stream_holds};
+use super::writes::{claimable, rows, stream_holds};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::message;
 use crate::domain::status::MessageStatus;
@@ -76,6 +76,7 @@ pub async fn lock(
     ids: &[Uuid],
     wait: bool,
 ) -> Result<BTreeSet<Uuid>> {
+    claimable::stop_trial_at_rows(tx, table, ids).await?;
     stream_holds::hold_streams_of(tx, table, ids).await?;
     rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
 }
@@ -87,6 +88,7 @@ pub async fn lock_lone_rows(
     ids: &[Uuid],
     wait: bool,
 ) -> Result<BTreeSet<Uuid>> {
+    claimable::stop_trial_at_rows(tx, table, ids).await?;
     rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
 }
 

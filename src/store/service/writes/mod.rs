@@ -5,11 +5,11 @@
 //! change. "Fails (N)" gives the exit code of an error.
 
 pub mod campaigns;
+pub mod claimable;
 pub mod dispositions;
 pub mod edits;
 pub mod imports;
 pub mod linked;
-pub mod lock_scope;
 pub mod progress;
 pub mod promotion;
 pub mod purges;

@@ -10,7 +10,7 @@
 //!    happens, the rows become due by themselves.
 //!
 //! A rollback has no second step, so a dry run makes no trial of a change that would lock a
-//! claimable row (see [`super::lock_scope`]).
+//! claimable row (see [`super::claimable`]).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -125,13 +125,14 @@ pub async fn hold(
 }
 
 /// Holds the streams of those rows that could be claimed, so that the rows can be locked safely.
+/// A trial that gets here has no such rows.
 pub(in crate::store) async fn hold_streams_of(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     ids: &[Uuid],
 ) -> Result<()> {
     // A received event waits for an earlier one that is locked, so it can't overtake (facts §4).
-    if ids.is_empty() || table == WorkTable::Inbox {
+    if ids.is_empty() || table == WorkTable::Inbox || tx.is_dry_run() {
         return Ok(());
     }
 
