@@ -13,7 +13,9 @@ pub fn path() -> Option<PathBuf> {
 
 /// Times the read-only commands on each era, and then the complete scans.
 pub fn run(rows: u64) {
-    let baseline = path().expect("WHIZBANG_BENCH_BASELINE must name another build");
+    let Some(baseline) = path() else {
+        panic!("WHIZBANG_BENCH_BASELINE must name another build");
+    };
     let bench = Bench::start(false);
     let compare = |name: &str, this: Command| {
         let mut other = bench.command(&baseline);
