@@ -2,7 +2,7 @@
 //! the server would respond.
 //!
 //! There is no trial if it could disturb the service. Each verb finds that out by reading, before
-//! it takes its locks, and the dry run is then only a [preview](super::preview).
+//! it locks the rows of a table, and the dry run is then only a [preview](super::preview).
 
 use std::collections::BTreeMap;
 

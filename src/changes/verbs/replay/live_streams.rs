@@ -27,11 +27,11 @@ pub(super) async fn hold(
     planned: &mut [PlannedItem<ReplayItem>],
     overrides: &[&'static str],
 ) -> Result<()> {
-    // A trial is rolled back, so nothing can overtake it. But rows may have arrived while it waited
-    // for its locks.
+    // Rows may have arrived while the trial waited for its locks.
     if is_trial_through_service(tx) {
         stop_trial_at_waiting_rows(tx, planned, overrides).await?;
     }
+    // A trial is rolled back, so nothing can overtake it.
     if tx.is_dry_run() {
         return Ok(());
     }

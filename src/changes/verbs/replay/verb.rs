@@ -237,7 +237,7 @@ impl Verb for ReplayVerb {
         on_locked: OnLocked,
     ) -> Result<Locks> {
         if live_streams::is_trial_through_service(tx) {
-            // Finding this out under the locks would keep the service from the dead letters.
+            // Check first, so that a trial that stops has locked no dead letters.
             let planned = self.plan(tx, ItemBatch::from_ids(batch.ids)).await?;
             live_streams::stop_trial_at_waiting_rows(tx, &planned, &self.overrides()).await?;
         }

@@ -16,8 +16,8 @@ WITH heartbeat AS (
     ON CONFLICT (runner_id) DO UPDATE
     SET seen_at = excluded.seen_at, expected_until = excluded.expected_until, problem = excluded.problem
 ), available AS MATERIALIZED (
-    -- The requests that are waiting or orphaned. One that has been started 10 times may be what kills the runners, and
-    -- nobody expects an orphan to go on after 10 minutes.
+    -- The requests that are waiting or orphaned. An orphan is ended instead of resumed after 10 starts, because it may
+    -- be what kills the runners, or after 10 minutes, when nobody expects it to go on.
     SELECT q.request_id, q.database_role,
            q.command #>> '{words,0}' = 'operation' AND q.command #>> '{words,1}' = 'cancel' AS is_cancellation,
            q.attempts >= 10 OR CASE q.state

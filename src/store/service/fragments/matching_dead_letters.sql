@@ -23,7 +23,7 @@
                    THEN 'held-by-operator'
                WHEN 'held-by-service' = ANY ($no_op_states) AND has_status(d, 'held') AND has_disposition(d, 'none')
                     AND NOT notes.is_reserved THEN 'held-by-service'
-               WHEN 'not-held' = ANY ($no_op_states) AND next_recovery_of(d) = 'service' THEN 'not-held'
+               WHEN 'not-held' = ANY ($no_op_states) AND awaits_service(d) THEN 'not-held'
            END AS no_op
     FROM passing AS d
     CROSS JOIN LATERAL (

@@ -122,15 +122,12 @@ fn codes<T: FromStr>(names: &[&str], number: fn(T) -> i32) -> Option<String> {
 /// How often the service recovers a dead letter with this failure reason (facts §2).
 fn max_recoveries(reason: &str) -> Option<String> {
     let limits = max_attempts_by_reason();
-    let usual_limit = *limits.last()?;
-
-    let exceptions: String = limits
-        .iter()
-        .enumerate()
-        .filter(|(_, limit)| **limit != usual_limit)
-        .map(|(code, limit)| format!(" WHEN {code} THEN {limit}"))
-        .collect();
-    Some(format!("CASE {reason}{exceptions} ELSE {usual_limit} END"))
+    let usual_limit = limits.last()?;
+    let last_code = limits.len() - 1;
+    let list = Vec::from_iter(limits.iter().map(ToString::to_string)).join(",");
+    Some(format!(
+        "coalesce(('[0:{last_code}]={{{list}}}'::int[])[{reason}], {usual_limit})"
+    ))
 }
 
 /// Expands the macros in SQL that has no comments.

@@ -2,7 +2,7 @@
 
 is_repair($operation) := $operation.action IN ('compensate', 'complete', 'reconcile');
 
--- Whether it is a repair that may be a compensation. Only those hold a saga's messages.
+-- Only a compensation holds a saga's messages, and `reconcile` can make one.
 may_hold_messages($operation) := $operation.action IN ('compensate', 'reconcile');
 
 is_undo_of($undo, $operation_id) := $undo.action = 'undo' AND $undo.parameters ->> 'operation' = $operation_id::text;

@@ -5,7 +5,7 @@
 -- The id in a text, or null if it is not one.
 try_uuid($text) := substring($text FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid;
 
--- The number in a text, or null if it is not one or is negative.
+-- The number in a text, or null unless the text consists of one to nine digits.
 try_int($text) := substring($text FROM '^\d{1,9}$')::int;
 
 -- Old producers write this id for "no stream" (facts §6.17).

@@ -3,6 +3,7 @@
 -- What the service does next (facts §3.1), in the words of `NextRecovery`.
 next_recovery_of($letter) :=
     CASE
+        WHEN awaits_service($letter) THEN 'service'
         WHEN is_recovered($letter) THEN 'done'
         WHEN has_status($letter, 'given-up') THEN 'given-up'
         -- The message will run, whatever the disposition.
@@ -12,27 +13,27 @@ next_recovery_of($letter) :=
         WHEN has_disposition($letter, 'mark-permanently-failed') THEN 'given-up'
         WHEN has_status($letter, 'held') AND sweep_keeps_held() THEN 'held-until-campaign'
         WHEN has_status($letter, 'held') THEN 'held-until-deploy'
-        -- A newer service may know the table.
-        WHEN $letter.source_table <> ALL (source_tables()) THEN 'unknown'
-        WHEN has_status($letter, 'pending') THEN 'service'
-        WHEN has_status($letter, 'recovering') THEN 'interrupted'
+        WHEN has_status($letter, 'recovering') AND $letter.source_table = ANY (source_tables()) THEN 'interrupted'
         ELSE 'unknown'
     END;
 
--- Who acts next, in the words of `DeadLetterState`.
+-- Who acts next, in the words of `DeadLetterState`. Counts evaluate this for every row, so it doesn't go through the
+-- words of next_recovery_of.
 state_of($letter) :=
     CASE
+        WHEN awaits_service($letter) THEN
+            CASE WHEN has_retries_left($letter) THEN 'will-be-retried' ELSE 'needs-decision' END
         WHEN is_replaced($letter) THEN 'replaced'
-        WHEN is_detached($letter) THEN 'requeued'
-        ELSE CASE next_recovery_of($letter)
-            WHEN 'done' THEN 'requeued'
-            WHEN 'in-queue' THEN 'requeued'
-            WHEN 'given-up' THEN 'given-up'
-            WHEN 'held' THEN 'on-hold'
-            WHEN 'service' THEN CASE WHEN has_retries_left($letter) THEN 'will-be-retried' ELSE 'needs-decision' END
-            ELSE 'needs-decision'
-        END
+        WHEN is_recovered($letter) OR is_back_in_queue($letter) OR is_detached($letter) THEN 'requeued'
+        WHEN is_given_up($letter) THEN 'given-up'
+        WHEN has_disposition($letter, 'hold-indefinitely') THEN 'on-hold'
+        ELSE 'needs-decision'
     END;
+
+-- Whether the service will look at it. A table that we don't know may need a newer service.
+awaits_service($letter) :=
+    has_status($letter, 'pending') AND $letter.recovered_at IS NULL AND NOT has_operator_decision($letter)
+    AND $letter.source_table = ANY (source_tables());
 
 -- Four conditions say that something is left to do. They differ in which dead letters they include:
 --
@@ -41,8 +42,8 @@ state_of($letter) :=
 --   is_open               yes            no              no         yes
 --   is_unsettled          yes            yes             no         yes
 --   stands_for_message    yes            yes             yes        no
-is_undecided($letter) := next_recovery_of($letter) NOT IN ('done', 'in-queue', 'given-up', 'held');
-is_open($letter) := next_recovery_of($letter) NOT IN ('done', 'in-queue', 'given-up');
+is_undecided($letter) := is_open($letter) AND NOT has_disposition($letter, 'hold-indefinitely');
+is_open($letter) := is_unsettled($letter) AND NOT is_back_in_queue($letter);
 is_unsettled($letter) := NOT is_recovered($letter) AND NOT is_given_up($letter);
 stands_for_message($letter) := $letter.recovered_at IS NULL AND NOT is_replaced($letter);
 
