@@ -23,13 +23,15 @@ pub enum SchemaShape {
     Corrected,
     /// December 2026, with stores, claims and maintenance that follow the library's own.
     Revised,
+    /// December 2026, with claims that look at only the oldest rows.
+    Windowed,
 }
 
 impl SchemaShape {
     /// The version that is installed in an empty database.
-    pub const NEWEST: Self = Self::Revised;
+    pub const NEWEST: Self = Self::Windowed;
 
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 9] = [
         Self::First,
         Self::C,
         Self::D,
@@ -38,6 +40,7 @@ impl SchemaShape {
         Self::Complete,
         Self::Corrected,
         Self::Revised,
+        Self::Windowed,
     ];
 
     /// The marker that this shape's last files write to wh_schema_versions.
@@ -51,6 +54,7 @@ impl SchemaShape {
             Self::Complete => "stand-alone-e-plus-2",
             Self::Corrected => "stand-alone-e-plus-3",
             Self::Revised => "stand-alone-e-plus-4",
+            Self::Windowed => "stand-alone-e-plus-5",
         }
     }
 
@@ -69,6 +73,7 @@ impl SchemaShape {
             Self::Complete => "mid-December 2026",
             Self::Corrected => "December 2026",
             Self::Revised => "late December 2026",
+            Self::Windowed => "the end of December 2026",
         }
     }
 }
@@ -130,6 +135,7 @@ const FILES: &[SchemaFile] = files! {
         "40_inbox_chain",
         "41_completions_and_recovery",
         "42_maintenance";
+    Windowed: "43_claim_window";
 };
 
 /// Returns the name and SQL of each file up to `shape`, in the order in which they are run.
