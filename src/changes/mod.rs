@@ -87,6 +87,11 @@ pub trait Verb {
         false
     }
 
+    /// Whether it adds, removes or reschedules work rows, which affects their followers.
+    fn changes_queues(&self) -> bool {
+        false
+    }
+
     /// When the service would make the same change by itself, if it would. The prompt mentions this
     /// when it asks about a risk.
     fn happens_anyway_at(&self, _item: &PlannedItem<Self::Facts>) -> Option<Instant> {

@@ -168,6 +168,12 @@ pub struct SharedFields<'a> {
     /// The progress rows of a collective event.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub progress: Option<&'a [Value]>,
+    /// How many messages of the item's stream were set aside.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub followers_set_aside: Option<u64>,
+    /// How many messages of the item's stream returned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub followers_returned: Option<u64>,
 }
 
 impl SharedFields<'_> {

@@ -5,6 +5,7 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::backoff::{RetryCounter, tries_left};
+use super::claim_window::SET_ASIDE_MARK;
 use super::failure_reason::FailureReason;
 use super::status::MessageStatus;
 use super::tables::WorkTable;
@@ -115,11 +116,35 @@ impl WorkRow {
 
     /// Whether the row is parked without an end time.
     pub fn is_parked(&self) -> bool {
-        self.scheduled_for == Some(Instant::Infinity)
+        self.own_schedule() == Some(Instant::Infinity)
+    }
+
+    /// Whether the row was [set aside](super::claim_window), and hasn't been claimed since.
+    pub fn has_aside_mark(&self) -> bool {
+        self.instance_id.is_none() && self.lease_expiry == Some(SET_ASIDE_MARK)
+    }
+
+    /// The schedule, unless the row only has that of the message it waits for.
+    pub fn own_schedule(&self) -> Option<Instant> {
+        self.scheduled_for.filter(|_| !self.has_aside_mark())
+    }
+
+    /// The row as it is once it has returned, if it was set aside.
+    #[must_use]
+    pub fn brought_back(self) -> Self {
+        if !self.has_aside_mark() {
+            return self;
+        }
+        Self {
+            scheduled_for: None,
+            instance_id: None,
+            lease_expiry: None,
+            ..self
+        }
     }
 
     pub fn state(&self, now: Instant) -> WorkState {
-        match self.scheduled_for {
+        match self.own_schedule() {
             _ if self.processed_at.is_some() => WorkState::Done,
             _ if self.coalesce_group.is_some() => WorkState::Coalescing,
             _ if self.is_leased(now) => WorkState::Leased,

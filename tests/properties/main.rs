@@ -6,6 +6,7 @@ mod conservation;
 mod counts;
 mod delivery;
 mod harness;
+mod other_streams;
 mod storm;
 #[allow(dead_code)]
 #[path = "../support/mod.rs"]

@@ -64,7 +64,7 @@ fn objection(change: &LaterChange) -> Option<Objection> {
     }
 
     (change.sets_aside && !change.is_by_planner).then(|| {
-        let message = format!("It was set aside by {who} after the plan was stored.");
+        let message = format!("It was stopped by {who} after the plan was stored.");
         Objection::new(ObjectionCode::SetAside, message)
     })
 }

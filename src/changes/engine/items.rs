@@ -8,7 +8,7 @@ use super::any_verb::BatchTerms;
 use super::locks::{self, OnLocked};
 use super::outcome::{refused, refused_by_server};
 use super::precedence::LapsedObjections;
-use super::{interference, side_effects};
+use super::{followers, interference, side_effects};
 use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTarget, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode};
@@ -69,9 +69,11 @@ pub async fn change<V: Verb>(
         .collect();
     let waiting_objection =
         |item: &PlannedItem<V::Facts>| lapsed.for_item(item, overrides).cloned();
-    let mut applied = apply_ready(tx, verb, &ready, waiting_objection)
-        .await?
-        .into_iter();
+    let mut applied = apply_ready(tx, verb, &ready, waiting_objection).await?;
+    if verb.changes_queues() {
+        followers::settle(tx, &mut applied).await?;
+    }
+    let mut applied = applied.into_iter();
 
     let mut outcomes = Vec::with_capacity(planned.len());
     for (index, item) in planned.iter().enumerate() {

@@ -25,6 +25,7 @@ mod confirmation;
 mod direct;
 mod dry_run;
 mod exclusions;
+mod followers;
 pub mod interference;
 pub mod items;
 pub mod locks;

@@ -37,6 +37,7 @@ impl ItemWarnings {
         for outcome in outcomes {
             if outcome.result == ItemResult::Done {
                 warnings.add(&outcome.requested_id, &lost_columns_warning(outcome));
+                warnings.add(&outcome.requested_id, &set_aside_warning(outcome));
                 warnings.add(&outcome.requested_id, &outcome.warnings);
             }
         }
@@ -163,6 +164,15 @@ fn lost_columns_warning(outcome: &ItemOutcome) -> Option<Warning> {
     Some(Warning::new(
         format!("It was requeued without its {lost}."),
         format!("They were requeued without their {lost}."),
+    ))
+}
+
+/// Stands in for the item's own message, which a summary leaves out.
+fn set_aside_warning(outcome: &ItemOutcome) -> Option<Warning> {
+    outcome.after.get("followers_set_aside")?;
+    Some(Warning::new(
+        "The blocked messages of its stream are set aside, so that other streams keep running.",
+        "The blocked messages of their streams are set aside, so that other streams keep running.",
     ))
 }
 

@@ -21,6 +21,9 @@ pub enum WaitCause {
     RetryScheduled(Instant),
     /// The row is scheduled for infinity.
     Parked,
+    /// whizbang set the row aside until this time. That is a cause only for the first row of a
+    /// lane, which has outlasted the row that it waited for.
+    SetAside(Instant),
     /// The service parked this at-most-once occurrence when it failed (facts §3.2).
     AtMostOnce { schedule: String },
     /// A live instance is working on the row.
@@ -141,6 +144,7 @@ impl WaitCause {
         match self {
             Self::RetryScheduled(_) => "retry-scheduled",
             Self::Parked => "parked",
+            Self::SetAside(_) => "set-aside",
             Self::AtMostOnce { .. } => "at-most-once",
             Self::LiveLease { .. } => "live-lease",
             Self::DeadLease(DeadLease::InstanceGone { .. }) => "dead-lease-instance-gone",
@@ -182,7 +186,7 @@ impl WaitCause {
     /// Whether the row will never be processed without an operator's help.
     pub fn is_stalled(&self) -> bool {
         match self {
-            Self::Parked | Self::AtMostOnce { .. } | Self::Unknown => true,
+            Self::Parked | Self::SetAside(_) | Self::AtMostOnce { .. } | Self::Unknown => true,
             Self::FinishedButScheduled(at) => *at == Instant::Infinity,
             Self::Obstructed(obstacle) => !matches!(
                 obstacle,
@@ -234,7 +238,9 @@ impl WaitCause {
     /// When the row's state will next change without an operator's help, if that is known.
     pub fn next_change_at(&self) -> Option<Instant> {
         match self {
-            Self::RetryScheduled(at) | Self::FinishedButScheduled(at) => Some(*at),
+            Self::RetryScheduled(at) | Self::SetAside(at) | Self::FinishedButScheduled(at) => {
+                Some(*at)
+            }
             Self::Parked | Self::AtMostOnce { .. } => Some(Instant::Infinity),
             Self::LiveLease { expires, .. }
             | Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => Some(*expires),
@@ -329,6 +335,7 @@ fn diagnose_schedule(facts: &RowFacts, at: Instant) -> WaitCause {
     // run.
     let has_failed = facts.row.status.is_failed() && facts.parked_by.is_none();
     match (&facts.row.at_most_once_schedule, at) {
+        _ if facts.row.has_aside_mark() => WaitCause::SetAside(at),
         (Some(schedule), Instant::Infinity) if has_failed => WaitCause::AtMostOnce {
             schedule: schedule.clone(),
         },

@@ -28,6 +28,11 @@ pub(super) fn explain_cause(
         WaitCause::Parked => vec![describe_parking(facts, now).unwrap_or_else(|| {
             "it is scheduled for infinity, but whizbang has no record of parking it".to_owned()
         })],
+        WaitCause::SetAside(_) => vec![
+            "whizbang set it aside behind an earlier message, which no longer blocks the stream"
+                .to_owned(),
+            "it was left behind, probably because that message was released with SQL".to_owned(),
+        ],
         WaitCause::AtMostOnce { schedule } => explain_at_most_once(facts, schedule, now),
         WaitCause::LiveLease {
             instance_id,

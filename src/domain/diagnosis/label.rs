@@ -36,6 +36,7 @@ fn label_cause(cause: &WaitCause) -> &'static str {
     match cause {
         WaitCause::RetryScheduled(_) => "scheduled",
         WaitCause::Parked => "parked",
+        WaitCause::SetAside(_) => "set aside",
         WaitCause::AtMostOnce { .. } => "failed, runs only once",
         WaitCause::LiveLease { .. } => "running",
         WaitCause::DeadLease(DeadLease::InstanceGone { .. } | DeadLease::NotReclaimed { .. }) => {

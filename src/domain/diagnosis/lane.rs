@@ -196,7 +196,9 @@ pub fn diagnose(
     let first_followers = head
         .map(|head| list_followers(&diagnosed_rows[head].0.row, &later_blockers, circumstances))
         .unwrap_or_default();
-    later_blockers.retain(|(facts, cause)| blocks_followers(facts, cause, circumstances));
+    later_blockers.retain(|(facts, cause)| {
+        blocks_followers(facts, cause, circumstances) && !facts.row.has_aside_mark()
+    });
     let notes = build_notes(
         &diagnosed_rows,
         head,

@@ -110,7 +110,7 @@ pub(super) fn sort_by_usefulness(
 /// The remedy for the cause if one is known, else the one that the error's verdict calls for.
 fn best_remedy(cause: &WaitCause, verdict: Option<Verdict>) -> &'static str {
     match cause {
-        WaitCause::Obstructed(ClaimObstacle::StateMissing) => "retry",
+        WaitCause::Obstructed(ClaimObstacle::StateMissing) | WaitCause::SetAside(_) => "retry",
         WaitCause::Obstructed(ClaimObstacle::LeaseWithoutEnd { .. })
         | WaitCause::DeadLease(DeadLease::InstanceGone { .. }) => "release",
         WaitCause::Obstructed(
@@ -350,10 +350,12 @@ impl RemedyInputs<'_> {
                 format!("it is retried {}, and may fail again", at.relative_to(now))
             }
             WaitCause::FinishedButScheduled(Instant::Infinity)
+            | WaitCause::SetAside(Instant::Infinity)
             | WaitCause::DeadLease(DeadLease::InstanceGone {
                 expires: Instant::Infinity,
                 ..
             }) => return None,
+            WaitCause::SetAside(at) => format!("it runs {}", at.relative_to(now)),
             WaitCause::FinishedButScheduled(at) => format!(
                 "it stops blocking {}, or when the service's maintenance deletes it",
                 at.relative_to(now)
@@ -498,6 +500,7 @@ impl RemedyInputs<'_> {
     fn retry_purpose(&self) -> &'static str {
         match self.cause {
             WaitCause::Obstructed(ClaimObstacle::StateMissing) => "create its missing row",
+            WaitCause::SetAside(_) => "bring it back, with those behind it",
             _ if self.facts.row.at_most_once_schedule.is_some() => "risk running it twice",
             _ if self.is_leased_to_live_instance() => "take it from its instance",
             _ if self.lane.standstill.is_some() => "run it as soon as the service works again",

@@ -135,7 +135,10 @@ pub(super) fn describe_requested_row(
     let state = describe_message(facts, cause, circumstances);
     let only_waits_in_line = matches!(
         cause,
-        WaitCause::NotBlocked | WaitCause::Unclaimed(_) | WaitCause::AwaitsStreamHead
+        WaitCause::NotBlocked
+            | WaitCause::Unclaimed(_)
+            | WaitCause::AwaitsStreamHead
+            | WaitCause::SetAside(_)
     ) && !has_no_attempts_left(facts, circumstances);
 
     match blocker {
@@ -190,6 +193,7 @@ fn describe_state(
             format!("failed and will be retried {}", at.relative_to(now))
         }
         WaitCause::Parked => "is parked and won't run automatically".to_owned(),
+        WaitCause::SetAside(_) => "is set aside".to_owned(),
         WaitCause::AtMostOnce { .. } => {
             "failed and won't be retried because it is an at-most-once message".to_owned()
         }

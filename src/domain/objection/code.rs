@@ -175,7 +175,7 @@ pub enum ObjectionCode {
     ServerRefused,
     #[strum(message = "Only the service can requeue them.")]
     ServiceOnly,
-    #[strum(message = "They were set aside after the plan was stored.")]
+    #[strum(message = "They were stopped after the plan was stored.")]
     SetAside,
     #[strum(message = "Their rows in wh_inbox_state are missing.")]
     StateMissing,

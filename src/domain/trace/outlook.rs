@@ -97,6 +97,11 @@ impl MessageTrace {
             .with_remedy(self.row_command("retry", row, ""), "create its missing row")
         } else if row.is_parked() {
             self.parked_outlook(row)
+        } else if row.has_aside_mark() && row.scheduled_for > Some(now) {
+            QueueOutlook::new(
+                "is set aside",
+                "It returns with the earlier message that blocks its stream.",
+            )
         } else if row.coalesce_group.is_some() {
             QueueOutlook::new(
                 "is waiting",

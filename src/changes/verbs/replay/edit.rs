@@ -87,6 +87,10 @@ impl Verb for EditVerb {
         Ok(planned)
     }
 
+    fn changes_queues(&self) -> bool {
+        true
+    }
+
     fn rows_to_lock(&self, item: &PlannedItem<ReplayItem>) -> Vec<Uuid> {
         self.replay.rows_to_lock(item)
     }

@@ -219,6 +219,10 @@ impl Verb for ReplayVerb {
         }
     }
 
+    fn changes_queues(&self) -> bool {
+        true
+    }
+
     fn supports_concurrency(&self) -> bool {
         true
     }
@@ -336,7 +340,7 @@ enum ReplayRecording {
     /// unknown triggers.
     BeforeAndAfter,
     /// A row and its outcome are recorded in one statement. This is faster, but leaves no way to
-    /// add the side effects of unknown triggers.
+    /// add the side effects of unknown triggers, or the followers that are set aside.
     InOneStatement,
 }
 
@@ -344,7 +348,9 @@ impl ReplayRecording {
     fn for_schema(capabilities: &Capabilities) -> Self {
         if capabilities.recovery_rules().follows_message {
             Self::LeftToService
-        } else if capabilities.unknown_objects.is_empty() {
+        } else if capabilities.unknown_objects.is_empty()
+            && !capabilities.has_claim_window(WorkTable::Outbox)
+        {
             Self::InOneStatement
         } else {
             Self::BeforeAndAfter

@@ -329,6 +329,10 @@ impl Verb for UndoVerb {
         plan(tx, batch.ids, self.settings).await
     }
 
+    fn changes_queues(&self) -> bool {
+        self.settings.method.touches_work_row()
+    }
+
     fn rows_to_lock(&self, item: &PlannedItem<UndoItem>) -> Vec<Uuid> {
         let Some(facts) = &item.facts else {
             return Vec::new();

@@ -9,12 +9,14 @@ use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::domain::change::PlannedItem;
+use crate::domain::claim_window::CROWDED_FROM;
 use crate::domain::followers::{self, BlockingImpact, OtherBlockers, QueuedRow};
 use crate::domain::objection::Warning;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::ReadTx;
+use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::work_rows::followers as store;
 
 const BLOCKING_MANY: &str = "They block the messages behind them until they run.";
@@ -130,6 +132,18 @@ impl StreamQueues {
                 BLOCKING_MANY,
             )),
         }
+    }
+
+    /// Says that the followers of a row are set aside if it is postponed. Returns `None` if that
+    /// depends on the rest of the queue.
+    pub fn announce_setting_aside(
+        &self,
+        row: &WorkRow,
+        capabilities: &Capabilities,
+    ) -> Option<&'static str> {
+        let followers = self.rows_behind(row, &BTreeSet::new())?.freed_count;
+        (capabilities.has_claim_window(row.table) && followers >= CROWDED_FROM.unsigned_abs())
+            .then_some("The messages behind it are set aside, and return with it.")
     }
 
     /// Describes the effect on the followers of removing this row and those in `removed`.

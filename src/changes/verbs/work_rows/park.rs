@@ -117,6 +117,9 @@ impl WorkRowRule for ParkRule {
                 time => format!("It doesn't run until {}.", time.rfc3339()).into(),
             };
 
+            item.effect
+                .extend(batch.queues.announce_setting_aside(row, tx.capabilities()));
+
             if row.is_parked() && until == Instant::Infinity {
                 item.objections.push(Objection::new(
                     ObjectionCode::Parked,

@@ -110,6 +110,8 @@ impl WorkRowRule for RetryRule {
             item.objections.extend(work_rows::object_if_coalescing(row));
             if at.is_some() {
                 item.warnings.extend(batch.queues.blocking_warning(row));
+                item.effect
+                    .extend(batch.queues.announce_setting_aside(row, tx.capabilities()));
             }
 
             item.warnings

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use serde_json::{Value, json};
 
 use super::followers::StreamQueues;
-use super::{WorkRowGuardArgs, is_due, lookup};
+use super::{WorkRowGuardArgs, is_due, lookup, rows_in_table};
 use crate::base::instant::Instant;
 use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
@@ -14,6 +14,7 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded;
 use crate::store::operator::bulk::MemberSelection;
+use crate::store::service::writes::set_aside;
 use crate::store::{AuditedTx, ReadTx};
 
 /// A change to work rows. Finding, locking and describing them is left to [`WorkRowVerb`].
@@ -90,6 +91,9 @@ pub struct PlannedRow {
     /// Whether an inbox row gets a new `received_at`, as in a replay, so that the service does not
     /// delete it before it runs.
     pub is_renewed: bool,
+    /// Whether the row is set aside. It is brought back just before the change, so a rule plans it
+    /// like any other follower, and the audit log saves it as one.
+    was_set_aside: bool,
 }
 
 impl PlannedRow {
@@ -147,6 +151,10 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         self.rule.adjust_selection(selected)
     }
 
+    fn changes_queues(&self) -> bool {
+        true
+    }
+
     async fn plan(
         &self,
         tx: &mut ReadTx<'_>,
@@ -168,9 +176,10 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         });
         let unchanged = |row: WorkRow| PlannedRow {
             batch: Rc::clone(&batch),
-            new_schedule: row.scheduled_for,
+            new_schedule: row.own_schedule(),
             is_renewed: false,
-            row,
+            was_set_aside: row.has_aside_mark(),
+            row: row.brought_back(),
         };
 
         let mut planned: Vec<_> = found
@@ -229,6 +238,12 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
+        for table in WorkTable::ALL {
+            let rows = rows_in_table(items, table).into_iter();
+            let aside = rows.filter(|(_, facts)| facts.was_set_aside);
+            let ids = aside.map(|(_, facts)| facts.row.message_id).collect();
+            set_aside::bring_back(tx, table, ids).await?;
+        }
         self.rule.apply(tx, items).await
     }
 }

@@ -183,7 +183,7 @@ impl<'a> GroupAdvisor<'a> {
         previews.ok().filter(|previews| !previews.is_empty())
     }
 
-    /// The command that sets aside the members of a group that have a lasting cause.
+    /// The command that holds or gives up the members of a group that have a lasting cause.
     fn decide(
         &self,
         line: &ErrorLine,

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use crate::domain::dead_letter::RecoveryRules;
+use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 pub use crate::store::postgres::catalog::Capabilities;
@@ -122,6 +123,12 @@ impl Capabilities {
     /// no trace in the catalog, so we check for the function that the previous migration added.
     pub fn ignores_lapsed_owners(&self) -> bool {
         self.has_function("wh_instance_is_live")
+    }
+
+    /// Whether blocked rows can fill the window of this table's claim (facts §16.6). No object
+    /// reliably shows that, so we check for the split inbox, which came within weeks of it.
+    pub fn has_claim_window(&self, table: WorkTable) -> bool {
+        table != WorkTable::Inbox && self.has_split_inbox()
     }
 
     /// Whether an index covers all waiting outbox rows of a stream. The probe lists this index

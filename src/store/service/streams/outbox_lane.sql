@@ -1,7 +1,8 @@
 -- Reads a stream's waiting outbox rows. A row waits for blocking rows that are strictly earlier (facts §4).
 -- idx_outbox_scheduled_for finds the blockers, and idx_outbox_stream_run finds the rest. Without that index this is a
 -- scan and needs a timeout. Rows waiting to be grouped are never followers. They block if $grouped_rows_block is set,
--- and otherwise one of them is returned as an example.
+-- and otherwise one of them is returned as an example. A row that is set aside counts as a blocker only if it is the
+-- first, because it returns with the row ahead of it.
 SELECT
     'wh_outbox' AS source_table, NULL::text AS perspective_name, w.waiting, b.blockers, w.followers, w.freed,
     w.oldest_follower_at, w.ahead, coalesce(b.ids[:$max_ids], '{}') || coalesce(w.ids[:$max_ids], '{}')
@@ -12,10 +13,13 @@ FROM (
            array_agg(row.created_at ORDER BY row.created_at, row.message_id) FILTER (WHERE row.blocks) AS times,
            array_agg(row.message_id) FILTER (WHERE NOT row.blocks) AS coalescing
     FROM (
-        SELECT e.message_id, e.created_at, e.coalesce_group IS NULL OR $grouped_rows_block AS blocks
+        SELECT e.message_id, e.created_at, e.coalesce_group IS NULL OR $grouped_rows_block AS blocks,
+               has_aside_mark(e) AS is_set_aside,
+               row_number() OVER (ORDER BY e.coalesce_group IS NOT NULL, e.created_at, e.message_id) = 1 AS is_first
         FROM outbox_rows AS e
         WHERE e.stream_id = $stream AND e.scheduled_for > now() AND e.processed_at IS NULL
     ) AS row
+    WHERE row.is_first OR NOT row.is_set_aside
 ) AS b
 CROSS JOIN LATERAL (
     SELECT count(*) AS waiting,
@@ -29,7 +33,7 @@ CROSS JOIN LATERAL (
                coalesce(o.created_at > b.times[1], false) AS behind,
                coalesce(o.created_at > b.times[2], false) AS behind_second,
                is_postponed(o) AS blocks,
-               is_due(o) AND is_unleased(o) AS free
+               NOT has_own_wait(o) AND is_unleased(o) AS free
         FROM outbox_rows AS o
         WHERE o.stream_id = $stream
           -- The first form matches the index. In a scan it would unpack every row up to its last columns, so the second

@@ -1,6 +1,7 @@
 //! Finds and locks work rows: the rows of wh_outbox, wh_inbox and wh_perspective_events.
 
 pub mod backlog;
+pub mod claim_window;
 pub mod failing_types;
 pub mod followers;
 pub mod overview;

@@ -19,6 +19,7 @@ pub mod reservations;
 pub mod result_check;
 pub(in crate::store) mod rows;
 pub mod schedules;
+pub mod set_aside;
 pub mod stream_holds;
 pub mod table_writes;
 pub(super) mod trial;

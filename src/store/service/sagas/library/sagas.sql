@@ -15,10 +15,13 @@
     GROUP BY 1
 ), tick AS MATERIALIZED (
     -- The waiting message with which the watchdog looks at a saga again.
-    SELECT w.stream_id, min(coalesce(w.scheduled_for, w.created_at)) AS due_at, max(w.created_at) AS armed_at
-    FROM (SELECT stream_id, message_type, created_at, scheduled_for, processed_at FROM outbox_rows AS t
+    SELECT w.stream_id, min(CASE WHEN has_aside_mark(w) THEN w.created_at ELSE coalesce(w.scheduled_for, w.created_at) END)
+           AS due_at, max(w.created_at) AS armed_at
+    FROM (SELECT stream_id, message_type, created_at, scheduled_for, instance_id, lease_expiry, processed_at
+          FROM outbox_rows AS t
           UNION ALL
-          SELECT stream_id, message_type, received_at, scheduled_for, processed_at FROM inbox_rows AS t) AS w
+          SELECT stream_id, message_type, received_at, scheduled_for, instance_id, lease_expiry, processed_at
+          FROM inbox_rows AS t) AS w
     WHERE EXISTS (SELECT FROM open) AND w.stream_id IN (SELECT open.id FROM open) AND w.processed_at IS NULL
       AND is_parked(w) IS NOT TRUE
       AND is_watchdog_tick(w)

@@ -9,13 +9,24 @@ has_failed($row) := ($row.status & failed_bit()) = failed_bit();
 
 is_due($row) := $row.scheduled_for IS NULL OR $row.scheduled_for <= now();
 
+-- Whether it was set aside (domain/claim_window.rs), and hasn't been claimed since.
+has_aside_mark($row) := ($row.instance_id IS NULL AND $row.lease_expiry = aside_mark()) IS TRUE;
+
+is_set_aside($row) := is_postponed($row) AND has_aside_mark($row);
+
+-- Whether it is postponed, and not merely set aside behind a row that is.
+has_own_wait($row) := is_postponed($row) AND NOT has_aside_mark($row);
+
 -- Whether it is parked without an end. This is null for a row without a schedule.
-is_parked($row) := $row.scheduled_for = 'infinity';
+is_parked($row) := $row.scheduled_for = 'infinity' AND NOT has_aside_mark($row);
 
 is_postponed($row) := coalesce($row.scheduled_for > now(), false);
 
 -- Whether a row stays scheduled for longer than a change's transaction usually lasts.
 is_scheduled_ahead($row) := ($row.scheduled_for > now() + interval '5 seconds') IS TRUE;
+
+-- Whether it waits for longer than one of the service's retries can.
+has_long_wait($row) := ($row.scheduled_for > now() + max_retry_delay()) IS TRUE;
 
 is_unleased($row) := $row.instance_id IS NULL OR $row.lease_expiry < now();
 
@@ -37,6 +48,25 @@ event_blocks($event) := is_postponed($event) OR is_leased_forever($event);
 
 -- Whether a projection item blocks the later ones of its stream and projection.
 item_blocks($item) := is_postponed($item) OR has_timed_lease($item);
+
+-- The lanes of `outbox_queue` or `projection_queue` in which blocked rows compete for the claim's window (facts §16.6).
+-- Each has its head, the number of those rows, and whether it waits for more than a retry.
+crowding_lanes($queue) :=
+    SELECT head.id AS head, head.stream_id, head.is_lasting, behind.blocked
+    FROM (
+        SELECT DISTINCT ON (b.stream_id, b.perspective_name) b.id, b.stream_id, b.perspective_name, b.place,
+               bool_or(has_long_wait(b)) OVER (PARTITION BY b.stream_id, b.perspective_name) AS is_lasting
+        FROM $queue AS b
+        WHERE b.scheduled_for > now() AND b.stream_id IS NOT NULL
+        ORDER BY b.stream_id, b.perspective_name, b.place
+    ) AS head
+    CROSS JOIN LATERAL (
+        SELECT count(*) AS blocked
+        FROM $queue AS r
+        WHERE r.stream_id = head.stream_id AND r.perspective_name = head.perspective_name AND r.place > head.place
+          AND r.wants_place
+    ) AS behind
+    WHERE behind.blocked > 0;
 
 -- Whether the coalesce worker is late for an outbox row. Five minutes is its longest pause between two tries (facts
 -- §1.1).

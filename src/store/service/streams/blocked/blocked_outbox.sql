@@ -2,15 +2,15 @@
 -- earliest postponed row, or else the earliest that is leased forever. A row without a stream blocks nothing, and is
 -- listed on its own. Without $is_thorough, idx_outbox_scheduled_for covers the search.
 --
--- A grouped row waits for the coalesce worker, and not for a claim.
+-- A grouped row waits for the coalesce worker, and not for a claim. A head that is set aside has been left behind.
 WITH suspect AS NOT MATERIALIZED (
     SELECT w.stream_id, w.message_id, w.created_at, is_postponed(w) AS is_postponed,
-           coalesce(is_parked(w), false) AS is_parked, w.coalesce_group IS NOT NULL AS is_grouped,
+           is_parked(w) IS TRUE OR is_set_aside(w) AS needs_release, w.coalesce_group IS NOT NULL AS is_grouped,
            $is_thorough AND is_overdue_for_grouping(w) AS is_overdue
     FROM outbox_part AS w
     WHERE (w.scheduled_for > now() OR $is_thorough AND (is_leased_forever(w) OR w.coalesce_group IS NOT NULL))
       -- A saga's watchdog always has a tick waiting, which is no problem until it fails (facts §1.15).
-      AND (is_parked(w) OR w.attempts > 0 OR w.instance_id IS NOT NULL OR NOT is_watchdog_tick(w))
+      AND (is_parked(w) OR is_set_aside(w) OR w.attempts > 0 OR w.instance_id IS NOT NULL OR NOT is_watchdog_tick(w))
       AND w.processed_at IS NULL
       AND ($streams::uuid[] IS NULL OR w.stream_id = ANY ($streams))
 ), waiting AS MATERIALIZED (
@@ -25,9 +25,9 @@ WITH suspect AS NOT MATERIALIZED (
 ), head AS NOT MATERIALIZED (
     SELECT 'wh_outbox' AS source_table, w.stream_id, '' COLLATE "C" AS perspective_name, w.message_id,
            w.created_at AS since, w.is_in_lane AND w.is_postponed AS blocks,
-           NOT w.is_postponed OR w.is_parked AND NOT w.is_grouped AS stalled, true AS counts_for_stream
+           NOT w.is_postponed OR w.needs_release AND NOT w.is_grouped AS stalled, true AS counts_for_stream
     FROM waiting AS w
-    WHERE w.is_in_lane OR NOT w.is_grouped AND (w.is_parked OR NOT w.is_postponed)
+    WHERE w.is_in_lane OR NOT w.is_grouped AND (w.needs_release OR NOT w.is_postponed)
 ), overdue_for_grouping AS (
     SELECT count(*) AS grouped, (array_agg(w.message_id ORDER BY w.created_at, w.message_id))[1] AS first_grouped
     FROM waiting AS w

@@ -25,7 +25,8 @@ WITH item AS NOT MATERIALIZED (
     -- The item's own columns show the problem.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at,
            i.is_postponed OR i.is_leased AS blocks,
-           CASE WHEN i.is_postponed THEN is_parked(i) ELSE i.is_unassigned OR NOT i.is_leased END AS stalled,
+           CASE WHEN i.is_postponed THEN is_parked(i) OR is_set_aside(i) ELSE i.is_unassigned OR NOT i.is_leased END
+               AS stalled,
            NOT i.is_postponed AND i.is_leased AND NOT i.is_unassigned AND i.instance_id = ANY ($healthy_instances)
                AS is_being_worked_on
     FROM item AS i

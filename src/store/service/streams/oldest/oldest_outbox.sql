@@ -3,7 +3,7 @@
 WITH ready AS NOT MATERIALIZED (
     SELECT w.message_id, w.created_at AS since, w.instance_id, w.lease_expiry
     FROM outbox_rows AS w
-    WHERE w.processed_at IS NULL AND w.coalesce_group IS NULL AND is_due(w)
+    WHERE w.processed_at IS NULL AND w.coalesce_group IS NULL AND NOT has_own_wait(w)
 )
 (SELECT message_id, since FROM ready WHERE instance_id IS NULL ORDER BY since, message_id LIMIT 1)
 UNION ALL

@@ -5,7 +5,7 @@
 , just_failed AS MATERIALIZED (
     SELECT p.message_id, coalesce(p.message_type, p.perspective_name) AS type
     FROM passing AS p
-    WHERE has_failed(p)
+    WHERE has_failed(p) AND NOT has_aside_mark(p)
       AND p.scheduled_for > now() AND p.scheduled_for <= now() + ($max_delay_seconds::bigint + 5) * interval '1 second'
       AND (
           SELECT true FROM recorded_items AS i
@@ -19,4 +19,4 @@ SELECT p.source_table, p.message_id
 FROM passing AS p
 WHERE EXISTS (SELECT FROM failing)
   AND coalesce(p.message_type, p.perspective_name) IN (SELECT f.type FROM failing AS f)
-  AND (is_due(p) OR p.message_id IN (SELECT f.message_id FROM just_failed AS f))
+  AND (NOT has_own_wait(p) OR p.message_id IN (SELECT f.message_id FROM just_failed AS f))

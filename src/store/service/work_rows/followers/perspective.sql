@@ -7,7 +7,7 @@ SELECT line.message_id, line.stream_id, line.perspective_name,
 FROM (
     SELECT w.event_work_id AS message_id, w.stream_id, w.perspective_name::text, w.event_id,
            w.processed_at IS NULL AS waiting, w.scheduled_for, w.lease_expiry,
-           is_postponed(w) AS later,
+           has_own_wait(w) AS later,
            has_timed_lease(w) AS leased
     FROM perspective_rows AS w
     WHERE w.stream_id = ANY ($streams)

@@ -21,5 +21,5 @@ FROM unprocessed AS w,
      LATERAL (SELECT has_failed(w)) AS status (failed),
      LATERAL (SELECT is_leased(w)) AS lease (held),
      LATERAL (
-         SELECT w.scheduled_for IS NOT NULL AND w.scheduled_for > now() AND NOT held AND w.coalesce_group IS NULL
+         SELECT w.scheduled_for IS NOT NULL AND has_own_wait(w) AND NOT held AND w.coalesce_group IS NULL
      ) AS schedule (delayed)

@@ -1,0 +1,110 @@
+//! [Sets followers aside](crate::domain::claim_window), and brings them back.
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+use crate::store::service::work_rows::claim_window::queue_shape;
+
+queries! {
+    FOLLOWERS = [include_str!("set_aside/followers.sql")],
+        tables: ["outbox_queue", "projection_queue"];
+    SET_ASIDE = [include_str!("set_aside/set_aside.sql")],
+        tables: ["wh_outbox", "wh_perspective_events"];
+    RESCHEDULE = [include_str!("set_aside/reschedule.sql")],
+        tables: ["wh_outbox", "wh_perspective_events"];
+}
+
+/// A stream may have so many rows that one statement would time out.
+const ROWS_PER_STATEMENT: usize = 10_000;
+
+/// A row whose schedule differs from the time until which it is blocked.
+#[derive(Clone, Copy, Debug, FromRow)]
+pub struct Follower {
+    id: Uuid,
+    pub stream_id: Uuid,
+    pub is_set_aside: bool,
+    /// `None` if nothing blocks it any longer.
+    pub until: Option<Instant>,
+}
+
+/// Finds the rows of these streams that could be set aside, and those that need a new schedule.
+/// `changed` has the rows that the transaction has changed.
+pub async fn find_followers(
+    tx: &mut ReadTx<'_>,
+    table: WorkTable,
+    streams: &[Uuid],
+    changed: &[Uuid],
+) -> Result<Vec<Follower>> {
+    let find = statement(FOLLOWERS)
+        .for_table(queue_shape(table))
+        .param("streams", streams)
+        .param("changed", changed);
+    tx.fetch_all("look for the followers", find).await
+}
+
+/// Sets due rows aside, except those that another session has locked. Returns the stream of each
+/// row that it changed.
+pub async fn set_aside(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    followers: &[Follower],
+) -> Result<Vec<Uuid>> {
+    let mut streams = Vec::new();
+    for batch in followers.chunks(ROWS_PER_STATEMENT) {
+        let update = statement(SET_ASIDE)
+            .for_table(table.wh_name())
+            .param("ids", column(batch, |row| row.id))
+            .param("streams", column(batch, |row| row.stream_id))
+            .param("schedules", column(batch, |row| row.until));
+        let changed: Vec<(Uuid,)> = tx.fetch_all("set the followers aside", update).await?;
+        streams.extend(changed.into_iter().map(|(stream,)| stream));
+    }
+    Ok(streams)
+}
+
+/// Lets rows that are set aside wait as long as those ahead of them, or brings them back. This
+/// waits for locks, because a row that was skipped would block its stream.
+pub async fn reschedule(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    followers: &[Follower],
+) -> Result<()> {
+    for batch in followers.chunks(ROWS_PER_STATEMENT) {
+        let schedules = column(batch, |row| row.until);
+        write_schedules(tx, table, column(batch, |row| row.id), schedules).await?;
+    }
+    Ok(())
+}
+
+/// Brings back those of these rows that are set aside, whatever is ahead of them.
+pub async fn bring_back(tx: &mut AuditedTx<'_>, table: WorkTable, ids: Vec<Uuid>) -> Result<()> {
+    if ids.is_empty() {
+        return Ok(());
+    }
+    let schedules = vec![None; ids.len()];
+    write_schedules(tx, table, ids, schedules).await
+}
+
+async fn write_schedules(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    ids: Vec<Uuid>,
+    schedules: Vec<Option<Instant>>,
+) -> Result<()> {
+    let update = statement(RESCHEDULE)
+        .for_table(table.wh_name())
+        .param("ids", ids)
+        .param("schedules", schedules);
+    tx.execute("reschedule the followers", update).await?;
+    Ok(())
+}
+
+fn column<T>(followers: &[Follower], value: fn(&Follower) -> T) -> Vec<T> {
+    followers.iter().map(value).collect()
+}

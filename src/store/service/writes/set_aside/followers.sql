@@ -1,0 +1,21 @@
+-- The rows of some streams that could be set aside, and those that are set aside but have the wrong schedule. Each has
+-- the time until which the rows ahead of it block it, if they do. The last rows come first.
+WITH line AS (
+    SELECT r.id, r.stream_id, r.place, r.scheduled_for, could_be_claimed(r) AS is_due,
+           has_aside_mark(r) AND is_scheduled_ahead(r) AS is_set_aside,
+           max(r.scheduled_for) FILTER (WHERE row.blocks) OVER ahead AS until,
+           -- The service's own retries are left to it.
+           bool_or(has_long_wait(r) OR r.id = ANY ($changed)) FILTER (WHERE row.blocks) OVER ahead AS is_deliberate
+    FROM {table} AS r
+    CROSS JOIN LATERAL (SELECT is_scheduled_ahead(r) AND NOT has_aside_mark(r)) AS row (blocks)
+    WHERE r.stream_id = ANY (ARRAY(
+        SELECT DISTINCT b.stream_id FROM {table} AS b WHERE b.stream_id = ANY ($streams) AND b.scheduled_for > now()
+    ))
+    WINDOW ahead AS (
+        PARTITION BY r.stream_id, r.perspective_name ORDER BY r.place GROUPS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
+    )
+)
+SELECT l.id, l.stream_id, l.is_set_aside, l.until
+FROM line AS l
+WHERE l.is_due AND l.is_deliberate OR l.is_set_aside AND l.until IS DISTINCT FROM l.scheduled_for
+ORDER BY l.stream_id, l.place DESC
