@@ -25,6 +25,8 @@ pub enum ChangeAction {
     Retry,
     /// Clears a dead lease.
     Release,
+    /// Sets aside the followers of a postponed row, and leaves that row as it is.
+    SetAside,
     /// Puts a dead letter's message back into its work table.
     Replay,
     /// Keeps a dead letter from the service's own recovery.
@@ -89,6 +91,7 @@ impl ChangeAction {
         !matches!(
             self,
             Self::Purge
+                | Self::SetAside
                 | Self::Erase
                 | Self::Restore
                 | Self::Undo

@@ -9,8 +9,10 @@
 
 use crate::base::instant::Instant;
 
-/// The number of places in the window after a start of the service. It may grow to 8,000.
+/// The number of places in the window after a start of the service.
 pub const SMALLEST_WINDOW: i64 = 200;
+/// The number of places to which the window can grow. No table shows its current size.
+pub const LARGEST_WINDOW: i64 = 8_000;
 
 /// The number of blocked rows in a queue from which a change sets followers aside. The other half
 /// of the window is left for new messages, and for the followers of the service's own retries.
@@ -18,6 +20,10 @@ pub const CROWDED_FROM: i64 = SMALLEST_WINDOW / 2;
 
 /// The `lease_expiry` that marks a row without an instance as set aside. The service ignores it.
 pub const SET_ASIDE_MARK: Instant = Instant::from_unix_micros(0);
+
+/// What a preview says if followers will be set aside. A result has their number instead.
+pub const ANNOUNCEMENT: &str =
+    "The messages behind it are set aside, so that other streams keep running.";
 
 /// How many followers a change has set aside in a stream, and how many it has brought back.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -142,6 +142,7 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
             changes(CommandId::StreamQuarantine).requestable(),
             changes(CommandId::StreamUnpark).requestable(),
             changes(CommandId::StreamRelease).requestable(),
+            changes(CommandId::StreamSetAside).requestable(),
             changes(CommandId::StreamErase).requestable(),
             reads(CommandId::MessageShow).with_ids(OPERATIONS_AND_MESSAGES),
             reads(CommandId::MessageReport).with_ids(OPERATIONS_AND_MESSAGES),

@@ -23,6 +23,8 @@ pub enum CommandId {
     StreamUnpark,
     #[strum(serialize = "stream release")]
     StreamRelease,
+    #[strum(serialize = "stream set-aside")]
+    StreamSetAside,
     #[strum(serialize = "stream erase")]
     StreamErase,
     #[strum(serialize = "message show")]

@@ -63,7 +63,7 @@ fn step() -> impl Strategy<Value = Step> {
     };
     let stream = || prop_oneof![Just(0), 0..STREAM_LENGTHS.len()];
     let place = || select(&PLACES[..]);
-    let stream_verb = select(&["stream park", "stream unpark"][..]);
+    let stream_verb = select(&["stream park", "stream unpark", "stream set-aside"][..]);
 
     prop_oneof![
         4 => (verb(), stream(), place()).prop_map(|(verb, at, place)| Step::Message(verb, at, place)),

@@ -10,8 +10,8 @@ use uuid::Uuid;
 
 use crate::base::sentences::Sentences;
 use crate::domain::audit_record::SharedFields;
-use crate::domain::change::{ItemOutcome, ItemResult};
-use crate::domain::claim_window::{CROWDED_FROM, MovedFollowers};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
+use crate::domain::claim_window::{ANNOUNCEMENT, CROWDED_FROM, MovedFollowers};
 use crate::domain::objection::Warning;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -54,7 +54,7 @@ async fn settle_in_table(
     let followers = set_aside::find_followers(tx, table, &streams, changed).await?;
     let (aside, mut due): (Vec<Follower>, Vec<Follower>) =
         followers.into_iter().partition(|row| row.is_set_aside);
-    if !is_crowded(tx, table, due.len()).await? {
+    if tx.action() != ChangeAction::SetAside && !is_crowded(tx, table, due.len()).await? {
         due.clear();
     }
 
@@ -129,11 +129,15 @@ async fn try_to_set_aside(
 }
 
 fn record(outcome: &mut ItemOutcome, moved: MovedFollowers) {
-    if moved == MovedFollowers::default() {
+    if moved == MovedFollowers::default() && !outcome.message.contains(ANNOUNCEMENT) {
         return;
     }
 
-    let mut message = Sentences::split(&outcome.message);
+    let planned = Sentences::split(&outcome.message);
+    let mut message: Sentences = planned
+        .iter()
+        .filter(|&text| text != ANNOUNCEMENT)
+        .collect();
     message.extend(moved.describe());
     outcome.message = message.to_string();
 

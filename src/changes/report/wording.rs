@@ -54,6 +54,11 @@ impl ActionWording {
             Action::Unpark => Self::new("Unpark", "Unparked", MESSAGE),
             Action::Retry => Self::new("Retry", "Scheduled a retry of", MESSAGE),
             Action::Release => Self::new("Release the lease on", "Released the lease on", MESSAGE),
+            Action::SetAside => Self::new(
+                "Set aside the followers of",
+                "Set aside the followers of",
+                MESSAGE,
+            ),
             Action::Replay => Self::new("Replay", "Replayed", DEAD_LETTER),
             Action::Hold => Self::new("Put", "Put", DEAD_LETTER).ending(" on hold"),
             Action::Unhold => Self::new("Take", "Took", DEAD_LETTER).ending(" off hold"),

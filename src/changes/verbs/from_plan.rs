@@ -1,5 +1,6 @@
 //! Rebuilds the verb of a stored plan.
 
+use super::work_rows::set_aside::SetAsideVerb;
 use serde_json::Value;
 
 use super::dead_letters::give_up::GiveUpVerb;
@@ -41,6 +42,7 @@ pub async fn from_plan(
 
     Ok(match spec.action {
         ChangeAction::Replay => Box::new(replay::from_plan(parameters, &context.settings)?),
+        ChangeAction::SetAside => Box::new(SetAsideVerb::new()),
         ChangeAction::Erase => Box::new(EraseStreamVerb),
         ChangeAction::Import => Box::new(import::from_plan(parameters, author, context).await?),
         ChangeAction::Resolve => Box::new(parse_options::<ResolveFindingVerb>(parameters)?),

@@ -3,6 +3,7 @@
 pub mod blocked;
 pub mod erase;
 pub mod park;
+pub mod set_aside;
 pub mod show;
 pub mod unpark;
 mod wait_cell;
@@ -30,6 +31,8 @@ pub enum StreamCommand {
     /// Unpark the messages that `stream park` parked
     #[command(visible_alias = "release")]
     Unpark(unpark::StreamUnparkArgs),
+    /// Set blocked messages aside, so that they don't stop other streams
+    SetAside(set_aside::StreamSetAsideArgs),
     /// Delete the dead letters and saved rows of streams that the service has purged
     Erase(erase::StreamEraseArgs),
 }
@@ -41,6 +44,7 @@ impl StreamCommand {
             Self::Show(command) => command.run(context).await.map(Conclusion::from),
             Self::Park(command) => command.run(context).await,
             Self::Unpark(command) => command.run(context).await,
+            Self::SetAside(command) => command.run(context).await,
             Self::Erase(command) => command.run(context).await,
         }
     }

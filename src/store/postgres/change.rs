@@ -114,6 +114,10 @@ impl<'c> AuditedTx<'c> {
         self.operation_id
     }
 
+    pub fn action(&self) -> ChangeAction {
+        self.action
+    }
+
     /// The action with its reason and ticket, on one line.
     pub fn summary(&self) -> String {
         format!("{}: {}", self.action.name(), self.reason_with_ticket)

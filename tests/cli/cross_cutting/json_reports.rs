@@ -116,6 +116,7 @@ const ARGUMENTS: &[(&str, &str)] = &[
     ("operation watch", "SETTLED"),
     ("stream park", "STREAM CHANGE"),
     ("stream unpark", "STREAM CHANGE"),
+    ("stream set-aside", "STREAM CHANGE"),
     ("stream erase", "--all CHANGE"),
     ("operation undo", "FIRST CHANGE"),
     ("undo", "SECOND CHANGE"),

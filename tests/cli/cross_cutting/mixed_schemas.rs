@@ -86,6 +86,7 @@ const SKIPPED_COMMANDS: &[&str] = &[
     "dlq note",
     "stream park",
     "stream unpark",
+    "stream set-aside",
     "stream erase",
     "dlq edit",
     "dlq sweep",

@@ -125,6 +125,7 @@ fn explain_missing_undo(action: ChangeAction) -> &'static str {
     match action {
         ChangeAction::Purge => "there is a separate command for restoring dead letters",
         ChangeAction::Erase => "no copy was kept",
+        ChangeAction::SetAside => "the messages return with the one that blocks them",
         ChangeAction::Restore => "only a purge can remove the finished dead letters it restored",
         ChangeAction::Undo => "only the original command can repeat the change",
         ChangeAction::Compensate | ChangeAction::Complete | ChangeAction::Reconcile => {
@@ -155,6 +156,9 @@ fn suggest_alternative(action: ChangeAction, id: Uuid, parameters: &Value) -> St
             format!("run {restore} to restore them from the audit log")
         }
         ChangeAction::Erase => format!("{show} shows what was erased"),
+        ChangeAction::SetAside => {
+            format!("{} lists the blocking messages", command!("stream blocked"))
+        }
         ChangeAction::Restore => {
             let purge = command!("dlq purge --older-than ..");
             format!("delete them again with {purge}")
@@ -222,6 +226,7 @@ impl UndoMethod {
             | ChangeAction::ReleaseCohort => Some(Self::RestoreDeadLetter),
             ChangeAction::Import => Some(Self::RemoveDeadLetter),
             ChangeAction::Purge
+            | ChangeAction::SetAside
             | ChangeAction::Erase
             | ChangeAction::Restore
             | ChangeAction::Resolve

@@ -9,7 +9,7 @@ use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::domain::change::PlannedItem;
-use crate::domain::claim_window::CROWDED_FROM;
+use crate::domain::claim_window::{ANNOUNCEMENT, CROWDED_FROM};
 use crate::domain::followers::{self, BlockingImpact, OtherBlockers, QueuedRow};
 use crate::domain::objection::Warning;
 use crate::domain::tables::WorkTable;
@@ -143,7 +143,7 @@ impl StreamQueues {
     ) -> Option<&'static str> {
         let followers = self.rows_behind(row, &BTreeSet::new())?.freed_count;
         (capabilities.has_claim_window(row.table) && followers >= CROWDED_FROM.unsigned_abs())
-            .then_some("The messages behind it are set aside, and return with it.")
+            .then_some(ANNOUNCEMENT)
     }
 
     /// Describes the effect on the followers of removing this row and those in `removed`.
@@ -191,6 +191,21 @@ impl StreamQueues {
         row.can_have_followers() && is_queued
     }
 
+    /// Warns if a row's followers won't run with it, because some of them are parked too.
+    fn parked_followers_warning(&self, row: &WorkRow) -> Option<Warning> {
+        let impact = self.rows_behind(row, &BTreeSet::new())?;
+        let blockers = impact.other_blockers?;
+        let is_parked_behind = impact.earlier_blocker_count == 0
+            && blockers.first_blocks_until == Some(Instant::Infinity);
+
+        is_parked_behind.then(|| {
+            Warning::general(format!(
+                "Its stream stays blocked, because message {} behind it is parked too.",
+                blockers.first_id
+            ))
+        })
+    }
+
     /// Describes the earlier rows that still block this one, ignoring those that the same change
     /// makes `claimable`.
     fn still_blocked_warning(&self, row: &WorkRow, claimable: &BTreeSet<Uuid>) -> Option<Warning> {
@@ -232,10 +247,16 @@ pub fn warn_about_blockers(planned: &mut [PlannedItem<PlannedRow>], overrides: &
         .map(|facts| facts.row.message_id)
         .collect();
 
+    // The followers of one of several items may be in a later chunk of the same change.
+    let is_alone = planned.len() == 1;
     for item in planned {
         if let Some(PlannedRow { row, batch, .. }) = &item.facts {
             item.warnings
                 .extend(batch.queues.still_blocked_warning(row, &claimable));
+            if is_alone {
+                item.warnings
+                    .extend(batch.queues.parked_followers_warning(row));
+            }
         }
     }
 }

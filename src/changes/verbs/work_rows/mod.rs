@@ -10,6 +10,7 @@ mod reschedule;
 pub mod retention;
 pub mod retry;
 mod rule;
+pub mod set_aside;
 mod tails;
 pub mod unpark;
 

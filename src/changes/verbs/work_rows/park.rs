@@ -104,6 +104,7 @@ impl WorkRowRule for ParkRule {
     ) -> Result<()> {
         let until = self.until.at().unwrap_or(Instant::Infinity);
         let retention = retention::fetch_inbox_retention(tx, planned).await?;
+        work_rows::warn_about_parked(tx, planned).await?;
 
         for item in planned {
             let Some(facts) = &mut item.facts else {

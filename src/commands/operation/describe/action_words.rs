@@ -47,6 +47,10 @@ impl<'a> ActionWords<'a> {
             ChangeAction::Unpark => Self::new("unpark", "unparked", MESSAGES),
             ChangeAction::Retry => Self::new("retry", "retried", MESSAGES),
             ChangeAction::Release => Self::new("release", "released", ("lease", "leases")),
+            ChangeAction::SetAside => {
+                let words = "set aside the followers of";
+                Self::new(words, words, MESSAGES).labelled_without_count("set aside")
+            }
             ChangeAction::Replay => Self::new("replay", "replayed", DEAD_LETTERS),
             ChangeAction::Hold => Self::new("hold", "held", DEAD_LETTERS),
             ChangeAction::Unhold => {

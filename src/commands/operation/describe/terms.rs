@@ -106,7 +106,7 @@ impl OperationTerms {
                 self.add("Steps", names.join(", "));
             }
             ("holds", ids) => self.add("Holds messages", format_value(ids)),
-            ("quarantine", stream) => self.add("Stream", format_value(stream)),
+            ("quarantine" | "blocked_stream", stream) => self.add("Stream", format_value(stream)),
             ("sagas", names) => self.add("Sagas checked", format_value(names)),
             ("content", digest) => self.add("File digest", format_value(digest)),
 

@@ -29,6 +29,8 @@ pub enum MemberSelection {
     WorkRows(Box<MatchingRows>),
     /// The rows that quarantines of a stream have parked.
     Quarantined(Uuid),
+    /// The rows whose followers compete for the window of a claim, in one stream or any.
+    Crowding(Option<Uuid>),
     /// Work rows, in one table or any, and their followers.
     WithFollowers(Vec<Uuid>, Option<WorkTable>),
     /// Explicit ids, each judged when its turn comes.

@@ -23,6 +23,7 @@ const SWEPT: &str = include_str!("choose_swept.sql");
 const FINISHED: &str = include_str!("choose_finished.sql");
 const PURGED: &str = include_str!("choose_purged.sql");
 const QUARANTINED: &str = include_str!("choose_quarantined.sql");
+const CROWDING: &str = include_str!("choose_crowding.sql");
 const WITH_FOLLOWERS: &str = include_str!("choose_tails.sql");
 const DONE: &str = include_str!("choose_done.sql");
 
@@ -81,6 +82,9 @@ queries! {
 
     SELECT_QUARANTINED = [QUARANTINED];
     STORE_QUARANTINED = [INSERT_MEMBERS, QUARANTINED];
+
+    SELECT_CROWDING = [CROWDING];
+    STORE_CROWDING = [INSERT_MEMBERS, CROWDING];
 
     SELECT_WITH_FOLLOWERS = [WITH_FOLLOWERS];
     STORE_WITH_FOLLOWERS = [INSERT_MEMBERS, WITH_FOLLOWERS];
@@ -282,6 +286,13 @@ async fn selection_statement(
                 .param("operation", operation)
                 .param("service", tx.service())
                 .param("stream", stream.to_string())
+        }
+        MemberSelection::Crowding(stream) => {
+            let has_window = tx.capabilities().has_claim_window(WorkTable::Outbox);
+            statement(mode.pick(SELECT_CROWDING, STORE_CROWDING))
+                .param("operation", operation)
+                .param("has_window", has_window)
+                .param("stream", *stream)
         }
         MemberSelection::WithFollowers(heads, table) => {
             let query = mode.pick(SELECT_WITH_FOLLOWERS, STORE_WITH_FOLLOWERS);

@@ -50,12 +50,11 @@ event_blocks($event) := is_postponed($event) OR is_leased_forever($event);
 item_blocks($item) := is_postponed($item) OR has_timed_lease($item);
 
 -- The lanes of `outbox_queue` or `projection_queue` in which blocked rows compete for the claim's window (facts §16.6).
--- Each has its head, the number of those rows, and whether it waits for more than a retry.
+-- Each has its head and the number of those rows.
 crowding_lanes($queue) :=
-    SELECT head.id AS head, head.stream_id, head.is_lasting, behind.blocked
+    SELECT head.id AS head, head.stream_id, behind.blocked
     FROM (
-        SELECT DISTINCT ON (b.stream_id, b.perspective_name) b.id, b.stream_id, b.perspective_name, b.place,
-               bool_or(has_long_wait(b)) OVER (PARTITION BY b.stream_id, b.perspective_name) AS is_lasting
+        SELECT DISTINCT ON (b.stream_id, b.perspective_name) b.id, b.stream_id, b.perspective_name, b.place
         FROM $queue AS b
         WHERE b.scheduled_for > now() AND b.stream_id IS NOT NULL
         ORDER BY b.stream_id, b.perspective_name, b.place

@@ -1,0 +1,62 @@
+//! The rules of `stream set-aside`. Its items are the rows that block their streams. It leaves
+//! them as they are, and the engine sets their followers aside as after any other change.
+
+use serde_json::{Value, json};
+
+use super::WorkRowGuardArgs;
+use super::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
+use crate::changes::done;
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::claim_window::ANNOUNCEMENT;
+use crate::domain::objection::{Objection, ObjectionCode};
+use crate::error::Result;
+use crate::store::{AuditedTx, ReadTx};
+
+pub type SetAsideVerb = WorkRowVerb<SetAsideRule>;
+
+pub struct SetAsideRule;
+
+impl SetAsideVerb {
+    pub fn new() -> Self {
+        Self {
+            rule: SetAsideRule,
+            guards: WorkRowGuardArgs::default(),
+        }
+    }
+}
+
+impl WorkRowRule for SetAsideRule {
+    const ACTION: ChangeAction = ChangeAction::SetAside;
+
+    async fn plan(
+        &self,
+        _: &mut ReadTx<'_>,
+        planned: &mut [PlannedItem<PlannedRow>],
+    ) -> Result<()> {
+        for item in planned {
+            if item.facts.as_ref().is_some_and(PlannedRow::will_be_due) {
+                let message = "it no longer blocks its stream";
+                item.objections
+                    .push(Objection::new(ObjectionCode::MovedOn, message));
+            }
+            item.effect
+                .push("It stays as it is, and its followers return with it, in order.");
+            item.effect.push(ANNOUNCEMENT);
+        }
+        Ok(())
+    }
+
+    fn preview_after(&self, _: &PlannedRow) -> Value {
+        json!({})
+    }
+
+    async fn apply(
+        &self,
+        _: &mut AuditedTx<'_>,
+        items: &[(i32, &PlannedItem<PlannedRow>)],
+    ) -> Result<Vec<ItemOutcome>> {
+        let outcome =
+            |(_, item): &(i32, &PlannedItem<_>)| done(item, item.effect.clone(), json!({}));
+        Ok(items.iter().map(outcome).collect())
+    }
+}
