@@ -7,7 +7,11 @@
 //! The mark is in the row itself, so that every operator can tell such a row from a parked one, and
 //! the service removes it with its next lease.
 
+use uuid::Uuid;
+
+use super::tables::WorkTable;
 use crate::base::instant::Instant;
+use crate::base::sentences::as_sentence;
 
 /// The number of places in the window after a start of the service.
 pub const SMALLEST_WINDOW: i64 = 200;
@@ -50,5 +54,64 @@ impl MovedFollowers {
             )),
         };
         set_aside.into_iter().chain(returned)
+    }
+}
+
+/// A queue in which enough rows are blocked to fill the window.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CrowdedQueue {
+    pub table: WorkTable,
+    /// Whether there is evidence that they do fill it.
+    pub has_stopped: bool,
+    pub blocked_count: i64,
+    /// Whether there are more rows than any window holds, which were not read.
+    pub is_lower_bound: bool,
+    pub stream_count: i64,
+    /// The stream that has the most blocked rows, and their number.
+    pub largest_stream: Uuid,
+    pub largest_count: i64,
+}
+
+impl CrowdedQueue {
+    /// The state of the queue, as a clause.
+    pub fn headline(&self) -> &'static str {
+        match (self.table, self.has_stopped) {
+            (WorkTable::Perspective, true) => "the projections have stopped",
+            (WorkTable::Perspective, false) => "the projections are at risk of stopping",
+            (_, true) => "the outbox has stopped",
+            (_, false) => "the outbox is at risk of stopping",
+        }
+    }
+
+    /// The reason for that state, as a clause that can follow "because".
+    pub fn cause(&self) -> String {
+        let at_least = if self.is_lower_bound { "at least " } else { "" };
+        let count = self.blocked_count;
+        if self.has_stopped {
+            format!("{at_least}{count} blocked messages fill the service's view of the queue")
+        } else {
+            format!(
+                "{at_least}{count} messages are blocked, and the service may look at only the \
+                 oldest {SMALLEST_WINDOW}"
+            )
+        }
+    }
+
+    /// Says where the blocked messages are, in a sentence.
+    pub fn describe_streams(&self) -> String {
+        let stream = self.largest_stream;
+        match self.stream_count {
+            1 => format!("They are in stream {stream}."),
+            count => format!(
+                "They are in {count} streams, and stream {stream} has the most ({}).",
+                self.largest_count
+            ),
+        }
+    }
+
+    /// The state, its cause and the streams, in whole sentences.
+    pub fn describe(&self) -> String {
+        let state = as_sentence(&format!("{}, because {}", self.headline(), self.cause()));
+        format!("{state} {}", self.describe_streams())
     }
 }

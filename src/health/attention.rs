@@ -11,9 +11,10 @@ use crate::output::format::{Column, Field, NestedRows};
 use crate::store::service::partial_reads::TablePart;
 
 /// The order in which to deal with equally severe checks.
-const CHECKS_BY_URGENCY: [&str; 26] = [
+const CHECKS_BY_URGENCY: [&str; 27] = [
     "standby",
     "instances",
+    "stopped-queue",
     "runner",
     "partition-map",
     "roles",
@@ -52,7 +53,7 @@ pub struct AttentionItem<'f> {
     /// A command that shows more than this problem, but fits beside it.
     pub short_command: SuggestedCommand,
     /// Why the problem exists, as a clause that can follow "because".
-    pub cause: Option<&'static str>,
+    pub cause: Option<&'f str>,
     pub remedy: Option<&'f str>,
 }
 
@@ -80,7 +81,7 @@ pub fn list_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
                 text: &advice.text,
                 command: command(&advice.command),
                 short_command: command(advice.short_command.unwrap_or(&advice.command)),
-                cause: advice.cause,
+                cause: advice.cause.as_deref(),
                 remedy: advice.remedy.as_deref(),
             })
         })

@@ -132,7 +132,7 @@ impl ServiceVitals {
             return;
         };
 
-        advice.cause = Some(match cause {
+        let cause = match cause {
             DelayCause::Standstill(reason) => reason,
             DelayCause::Overload | DelayCause::Blocker { is_stuck: false } if is_demo => {
                 DEMO_WORK.clone_into(&mut advice.command);
@@ -143,7 +143,8 @@ impl ServiceVitals {
             }
             DelayCause::Blocker { .. } => "they are blocked by another message in their stream",
             DelayCause::Overload => "the instances are not keeping up",
-        });
+        };
+        advice.cause = Some(cause.to_owned());
     }
 
     fn oldest_wait_cause(&self) -> Option<DelayCause> {
@@ -169,11 +170,16 @@ impl ServiceVitals {
                 .diagnose_lane(lane)
                 .is_none_or(|cause| cause.is_stalled());
             Some(DelayCause::Blocker { is_stuck })
-        } else if self.partial_tables.contains(&TablePart::Outbox) {
+        } else if self.partial_tables.contains(&TablePart::Outbox) || self.has_crowded_queue() {
             None
         } else {
             Some(DelayCause::Overload)
         }
+    }
+
+    fn has_crowded_queue(&self) -> bool {
+        let mut results = self.check_results.iter();
+        results.any(|result| result.name == "stopped-queue")
     }
 
     /// Runs another query on this service. On failure, records the error and returns `None`.

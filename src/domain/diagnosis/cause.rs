@@ -6,11 +6,12 @@ use uuid::Uuid;
 
 use super::circumstances::{EventState, PartitionOwner, RowFacts, ServiceCircumstances};
 use crate::base::instant::Instant;
+use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::{MAX_IDLE_WAIT, WorkRow};
 
 /// How long a row may wait for a claim, or for its event's stamp, before that needs an explanation.
-const USUAL_WAIT: Duration = Duration::from_secs(60);
+pub const USUAL_WAIT: Duration = Duration::from_secs(60);
 /// The projection name for collective events, whose items have no event of their own (facts §1.4).
 const COLLECTIVE_PROJECTION: &str = "__collective__";
 
@@ -106,6 +107,8 @@ pub enum UnclaimedReason {
         instance_id: Option<Uuid>,
         deadline: Instant,
     },
+    /// The blocked rows of other streams fill the window of the claim.
+    QueueStopped(CrowdedQueue),
     /// These instances may claim the row, but haven't.
     NotTaken(Vec<Uuid>),
 }
@@ -160,6 +163,7 @@ impl WaitCause {
             Self::Unclaimed(UnclaimedReason::HandoverOverdue { .. }) => {
                 "partition-handover-overdue"
             }
+            Self::Unclaimed(UnclaimedReason::QueueStopped(_)) => "queue-stopped",
             Self::Unclaimed(UnclaimedReason::NotTaken(_)) => "unclaimed",
             Self::AwaitsSequence { .. } => "awaits-commit-sequence",
             Self::AwaitsStreamHead => "awaits-stream-head",
@@ -200,7 +204,8 @@ impl WaitCause {
             Self::Unclaimed(
                 UnclaimedReason::HandoverOverdue { .. }
                 | UnclaimedReason::AllIdle
-                | UnclaimedReason::NoValidMap,
+                | UnclaimedReason::NoValidMap
+                | UnclaimedReason::QueueStopped(_),
             ) => true,
             Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
                 *expires == Instant::Infinity
@@ -455,6 +460,9 @@ fn diagnose_unclaimed(facts: &RowFacts, circumstances: &ServiceCircumstances) ->
 
     if facts.partition.is_none() && claimers.is_empty() {
         return diagnose_without_claimers(facts, circumstances);
+    }
+    if let Some(queue) = circumstances.stopped_queue(facts.row.table) {
+        return WaitCause::Unclaimed(UnclaimedReason::QueueStopped(queue));
     }
     if !has_waited_too_long(&facts.row, circumstances.now()) {
         return WaitCause::NotBlocked;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 
@@ -41,6 +42,8 @@ pub struct ServiceCircumstances {
     /// Outbox messages that should have been grouped and sent by now. The search for blocked
     /// streams fills this in.
     pub overdue_for_grouping: HeldBackMessages,
+    /// The queues that blocked rows have stopped, or can stop. Empty unless they were looked for.
+    pub crowded_queues: Vec<CrowdedQueue>,
     /// The owners of the partitions. Empty if the service has no partition map.
     pub partitions: Vec<OwnedPartitions>,
     /// Whether an outbox row that waits to be grouped with others blocks its followers
@@ -232,6 +235,12 @@ impl ServiceCircumstances {
 
     fn may_claim(&self, id: Uuid) -> bool {
         self.is_live(id) && self.idle_instance(id).is_none()
+    }
+
+    /// The state of this queue, if blocked rows have stopped it.
+    pub fn stopped_queue(&self, table: WorkTable) -> Option<CrowdedQueue> {
+        let mut queues = self.crowded_queues.iter().copied();
+        queues.find(|queue| queue.table == table && queue.has_stopped)
     }
 
     /// Whether any instance is alive. Otherwise nothing is claimed at all.

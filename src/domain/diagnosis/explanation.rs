@@ -269,6 +269,7 @@ fn explain_unclaimed(
         UnclaimedReason::OwnerIdle { instance_id } => {
             Vec::from_iter(circumstances.describe_idle(*instance_id))
         }
+        UnclaimedReason::QueueStopped(queue) => vec![queue.describe()],
         UnclaimedReason::NoValidMap => vec![
             "the service's partition_ownership_mode is 'map', and the map is missing or has expired"
                 .to_owned(),

@@ -61,6 +61,7 @@ fn label_unclaimed(reason: &UnclaimedReason) -> &'static str {
         UnclaimedReason::NoInstance => "no instance is running",
         UnclaimedReason::AllIdle => "all instances are idle",
         UnclaimedReason::OwnerIdle { .. } => "its instance is idle",
+        UnclaimedReason::QueueStopped(_) => "the queue has stopped",
         UnclaimedReason::NoValidMap => "no valid partition map",
         UnclaimedReason::Owned { is_live: false, .. } => "its instance is gone",
         UnclaimedReason::NoPartitionOwner { .. } => "partition has no owner",

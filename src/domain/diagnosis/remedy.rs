@@ -151,7 +151,8 @@ impl RemedyInputs<'_> {
         let is_instance_at_fault = match self.cause {
             // Attempts mean nothing here: the row is leased repeatedly until its event is stamped.
             WaitCause::AwaitsSequence { .. } => return !row.status.is_failed(),
-            WaitCause::AwaitsStreamHead => return true,
+            WaitCause::AwaitsStreamHead
+            | WaitCause::Unclaimed(UnclaimedReason::QueueStopped(_)) => return true,
             WaitCause::InstanceStopped { .. }
             | WaitCause::Unclaimed(
                 UnclaimedReason::NoInstance
@@ -423,6 +424,9 @@ impl RemedyInputs<'_> {
             WaitCause::Unclaimed(UnclaimedReason::AllIdle) => RESUME_INSTANCE_ADVICE,
             WaitCause::Unclaimed(UnclaimedReason::OwnerIdle { .. }) => {
                 "if no other instance takes over, resume or stop the owner"
+            }
+            WaitCause::Unclaimed(UnclaimedReason::QueueStopped(_)) => {
+                "it runs once those messages are set aside, or their streams continue"
             }
             WaitCause::Unclaimed(UnclaimedReason::NoValidMap) => RESTORE_MAP_ADVICE,
             WaitCause::Unclaimed(UnclaimedReason::NoInstance) => {

@@ -259,6 +259,9 @@ fn describe_unclaimed(unclaimed: &UnclaimedReason, now: Instant) -> String {
         UnclaimedReason::OwnerIdle { .. } => {
             "is waiting because its owner isn't allowed to claim work".to_owned()
         }
+        UnclaimedReason::QueueStopped(_) => {
+            "is ready, but blocked messages of other streams have stopped the queue".to_owned()
+        }
         UnclaimedReason::NoValidMap => {
             "is waiting because there is no valid partition map".to_owned()
         }

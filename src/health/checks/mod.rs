@@ -17,6 +17,7 @@ mod poison;
 mod recovery;
 mod runner;
 pub(super) mod standby;
+mod stopped_queue;
 mod stuck_sagas;
 
 pub use invariants::InvariantGaps;
@@ -45,6 +46,7 @@ pub const CHECKS: &[HealthCheck] = &[
     oldest::CHECK,
     poison::CHECK,
     blocked_streams::CHECK,
+    stopped_queue::CHECK,
     backlog::CHECK,
     parked_overdue::CHECK,
     compensation_failed::CHECK,
@@ -184,7 +186,7 @@ pub struct CheckAdvice {
     /// A command without the filters of `command`, which fits beside `text` on the overview.
     pub short_command: Option<&'static str>,
     /// Why the problem exists, as a clause that can follow "because".
-    pub cause: Option<&'static str>,
+    pub cause: Option<String>,
     /// How to fix the problem, if running the command is not enough.
     pub remedy: Option<String>,
     /// A longer description for an alert, if `text` leaves out the number that the check reports.
@@ -262,6 +264,14 @@ impl CheckReading {
     fn with_short_command(mut self, command: &'static str) -> Self {
         if let Some(advice) = &mut self.advice {
             advice.short_command = Some(command);
+        }
+        self
+    }
+
+    /// Says why the problem exists, as a clause that can follow "because".
+    fn with_cause(mut self, cause: String) -> Self {
+        if let Some(advice) = &mut self.advice {
+            advice.cause = Some(cause);
         }
         self
     }

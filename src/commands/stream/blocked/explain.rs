@@ -11,6 +11,8 @@ use super::lane_report::LaneReport;
 pub use super::lane_report::{KIND, remedy_lines, useful_remedies};
 use super::screen::StreamScreen;
 use crate::base::ids::IdSpace;
+use crate::base::sentences::as_clause;
+use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{HealthTopic, LaneDiagnosis, LaneStatus, diagnose};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{ClassFilter, Judgement};
@@ -107,6 +109,8 @@ pub(super) struct StreamDiagnosis {
     is_known: bool,
     /// Problems of the service as a whole.
     pub problems: Vec<String>,
+    /// The queues of these lanes that blocked messages have stopped, or can stop.
+    pub crowded_queues: Vec<CrowdedQueue>,
 }
 
 impl StreamDiagnosis {
@@ -131,6 +135,7 @@ impl StreamDiagnosis {
         if !ids.is_empty() || self.resolved.dead_letters > 0 {
             ids.extend(self.stream(id));
         }
+        ids.extend(self.crowded_queues.iter().map(|queue| queue.largest_stream));
         ids
     }
 
@@ -266,13 +271,28 @@ async fn examine(
         .collect();
     let lanes = judge_lanes(tx, verdict_filter, needs_verdicts, lanes).await?;
 
+    let mut crowded_queues = circumstances.crowded_queues;
+    crowded_queues.retain(|queue| lanes.iter().any(|(lane, _)| lane.lane.table == queue.table));
+
+    // A lane that is starved names the queue as its reason.
+    let mut problems = checkup.notes;
+    for description in crowded_queues.iter().map(CrowdedQueue::describe) {
+        if !lanes
+            .iter()
+            .any(|(lane, _)| lane.reasons.contains(&description))
+        {
+            problems.push(as_clause(&description));
+        }
+    }
+
     Ok(StreamDiagnosis {
         service,
         resolved,
         lanes,
         gaps,
         is_known,
-        problems: checkup.notes,
+        problems,
+        crowded_queues,
     })
 }
 

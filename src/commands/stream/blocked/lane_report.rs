@@ -261,7 +261,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
              partition-handover-overdue, awaits-commit-sequence, coalescing, never-no-stream, \
              never-state-missing, never-no-partition, never-event-missing, never-event-unstamped, \
              never-lease-without-end, cursor-locked, cursor-rewinding, finished-but-scheduled, \
-             set-aside, \
+             set-aside, queue-stopped, \
              idle-work, not-blocked or unknown",
         )
         .with_cell(|lane| lane.cause().map(WaitCause::name).into()),

@@ -16,11 +16,12 @@ use uuid::Uuid;
 
 use super::show::truncation_note;
 use crate::base::cursor::CursorKey;
-use crate::base::ids::parse_uuid;
+use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
-use crate::base::sentences::as_sentence;
+use crate::base::sentences::{as_clause, as_sentence};
 use crate::base::time_input::parse_duration;
+use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{
     LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, WaitLabel, diagnose_row,
 };
@@ -146,6 +147,7 @@ impl StreamBlockedArgs {
         };
 
         let status = listing::run(context, &mut list, &self.page).await?;
+        list.report_crowded_queues(context);
         list.suggest_next_steps(context);
         Ok(status)
     }
@@ -202,6 +204,26 @@ impl BlockedStreams {
         self.by_service.values().map(|service| service.survey).sum()
     }
 
+    /// Warns about the queues that blocked messages have stopped, or can stop.
+    fn report_crowded_queues(&self, context: &mut Context<'_>) {
+        for (name, service) in &self.by_service {
+            for queue in &service.crowded_queues {
+                let console = &mut *context.console;
+                console.abbreviate(IdSpace::Messages, [queue.largest_stream]);
+
+                let description = as_clause(&queue.describe());
+                if self.by_service.len() > 1 {
+                    console.warn(&format!("{name}: {description}"));
+                } else {
+                    console.warn(&description);
+                }
+            }
+            if !service.crowded_queues.is_empty() {
+                context.console.suggest([queue::way_out_step(name)]);
+            }
+        }
+    }
+
     fn suggest_next_steps(&self, context: &mut Context<'_>) {
         let Some(lane) = &self.worst_shown else {
             return;
@@ -237,6 +259,7 @@ struct ServiceSurvey {
     gaps: Vec<String>,
     /// The reason why the service claims no work at all, if there is one.
     standstill: Option<&'static str>,
+    crowded_queues: Vec<CrowdedQueue>,
     /// Notes about the service as a whole.
     notes: Vec<String>,
 }
@@ -362,6 +385,7 @@ impl listing::PagedList for BlockedStreams {
             survey,
             gaps: blocked.gaps,
             standstill: circumstances.standstill_reason(),
+            crowded_queues: circumstances.crowded_queues.clone(),
             notes,
         };
         self.by_service.insert(service.clone(), service_survey);

@@ -6,6 +6,7 @@ use crate::base::text::counted;
 use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis, RowFacts, WaitCause, WaitLabel};
 use crate::domain::judgement::ErrorCause;
 use crate::domain::work_row::WorkRow;
+use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Layout, Mark, NextStep, Screen, Text, Tone, short_type};
 use crate::reporting::error_cells::short_headline;
 
@@ -293,4 +294,10 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
             })
         })
         .collect()
+}
+
+/// The command for a queue that blocked messages have stopped, or can stop.
+pub(super) fn way_out_step(service: &str) -> NextStep {
+    let set_aside = command!("stream set-aside").for_service(service);
+    NextStep::new(&set_aside, "let the other streams run, and keep the order")
 }

@@ -5,7 +5,7 @@ use uuid::Uuid;
 use super::explain::{LaneFilter, StreamDiagnosis};
 use super::queue::{
     describe_backlog, describe_lane, draw_lane, draw_lane_details, only_awaits_claim, remedy_steps,
-    subject_entry,
+    subject_entry, way_out_step,
 };
 use crate::base::text::counted;
 use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis};
@@ -123,7 +123,9 @@ impl<'a> StreamScreen<'a> {
         let mut steps = interleave_steps(self.drawn.iter().map(|(lane, _)| remedy_steps(lane)));
         let service = self.diagnosis.service.as_str();
 
-        if self.drawn.iter().any(|(lane, _)| only_awaits_claim(lane)) {
+        if !self.diagnosis.crowded_queues.is_empty() {
+            steps.insert(0, way_out_step(service));
+        } else if self.drawn.iter().any(|(lane, _)| only_awaits_claim(lane)) {
             let backlog = command!("backlog").for_service(service);
             steps.push(NextStep::new(&backlog, "see how far behind the service is"));
         }

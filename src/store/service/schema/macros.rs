@@ -18,6 +18,7 @@ use std::sync::LazyLock;
 use super::capabilities::Capabilities;
 use crate::domain::backoff::MAX_DELAY;
 use crate::domain::claim_window::SET_ASIDE_MARK;
+use crate::domain::diagnosis::cause::USUAL_WAIT;
 use crate::domain::error_text::MAX_CHARS_READ;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::max_attempts_by_reason;
@@ -93,6 +94,7 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "min_idle_priority" => |_, _| Some(MIN_IDLE_PRIORITY.to_string()),
         "max_idle_wait" => |_, _| Some(format!("interval '{} s'", MAX_IDLE_WAIT.as_secs())),
         "max_retry_delay" => |_, _| Some(format!("interval '{} s'", MAX_DELAY.as_secs())),
+        "usual_wait" => |_, _| Some(format!("interval '{} s'", USUAL_WAIT.as_secs())),
         "aside_mark" => |_, _| Some(format!("timestamptz '{}'", SET_ASIDE_MARK.rfc3339())),
         "recovery_follows_message" => {
             |_, schema| Some(schema.recovery_rules().follows_message.to_string())

@@ -25,11 +25,13 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::health::{self, CheckupExtent, ServiceCheckup, instances};
+use super::work_rows::claim_window;
 use super::writes::promotion;
 use crate::base::instant::Instant;
+use crate::domain::claim_window::CROWDED_FROM;
 use crate::domain::diagnosis::{
     InstanceFacts, LaneCounts, LaneFacts, PromotionSupport, RowFacts, ServiceCircumstances,
-    StreamLane,
+    StreamLane, diagnose_row,
 };
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
@@ -184,7 +186,21 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
         }
     }
 
+    let is_affected = |lane| may_depend_on_window(lane, &stream_facts.circumstances);
+    if !tx.is_aborted() && stream_facts.lanes.iter().any(is_affected) {
+        let circumstances = &mut stream_facts.circumstances;
+        circumstances.crowded_queues = claim_window::find_crowded(tx, circumstances).await?;
+    }
     Ok(stream_facts)
+}
+
+/// Whether a lane may be a victim or a cause of a stopped queue. Other lanes are spared the search.
+fn may_depend_on_window(lane: &LaneFacts, circumstances: &ServiceCircumstances) -> bool {
+    if lane.counts.blockers > 0 {
+        return lane.counts.followers >= Some(CROWDED_FROM);
+    }
+    let mut causes = lane.rows.iter().map(|row| diagnose_row(row, circumstances));
+    lane.lane.table != WorkTable::Inbox && causes.any(|cause| cause.is_claimable())
 }
 
 fn instance_queries(tx: &ReadTx<'_>) -> [Statement; 3] {
@@ -296,15 +312,19 @@ pub async fn fetch_circumstances(tx: &mut ReadTx<'_>) -> Result<ServiceCircumsta
     Ok(circumstances)
 }
 
-/// Like [`fetch_circumstances`], and prefetches a quick search for [`health::run_checkup`] in the
-/// same round trip.
+/// Like [`fetch_circumstances`], with the crowded queues. It prefetches a quick search for
+/// [`health::run_checkup`] in the same round trip.
 pub async fn fetch_circumstances_and_prefetch_health(
     tx: &mut ReadTx<'_>,
 ) -> Result<ServiceCircumstances> {
     let mut queries = Vec::from(circumstances_queries(tx));
     queries.extend(health::checkup_queries(tx, CheckupExtent::Quick));
+    queries.extend(claim_window::crowding_queries(tx));
     tx.prefetch("check the service's health", queries).await;
-    fetch_circumstances(tx).await
+
+    let mut circumstances = fetch_circumstances(tx).await?;
+    circumstances.crowded_queues = claim_window::find_crowded(tx, &circumstances).await?;
+    Ok(circumstances)
 }
 
 /// The queries behind [`fetch_circumstances`], for batching.

@@ -1,14 +1,30 @@
 //! Reads how blocked rows fill [the window of a claim](crate::domain::claim_window).
 
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::domain::claim_window::{CrowdedQueue, LARGEST_WINDOW, SMALLEST_WINDOW};
+use crate::domain::diagnosis::{ServiceCircumstances, diagnose_row};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::streams::fetch_rows_with_context;
 
 queries! {
     BLOCKED_COUNT = ["SELECT coalesce(sum(l.blocked), 0)::bigint FROM crowding_lanes({table}) AS l"],
         tables: ["outbox_queue", "projection_queue"];
+    CONTENTS = [include_str!("claim_window/contents.sql")],
+        tables: ["outbox_queue", "projection_queue"];
 }
+
+const ERROR_CONTEXT: &str = "check whether blocked messages stop a queue";
+const TABLES: [WorkTable; 2] = [WorkTable::Outbox, WorkTable::Perspective];
+
+/// How many rows the first search reads, which every overview pays for. Blocked rows further back
+/// have a backlog ahead of them, and so can't stop the queue yet.
+const FIRST_SEARCH_PLACES: i64 = 1_000;
 
 /// The shape that shows a table in the terms of its window.
 pub(in crate::store) fn queue_shape(table: WorkTable) -> &'static str {
@@ -23,4 +39,87 @@ pub async fn count_blocked(tx: &mut ReadTx<'_>, table: WorkTable) -> Result<Opti
     let count = statement(BLOCKED_COUNT).for_table(queue_shape(table));
     let rows: Option<Vec<(i64,)>> = tx.fetch_if_quick("count the blocked rows", count).await?;
     Ok(rows.and_then(|rows| Some(rows.first()?.0)))
+}
+
+#[derive(FromRow)]
+struct WindowContents {
+    blocked: i64,
+    lasting: i64,
+    streams: i64,
+    /// Whether there may be more rows than were read.
+    is_lower_bound: bool,
+    largest_stream: Uuid,
+    largest_count: i64,
+    /// An unblocked row that has waited too long behind a full window of blocked ones.
+    starved_id: Option<Uuid>,
+    /// Whether a claim has recently taken an old row.
+    is_claiming: bool,
+}
+
+/// The queries behind [`find_crowded`], for prefetching.
+pub fn crowding_queries(tx: &ReadTx<'_>) -> [Statement; 2] {
+    TABLES.map(|table| contents_query(tx, table, FIRST_SEARCH_PLACES))
+}
+
+fn contents_query(tx: &ReadTx<'_>, table: WorkTable, places: i64) -> Statement {
+    if !tx.capabilities().has_claim_window(table) {
+        return statement(NOTHING);
+    }
+    statement(CONTENTS)
+        .for_table(queue_shape(table))
+        .param("places", places)
+        .param("smallest_window", SMALLEST_WINDOW)
+}
+
+/// Finds the queues that blocked rows have stopped, or can stop.
+pub async fn find_crowded(
+    tx: &mut ReadTx<'_>,
+    circumstances: &ServiceCircumstances,
+) -> Result<Vec<CrowdedQueue>> {
+    let first_results = tx.batch(ERROR_CONTEXT, crowding_queries(tx)).await?;
+
+    let mut queues = Vec::new();
+    for (table, rows) in TABLES.into_iter().zip(first_results) {
+        let mut contents: Option<WindowContents> = read(ERROR_CONTEXT, &rows)?.pop();
+        if contents.as_ref().is_some_and(|first| first.is_lower_bound) {
+            let query = contents_query(tx, table, LARGEST_WINDOW);
+            contents = tx.fetch_all(ERROR_CONTEXT, query).await?.pop();
+        }
+        let Some(contents) = contents else { continue };
+
+        // Streams that wait for the service's own retries are normal while the others run.
+        let has_stopped = has_stopped(tx, table, &contents, circumstances).await?;
+        if has_stopped || contents.lasting >= SMALLEST_WINDOW {
+            queues.push(CrowdedQueue {
+                table,
+                has_stopped,
+                blocked_count: contents.blocked,
+                is_lower_bound: contents.is_lower_bound,
+                stream_count: contents.streams,
+                largest_stream: contents.largest_stream,
+                largest_count: contents.largest_count,
+            });
+        }
+    }
+    Ok(queues)
+}
+
+/// Whether there is evidence that the window is full. Its size is unknown, so the number of blocked
+/// rows is evidence only if no window is larger.
+async fn has_stopped(
+    tx: &mut ReadTx<'_>,
+    table: WorkTable,
+    contents: &WindowContents,
+    circumstances: &ServiceCircumstances,
+) -> Result<bool> {
+    if contents.is_claiming || circumstances.standstill_reason().is_some() {
+        return Ok(false);
+    }
+    let Some(id) = contents.starved_id else {
+        return Ok(contents.blocked >= LARGEST_WINDOW);
+    };
+
+    let rows = fetch_rows_with_context(tx, &[id], Some(table)).await?;
+    let mut rows = rows.into_iter().filter_map(|(_, row)| row.into_read());
+    Ok(rows.any(|facts| diagnose_row(&facts, circumstances).is_claimable()))
 }

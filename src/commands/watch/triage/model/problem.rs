@@ -172,7 +172,7 @@ fn from_check(result: &CheckResult, vitals: &ServiceVitals) -> Problem {
     let source = advice.and_then(|_| list_of_check(result.name, vitals));
 
     let mut explanation = Vec::from_iter(source.and_then(explain_list).map(str::to_owned));
-    if let Some(cause) = advice.and_then(|advice| advice.cause) {
+    if let Some(cause) = advice.and_then(|advice| advice.cause.as_ref()) {
         explanation.push(format!("That is because {cause}."));
     }
     explanation.extend(advice.and_then(|advice| advice.remedy.clone()));
@@ -223,6 +223,7 @@ fn label_of_check(check: &'static str) -> &'static str {
         "runner" => "Runner",
         "schedules" => "Schedules",
         "standby" => "Standby server",
+        "stopped-queue" => "Crowded queue",
         "stuck-sagas" => "Stuck sagas",
         other => other,
     }

@@ -1,0 +1,57 @@
+//! Checks whether blocked messages have stopped a whole queue, or can stop it.
+
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
+use crate::base::sentences::as_clause;
+use crate::domain::check::MeasuredValue;
+use crate::domain::claim_window::CrowdedQueue;
+use crate::error::Result;
+use crate::invocation::suggest::command;
+use crate::store::ReadTx;
+use crate::store::service::streams;
+use crate::store::service::work_rows::claim_window;
+
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
+    name: "stopped-queue",
+    measures: &[
+        MeasureDefinition::count("crowding-messages", "0", ""),
+        MeasureDefinition::count("stopped-queues", "", "0"),
+    ],
+    prefetch: |tx, _| {
+        let mut queries = Vec::from(streams::circumstances_queries(tx));
+        queries.extend(claim_window::crowding_queries(tx));
+        queries
+    },
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+const COMMAND: &str = "stream blocked";
+
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
+    let circumstances = cache.circumstances(tx).await?;
+    let queues = claim_window::find_crowded(tx, circumstances).await?;
+
+    let blocked_count = queues.iter().map(|queue| queue.blocked_count).sum();
+    let stopped_count = queues
+        .iter()
+        .map(|queue| i64::from(queue.has_stopped))
+        .sum();
+    let values = [blocked_count, stopped_count].map(MeasuredValue::from_count);
+
+    let Some(worst) = queues.iter().min_by_key(|queue| !queue.has_stopped) else {
+        let message = "no queue is crowded with blocked messages".to_owned();
+        return Ok(CheckReading {
+            is_omitted: !cache.options.requested_by_name,
+            ..CheckReading::new(values, message, COMMAND)
+        });
+    };
+
+    let set_aside = command!("stream set-aside").for_service(tx.capabilities().service.as_str());
+    let way_out = format!("Run {set_aside} to let the other streams run.");
+    let descriptions = Vec::from_iter(queues.iter().map(CrowdedQueue::describe));
+    let message = as_clause(&format!("{} {way_out}", descriptions.join(" ")));
+
+    Ok(CheckReading::new(values, message, COMMAND)
+        .with_advice(worst.headline(), None)
+        .with_cause(worst.cause())
+        .with_remedy(&format!("{} {way_out}", worst.describe_streams())))
+}

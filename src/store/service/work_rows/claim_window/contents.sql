@@ -1,0 +1,51 @@
+-- Describes the first $places rows that a claim would look at: how many are blocked, in which streams, and the first
+-- that could run but has waited too long. There is no row unless enough are blocked to fill the smallest window.
+WITH seen AS MATERIALIZED (
+    SELECT r.*, row_number() OVER (ORDER BY r.urgency, r.place) AS rank
+    FROM (
+        SELECT r.id, r.stream_id, r.perspective_name, r.place, r.urgency,
+               greatest(r.created_at, r.scheduled_for) AS due_since
+        FROM {table} AS r
+        WHERE r.wants_place AND EXISTS (SELECT FROM {table} AS b WHERE b.scheduled_for > now())
+        ORDER BY r.urgency, r.place
+        LIMIT $places
+    ) AS r
+), head AS MATERIALIZED (
+    SELECT lane.*, head.*
+    FROM (SELECT DISTINCT s.stream_id, s.perspective_name FROM seen AS s) AS lane
+    CROSS JOIN LATERAL (
+        SELECT b.place, has_long_wait(b) AS is_lasting
+        FROM {table} AS b
+        WHERE b.stream_id = lane.stream_id AND b.perspective_name = lane.perspective_name AND b.scheduled_for > now()
+        ORDER BY b.place
+        LIMIT 1
+    ) AS head
+), blocked AS MATERIALIZED (
+    SELECT s.rank, s.stream_id, h.is_lasting
+    FROM seen AS s
+    JOIN head AS h ON h.stream_id = s.stream_id AND h.perspective_name = s.perspective_name AND h.place < s.place
+), overdue AS (
+    SELECT s.id, s.rank
+    FROM seen AS s
+    WHERE s.due_since < now() - usual_wait() AND s.rank NOT IN (SELECT b.rank FROM blocked AS b)
+    ORDER BY s.rank
+    LIMIT 1
+), largest AS (
+    SELECT b.stream_id, count(*) AS size FROM blocked AS b GROUP BY b.stream_id ORDER BY size DESC, b.stream_id LIMIT 1
+)
+SELECT totals.*, largest.stream_id AS largest_stream, largest.size AS largest_count,
+       (SELECT o.id FROM overdue AS o
+        WHERE (SELECT count(*) FROM blocked AS b WHERE b.rank < o.rank) >= $smallest_window) AS starved_id,
+       -- A new row may be stored with a lease, but an old one gets it only from a claim.
+       EXISTS (
+           SELECT FROM {table} AS l
+           WHERE has_timed_lease(l) AND l.lease_expiry > now() AND l.created_at < now() - usual_wait()
+             AND (l.urgency >= min_idle_priority()) IS NOT TRUE
+       ) AS is_claiming
+FROM (
+    SELECT count(*) AS blocked, count(*) FILTER (WHERE b.is_lasting) AS lasting, count(DISTINCT b.stream_id) AS streams,
+           (SELECT count(*) FROM seen) = $places AS is_lower_bound
+    FROM blocked AS b
+) AS totals
+CROSS JOIN largest
+WHERE totals.blocked >= $smallest_window
