@@ -34,6 +34,8 @@ pub const ANNOUNCEMENT: &str =
 pub struct MovedFollowers {
     pub set_aside: u64,
     pub returned: u64,
+    /// Those that should have been set aside, but were locked or refused.
+    pub left_due: u64,
 }
 
 impl MovedFollowers {

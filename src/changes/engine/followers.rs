@@ -4,7 +4,7 @@
 //! back](crate::domain::claim_window), as the rows ahead of them now require. No verb has to know
 //! about that, and the followers are not items of the change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
@@ -15,6 +15,7 @@ use crate::domain::claim_window::{ANNOUNCEMENT, CROWDED_FROM, MovedFollowers};
 use crate::domain::objection::Warning;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
+use crate::invocation::suggest::command;
 use crate::store::AuditedTx;
 use crate::store::service::work_rows::claim_window;
 use crate::store::service::writes::set_aside::{self, Follower};
@@ -48,7 +49,7 @@ async fn settle_in_table(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     changed: &[Uuid],
-    mut first_outcomes: BTreeMap<Uuid, &mut ItemOutcome>,
+    first_outcomes: BTreeMap<Uuid, &mut ItemOutcome>,
 ) -> Result<()> {
     let streams: Vec<Uuid> = first_outcomes.keys().copied().collect();
     let followers = set_aside::find_followers(tx, table, &streams, changed).await?;
@@ -58,42 +59,31 @@ async fn settle_in_table(
         due.clear();
     }
 
-    let mut moved: BTreeMap<Uuid, MovedFollowers> = BTreeMap::new();
-    for row in aside.iter().filter(|row| row.until.is_none()) {
-        moved.entry(row.stream_id).or_default().returned += 1;
-    }
-
     // A trial only counts, because a worker would skip the rows that it locked.
-    let mut set_aside_in: Vec<Uuid> = due.iter().map(|row| row.stream_id).collect();
+    let mut skipped = BTreeSet::new();
     if !tx.is_dry_run() {
         set_aside::reschedule(tx, table, &aside).await?;
-        if !moved.is_empty() {
-            let resumed: Vec<Option<Uuid>> = moved.keys().copied().map(Some).collect();
-            wakeups::wake_for_work(tx, table, &resumed).await?;
-        }
-        set_aside_in = try_to_set_aside(tx, table, &due).await?;
+        skipped = try_to_set_aside(tx, table, &due).await?;
     }
 
-    for stream in set_aside_in {
-        moved.entry(stream).or_default().set_aside += 1;
-    }
-    let mut due_counts: BTreeMap<Uuid, u64> = BTreeMap::new();
-    for row in &due {
-        *due_counts.entry(row.stream_id).or_default() += 1;
+    let mut moved: BTreeMap<Uuid, MovedFollowers> = BTreeMap::new();
+    for row in aside.iter().chain(&due) {
+        let counts = moved.entry(row.stream_id).or_default();
+        match row.until {
+            None => counts.returned += 1,
+            Some(_) if skipped.contains(&row.id) => counts.left_due += 1,
+            Some(_) => counts.set_aside += 1,
+        }
     }
 
-    for (stream, outcome) in &mut first_outcomes {
-        let moved = moved.get(stream).copied().unwrap_or_default();
-        record(outcome, moved);
-        if due_counts
-            .get(stream)
-            .is_some_and(|&count| count > moved.set_aside)
-        {
-            outcome.warnings.push(Warning::new(
-                "Some messages of its stream could not be set aside, and may stop other streams.",
-                "Some messages of their streams could not be set aside, and may stop other streams.",
-            ));
-        }
+    let resumed = moved.iter().filter(|(_, counts)| counts.returned > 0);
+    let resumed: Vec<Option<Uuid>> = resumed.map(|(&stream, _)| Some(stream)).collect();
+    if !resumed.is_empty() {
+        wakeups::wake_for_work(tx, table, &resumed).await?;
+    }
+
+    for (stream, outcome) in first_outcomes {
+        record(outcome, moved.remove(&stream).unwrap_or_default());
     }
     Ok(())
 }
@@ -114,18 +104,21 @@ async fn is_crowded(
     })
 }
 
-/// Returns the stream of each row that was set aside. If the server refuses, the change goes on
+/// Returns the ids of the rows that were not set aside. If the server refuses, the change goes on
 /// without that, because the message that it parks may be dangerous.
 async fn try_to_set_aside(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     followers: &[Follower],
-) -> Result<Vec<Uuid>> {
+) -> Result<BTreeSet<Uuid>> {
     if followers.is_empty() {
-        return Ok(Vec::new());
+        return Ok(BTreeSet::new());
     }
+
     let write = async |tx: &mut AuditedTx<'_>| set_aside::set_aside(tx, table, followers).await;
-    Ok(tx.try_in_savepoint(write).await?.unwrap_or_default())
+    let changed = tx.try_in_savepoint(write).await?.unwrap_or_default();
+    let ids = followers.iter().map(|row| row.id);
+    Ok(ids.filter(|id| !changed.contains(id)).collect())
 }
 
 fn record(outcome: &mut ItemOutcome, moved: MovedFollowers) {
@@ -140,6 +133,20 @@ fn record(outcome: &mut ItemOutcome, moved: MovedFollowers) {
         .collect();
     message.extend(moved.describe());
     outcome.message = message.to_string();
+
+    if moved.left_due > 0 {
+        let retry = command!("stream set-aside");
+        outcome.warnings.push(Warning::new(
+            format!(
+                "Some messages of its stream could not be set aside, and may stop other streams. \
+                 Run {retry} to try again."
+            ),
+            format!(
+                "Some messages of their streams could not be set aside, and may stop other \
+                 streams. Run {retry} to try again."
+            ),
+        ));
+    }
 
     let fields = SharedFields {
         followers_set_aside: Some(moved.set_aside).filter(|&count| count > 0),

@@ -63,8 +63,12 @@ impl StreamQueues {
 
     /// Whether messages wait behind a row, or they could not be counted.
     pub fn may_have_followers(&self, row: &WorkRow) -> bool {
-        self.rows_behind(row, &BTreeSet::new())
-            .is_none_or(|impact| impact.follower_count > 0)
+        self.follower_count(row).is_none_or(|count| count > 0)
+    }
+
+    /// How many messages wait behind a row, if they were counted.
+    pub fn follower_count(&self, row: &WorkRow) -> Option<u64> {
+        Some(self.rows_behind(row, &BTreeSet::new())?.follower_count)
     }
 
     fn rows_behind(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Option<BlockingImpact> {

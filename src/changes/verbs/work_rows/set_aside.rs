@@ -34,13 +34,20 @@ impl WorkRowRule for SetAsideRule {
         planned: &mut [PlannedItem<PlannedRow>],
     ) -> Result<()> {
         for item in planned {
-            if item.facts.as_ref().is_some_and(PlannedRow::will_be_due) {
+            let Some(facts) = &item.facts else { continue };
+            if facts.will_be_due() {
                 let message = "it no longer blocks its stream";
                 item.objections
                     .push(Objection::new(ObjectionCode::MovedOn, message));
             }
-            item.effect
-                .push("It stays as it is, and its followers return with it, in order.");
+
+            item.effect = match facts.batch.queues.follower_count(&facts.row) {
+                Some(1) => "It still blocks 1 message, which returns with it.".into(),
+                Some(count) => {
+                    format!("It still blocks {count} messages, which return with it.").into()
+                }
+                None => "It still blocks its stream, which returns with it.".into(),
+            };
             item.effect.push(ANNOUNCEMENT);
         }
         Ok(())

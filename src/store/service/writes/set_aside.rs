@@ -1,5 +1,7 @@
 //! [Sets followers aside](crate::domain::claim_window), and brings them back.
 
+use std::collections::BTreeSet;
+
 use sqlx::FromRow;
 use uuid::Uuid;
 
@@ -26,7 +28,7 @@ const ROWS_PER_STATEMENT: usize = 10_000;
 /// A row whose schedule differs from the time until which it is blocked.
 #[derive(Clone, Copy, Debug, FromRow)]
 pub struct Follower {
-    id: Uuid,
+    pub id: Uuid,
     pub stream_id: Uuid,
     pub is_set_aside: bool,
     /// `None` if nothing blocks it any longer.
@@ -48,24 +50,24 @@ pub async fn find_followers(
     tx.fetch_all("look for the followers", find).await
 }
 
-/// Sets due rows aside, except those that another session has locked. Returns the stream of each
-/// row that it changed.
+/// Sets due rows aside, except those that another session has locked. Returns the ids of those
+/// that it changed.
 pub async fn set_aside(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     followers: &[Follower],
-) -> Result<Vec<Uuid>> {
-    let mut streams = Vec::new();
+) -> Result<BTreeSet<Uuid>> {
+    let mut changed = BTreeSet::new();
     for batch in followers.chunks(ROWS_PER_STATEMENT) {
         let update = statement(SET_ASIDE)
             .for_table(table.wh_name())
             .param("ids", column(batch, |row| row.id))
             .param("streams", column(batch, |row| row.stream_id))
             .param("schedules", column(batch, |row| row.until));
-        let changed: Vec<(Uuid,)> = tx.fetch_all("set the followers aside", update).await?;
-        streams.extend(changed.into_iter().map(|(stream,)| stream));
+        let ids: Vec<Uuid> = tx.fetch_ids("set the followers aside", update).await?;
+        changed.extend(ids);
     }
-    Ok(streams)
+    Ok(changed)
 }
 
 /// Lets rows that are set aside wait as long as those ahead of them, or brings them back. This

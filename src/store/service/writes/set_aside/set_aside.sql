@@ -1,4 +1,4 @@
--- Sets due rows aside, and returns the stream of each. It never waits for a lock.
+-- Sets due rows aside, and returns their ids. It never waits for a lock.
 --
 -- The row that they wait for is locked too. Otherwise another change could release it without seeing them.
 WITH follower AS MATERIALIZED (
@@ -22,4 +22,4 @@ WITH follower AS MATERIALIZED (
 UPDATE {table} AS w SET scheduled_for = locked.until, instance_id = NULL, lease_expiry = aside_mark()
 FROM locked
 WHERE w.{key} = ANY ($ids) AND w.{key} = locked.id
-RETURNING w.stream_id
+RETURNING locked.id
