@@ -50,6 +50,7 @@ pub mod sort_order;
 pub mod standby;
 pub mod status;
 pub mod status_filter;
+pub mod stream_hold;
 pub mod tables;
 pub mod text_search;
 pub mod trace;

@@ -43,6 +43,7 @@ pub async fn change<V: Verb>(
     object_to_left_out(&mut planned, overrides, terms.left_out);
     object_to_missing_locks(verb, &mut planned, overrides, &locks.rows);
     verb.secure_order(tx, &mut planned, overrides).await?;
+    warn_about_failed_holds(tx, &mut planned);
     let mut deferred = locks::hold_back_followers(&mut planned);
     lapsed.reinstate(&mut planned, overrides);
     if on_locked != OnLocked::Defer {
@@ -125,6 +126,17 @@ fn object_to_missing_locks<V: Verb>(
         {
             item.objections
                 .push(locks::objection("the row is locked by another session"));
+        }
+    }
+}
+
+fn warn_about_failed_holds<F>(tx: &mut AuditedTx<'_>, planned: &mut [PlannedItem<F>]) {
+    let failed = tx.take_failed_holds();
+    for item in planned {
+        if let Some(stream) = item.target.as_ref().and_then(|target| target.stream_id)
+            && let Some(hold) = failed.get(&stream)
+        {
+            item.warnings.extend(hold.warning(stream));
         }
     }
 }

@@ -10,6 +10,7 @@ use super::read::ReadTx;
 use super::session::SchemaTrust;
 use super::statement::Statement;
 use crate::domain::change::{Actor, ChangeAction};
+use crate::domain::stream_hold::StreamHold;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 
@@ -71,6 +72,7 @@ pub struct AuditedTx<'c> {
     pub(in crate::store) trust: SchemaTrust,
     /// The rows that are locked only to keep their streams in order.
     pub(in crate::store) held_rows: BTreeMap<WorkTable, BTreeSet<Uuid>>,
+    pub(in crate::store) failed_holds: BTreeMap<Uuid, StreamHold>,
 }
 
 impl<'c> Deref for AuditedTx<'c> {
@@ -107,6 +109,7 @@ impl<'c> AuditedTx<'c> {
             xid: None,
             trust: SchemaTrust::default(),
             held_rows: BTreeMap::new(),
+            failed_holds: BTreeMap::new(),
         }
     }
 
@@ -146,6 +149,11 @@ impl<'c> AuditedTx<'c> {
     /// The first item of the chunk, if this transaction performs only part of an operation.
     pub fn chunk(&self) -> Option<i32> {
         self.chunk
+    }
+
+    /// Returns the streams that could not be held since the last call.
+    pub fn take_failed_holds(&mut self) -> BTreeMap<Uuid, StreamHold> {
+        std::mem::take(&mut self.failed_holds)
     }
 
     /// Marks these items as fully recorded.

@@ -102,7 +102,16 @@ impl Verb for EditVerb {
         _: OnLocked,
     ) -> Result<Locks> {
         // An edit always names one id.
-        self.replay.lock_named(tx, batch.ids).await
+        self.replay.lock(tx, batch, OnLocked::Wait).await
+    }
+
+    async fn secure_order(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        planned: &mut [PlannedItem<ReplayItem>],
+        overrides: &[&'static str],
+    ) -> Result<()> {
+        self.replay.secure_order(tx, planned, overrides).await
     }
 
     async fn apply(

@@ -11,11 +11,12 @@ use crate::domain::change::{ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::order::LaterRan;
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
+use crate::domain::stream_hold::StreamHold;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::service::dead_letters::{replay_order, replay_owners};
 use crate::store::service::writes::claimable;
-use crate::store::service::writes::stream_holds::{self, StreamHold};
+use crate::store::service::writes::stream_holds;
 use crate::store::{AuditedTx, ReadTx};
 
 /// The result for each stream that has claimable rows, by work table.
@@ -61,7 +62,7 @@ pub(super) async fn hold(
                 message,
             ));
         }
-        report_failed_hold(item, &holds);
+        object_if_contested(item, &holds);
     }
     Ok(())
 }
@@ -159,7 +160,7 @@ async fn find_overtaken_elsewhere(
 }
 
 /// Objects to an item, or warns about it, if its stream could not be held.
-fn report_failed_hold(item: &mut PlannedItem<ReplayItem>, holds: &StreamHolds) {
+fn object_if_contested(item: &mut PlannedItem<ReplayItem>, holds: &StreamHolds) {
     let Some(ReplayItem { message, .. }) = &item.facts else {
         return;
     };
@@ -167,15 +168,10 @@ fn report_failed_hold(item: &mut PlannedItem<ReplayItem>, holds: &StreamHolds) {
         return;
     };
 
-    match holds[&table].get(&stream_id) {
-        Some(StreamHold::Contested) => item.objections.push(locks::objection(
+    if holds[&table].get(&stream_id) == Some(&StreamHold::Contested) {
+        item.objections.push(locks::objection(
             "another row in its stream is locked by another session",
-        )),
-        Some(StreamHold::TooLong) => item.warnings.push(Warning::general(format!(
-            "Stream {stream_id} has too many waiting messages to hold them back, so some may run \
-             out of order."
-        ))),
-        Some(StreamHold::Held) | None => {}
+        ));
     }
 }
 

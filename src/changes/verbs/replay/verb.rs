@@ -453,7 +453,7 @@ fn items_in_stream_order<'a>(
 
 impl ReplayVerb {
     /// Locks the dead letters of a few ids, and their outbox streams.
-    pub(super) async fn lock_named(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
+    async fn lock_named(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
         let located = locate(tx, ids, &self.options).await?;
         let choices = || located.iter().filter_map(|item| item.facts.as_ref());
         let dead_letter_ids: BTreeSet<Uuid> = choices().flat_map(affected_dead_letters).collect();

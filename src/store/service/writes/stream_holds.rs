@@ -20,6 +20,7 @@ use uuid::Uuid;
 
 use super::wakeups;
 use crate::base::instant::Instant;
+use crate::domain::stream_hold::StreamHold;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
@@ -55,16 +56,6 @@ const POSTPONEMENT_SECONDS: i32 = 3;
 const LONGEST_CLAIM: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The result of holding a stream that has claimable rows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StreamHold {
-    Held,
-    /// Another session keeps some of its rows locked.
-    Contested,
-    /// It has too many rows, so none of them is locked.
-    TooLong,
-}
-
 #[derive(FromRow)]
 struct HoldRow {
     stream_id: Uuid,
@@ -86,11 +77,22 @@ impl HoldRow {
 }
 
 /// Holds streams of a work table until the transaction ends. Streams without claimable rows are
-/// left out of the result.
+/// left out of the result. The transaction remembers those that could not be held.
 pub async fn hold(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     streams: &[Uuid],
+) -> Result<BTreeMap<Uuid, StreamHold>> {
+    let min_rows = 1;
+    hold_streams(tx, table, streams, min_rows).await
+}
+
+/// Holds those of the streams that have at least `min_rows` claimable rows.
+async fn hold_streams(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    streams: &[Uuid],
+    min_rows: i64,
 ) -> Result<BTreeMap<Uuid, StreamHold>> {
     if streams.is_empty() {
         return Ok(BTreeMap::new());
@@ -102,7 +104,7 @@ pub async fn hold(
     let mut holds = BTreeMap::new();
     let mut remaining = streams.to_vec();
     loop {
-        let rows = lock_streams(tx, table, &remaining).await?;
+        let rows = lock_streams(tx, table, &remaining, min_rows).await?;
         for stream in std::mem::take(&mut remaining) {
             holds.remove(&stream);
         }
@@ -118,6 +120,8 @@ pub async fn hold(
         }
 
         if remaining.is_empty() || tokio::time::Instant::now() >= deadline {
+            let failed = holds.iter().filter(|(_, hold)| **hold != StreamHold::Held);
+            tx.failed_holds.extend(failed);
             return Ok(holds);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -142,14 +146,8 @@ pub(in crate::store) async fn hold_streams_of(
     let streams: Vec<(Option<Uuid>,)> = tx.fetch_all("look for waiting rows", query).await?;
     let streams: Vec<Uuid> = streams.into_iter().filter_map(|(id,)| id).collect();
     // A row that is alone in its stream can't be overtaken.
-    for row in lock_streams(tx, table, &streams).await? {
-        if row.size > 1 {
-            tx.held_rows
-                .entry(table)
-                .or_default()
-                .extend(row.locked_ids);
-        }
-    }
+    let min_rows = 2;
+    hold_streams(tx, table, &streams, min_rows).await?;
     Ok(())
 }
 
@@ -157,6 +155,7 @@ async fn lock_streams(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     streams: &[Uuid],
+    min_rows: i64,
 ) -> Result<Vec<HoldRow>> {
     let query = match table {
         _ if streams.is_empty() => return Ok(Vec::new()),
@@ -171,6 +170,7 @@ async fn lock_streams(
     tx.fetch_all(
         "hold the streams",
         lock.param("streams", streams)
+            .param("min_rows", min_rows)
             .param("max_rows", MAX_HELD_ROWS),
     )
     .await

@@ -5,6 +5,7 @@
            sum(count(*)) OVER (ORDER BY count(*), c.stream_id) <= $max_rows::bigint AS fits
     FROM claimable AS c
     GROUP BY c.stream_id
+    HAVING count(*) >= $min_rows::bigint
 ), locked AS MATERIALIZED (
     SELECT w.{key} AS id, w.stream_id
     FROM (SELECT c.id FROM claimable AS c JOIN stream AS s USING (stream_id) WHERE s.fits ORDER BY c.place DESC OFFSET 0) AS c
