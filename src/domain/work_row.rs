@@ -8,6 +8,7 @@ use super::backoff::{RetryCounter, tries_left};
 use super::claim_window::SET_ASIDE_MARK;
 use super::failure_reason::FailureReason;
 use super::status::MessageStatus;
+use super::stream_hold::ASIDE_HOLDER;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
 
@@ -121,7 +122,10 @@ impl WorkRow {
 
     /// Whether the row was [set aside](super::claim_window), and hasn't been claimed since.
     pub fn has_aside_mark(&self) -> bool {
-        self.instance_id.is_none() && self.lease_expiry == Some(SET_ASIDE_MARK)
+        match self.instance_id {
+            None => self.lease_expiry == Some(SET_ASIDE_MARK),
+            Some(holder) => holder == ASIDE_HOLDER,
+        }
     }
 
     /// The schedule, unless the row only has that of the message it waits for.

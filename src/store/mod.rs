@@ -83,3 +83,8 @@ pub use postgres::read::{DecodedRow, ReadTx, UnreadableRow};
 pub use postgres::session::{Store, StoreTimeouts};
 pub use postgres::statement::Statement;
 pub use postgres::waits::WaitEvent;
+
+/// Collects one value from each row, as an array parameter for `unnest`.
+fn column<'r, R, V>(rows: &'r [R], value: impl Fn(&'r R) -> V) -> Vec<V> {
+    rows.iter().map(value).collect()
+}

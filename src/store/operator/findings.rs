@@ -11,7 +11,6 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::column;
 use super::lock_holders::LockWaiter;
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
@@ -19,6 +18,7 @@ use crate::domain::finding::{FindingChange, InvariantFinding};
 use crate::domain::invariant::{Invariant, InvariantVerdict, Violation};
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{Error, Result};
+use crate::store::column;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::failure::convert_error;
 use crate::store::postgres::query::NOTHING;

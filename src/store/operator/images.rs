@@ -3,9 +3,9 @@
 
 use uuid::Uuid;
 
-use super::column;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
+use crate::store::column;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
 

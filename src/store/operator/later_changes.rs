@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::column;
 use crate::domain::change::ItemTarget;
 use crate::domain::consent::{AuditPosition, Baseline};
 use crate::error::Result;
+use crate::store::column;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 

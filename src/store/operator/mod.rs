@@ -25,8 +25,3 @@ pub mod service_boundary;
 mod states;
 pub mod undo;
 mod view_log;
-
-/// Collects one value from each row, as an array parameter for `unnest`.
-fn column<'r, R, V>(rows: &'r [R], value: impl Fn(&'r R) -> V) -> Vec<V> {
-    rows.iter().map(value).collect()
-}

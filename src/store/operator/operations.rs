@@ -4,10 +4,10 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::column;
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::operation::OperationState;
 use crate::error::{Error, ExitStatus, Result};
+use crate::store::column;
 use crate::store::postgres::change::{AuditedTx, OperationSpec};
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};

@@ -159,7 +159,7 @@ async fn find_overtaken_elsewhere(
     Ok(BTreeSet::from_iter(ids))
 }
 
-/// Objects to an item, or warns about it, if its stream could not be held.
+/// Objects to an item if a row of its stream is locked. It can be tried again later.
 fn object_if_contested(item: &mut PlannedItem<ReplayItem>, holds: &StreamHolds) {
     let Some(ReplayItem { message, .. }) = &item.facts else {
         return;

@@ -7,7 +7,7 @@ use super::{MemberList, MemberSelection};
 use crate::domain::change::ChangeAction;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
-use crate::store::operator::column;
+use crate::store::column;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;

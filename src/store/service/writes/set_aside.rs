@@ -8,6 +8,7 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
+use crate::store::column;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -105,8 +106,4 @@ async fn write_schedules(
         .param("schedules", schedules);
     tx.execute("reschedule the followers", update).await?;
     Ok(())
-}
-
-fn column<T>(followers: &[Follower], value: fn(&Follower) -> T) -> Vec<T> {
-    followers.iter().map(value).collect()
 }

@@ -6,8 +6,9 @@
 //! 1. It locks all of the stream's claimable rows, from the last to the first.
 //! 2. Just before it commits, it postpones them. A claim that began earlier can't see the change,
 //!    and would take whichever rows it reaches after the commit. Now it finds them scheduled.
-//! 3. Once such claims have ended, it restores the schedules in a second transaction. If that never
-//!    happens, the rows become due by themselves.
+//!    The claims of the inbox and of projections check only the lease again, so it leases those too.
+//! 3. Once such claims have ended, it restores the rows in a second transaction. If that never
+//!    happens, they become due by themselves.
 //!
 //! A rollback has no second step, so a dry run makes no trial of a change that would lock a
 //! claimable row (see [`super::claimable`]).
@@ -23,6 +24,7 @@ use crate::base::instant::Instant;
 use crate::domain::stream_hold::StreamHold;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
+use crate::store::column;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -40,9 +42,9 @@ queries! {
     WRITERS = [include_str!("stream_holds/writers.sql")];
     OVERTAKEN = [include_str!("stream_holds/overtaken.sql")];
 
-    // The streams of those rows that a worker could claim, with null for a row without one.
-    STREAMS_OF_CLAIMABLE = ["
-        SELECT DISTINCT w.stream_id FROM work AS w
+    // Those of the rows that a worker could claim.
+    CLAIMABLE = ["
+        SELECT w.id, w.stream_id FROM work AS w
         WHERE w.name = $table AND w.id = ANY ($ids) AND could_be_claimed(w)"];
 }
 
@@ -129,26 +131,48 @@ async fn hold_streams(
 }
 
 /// Holds the streams of those rows that could be claimed, so that the rows can be locked safely.
-/// A trial that gets here has no such rows.
+/// Returns those rows. A trial that gets here has none.
 pub(in crate::store) async fn hold_streams_of(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     ids: &[Uuid],
-) -> Result<()> {
-    // A received event waits for an earlier one that is locked, so it can't overtake (facts §4).
-    if ids.is_empty() || table == WorkTable::Inbox || tx.is_dry_run() {
-        return Ok(());
+) -> Result<BTreeSet<Uuid>> {
+    let needs_no_hold = table == WorkTable::Inbox && !holds_with_lease(tx, table);
+    if ids.is_empty() || needs_no_hold || tx.is_dry_run() {
+        return Ok(BTreeSet::new());
     }
 
-    let query = statement(STREAMS_OF_CLAIMABLE)
+    let query = statement(CLAIMABLE)
         .param("table", table.name())
         .param("ids", ids);
-    let streams: Vec<(Option<Uuid>,)> = tx.fetch_all("look for waiting rows", query).await?;
-    let streams: Vec<Uuid> = streams.into_iter().filter_map(|(id,)| id).collect();
-    // A row that is alone in its stream can't be overtaken.
-    let min_rows = 2;
-    hold_streams(tx, table, &streams, min_rows).await?;
-    Ok(())
+    let rows: Vec<(Uuid, Option<Uuid>)> = tx.fetch_all("look for waiting rows", query).await?;
+
+    // A received event waits for an earlier one that is locked, so it can't overtake (facts §4).
+    if table != WorkTable::Inbox {
+        let streams: BTreeSet<Uuid> = rows.iter().filter_map(|&(_, stream)| stream).collect();
+        // A row that is alone in its stream can't be overtaken either.
+        let min_rows = 2;
+        hold_streams(tx, table, &Vec::from_iter(streams), min_rows).await?;
+    }
+    Ok(rows.into_iter().map(|(id, _)| id).collect())
+}
+
+/// Keeps a claim that has already seen these locked rows from taking them after the commit,
+/// although the change may have postponed them.
+pub(in crate::store) fn hold_locked_rows<'r>(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    ids: impl Iterator<Item = &'r Uuid>,
+) {
+    if holds_with_lease(tx, table) {
+        tx.held_rows.entry(table).or_default().extend(ids);
+    }
+}
+
+/// Whether only a lease keeps a running claim from a row of this table. Before the inbox was split,
+/// nothing keeps it from a projection item (facts §16.1).
+pub(in crate::store) fn holds_with_lease(tx: &ReadTx<'_>, table: WorkTable) -> bool {
+    table != WorkTable::Outbox && tx.capabilities().has_split_inbox()
 }
 
 async fn lock_streams(
@@ -202,6 +226,8 @@ struct PostponedRow {
     id: Uuid,
     stream_id: Option<Uuid>,
     scheduled_for: Option<Instant>,
+    instance_id: Option<Uuid>,
+    lease_expiry: Option<Instant>,
     until: Instant,
 }
 
@@ -219,10 +245,12 @@ impl PostponedRows {
 /// log nor the checks of the change see it.
 pub(in crate::store) async fn postpone(tx: &mut AuditedTx<'_>) -> Result<PostponedRows> {
     let mut postponed = PostponedRows::default();
-    for (table, ids) in std::mem::take(&mut tx.held_rows) {
+    let held_rows = std::mem::take(&mut tx.held_rows);
+    for (table, ids) in held_rows.into_iter().filter(|(_, ids)| !ids.is_empty()) {
         let update = statement(POSTPONE)
             .for_table(table_with_schedules(table))
             .param("keys", Vec::from_iter(ids))
+            .param("with_lease", holds_with_lease(tx, table))
             .param("seconds", POSTPONEMENT_SECONDS);
         let rows: Vec<PostponedRow> = tx.fetch_all("hold the streams", update).await?;
 
@@ -233,7 +261,7 @@ pub(in crate::store) async fn postpone(tx: &mut AuditedTx<'_>) -> Result<Postpon
     Ok(postponed)
 }
 
-/// Restores the schedules of postponed rows, and wakes the workers.
+/// Restores the postponed rows, and wakes the workers.
 pub(in crate::store) async fn resume(
     tx: &mut AuditedTx<'_>,
     postponed: &PostponedRows,
@@ -241,17 +269,17 @@ pub(in crate::store) async fn resume(
     wait_for_running_claims(tx).await?;
 
     for (table, rows) in &postponed.0 {
-        let ids: Vec<Uuid> = rows.iter().map(|row| row.id).collect();
-        let schedules: Vec<Option<Instant>> = rows.iter().map(|row| row.scheduled_for).collect();
         let update = statement(RESUME)
             .for_table(table_with_schedules(*table))
-            .param("keys", ids)
-            .param("schedules", schedules)
+            .param("keys", column(rows, |row| row.id))
+            .param("schedules", column(rows, |row| row.scheduled_for))
+            .param("instances", column(rows, |row| row.instance_id))
+            .param("lease_ends", column(rows, |row| row.lease_expiry))
+            .param("with_lease", holds_with_lease(tx, *table))
             .param("postponed_until", rows[0].until);
         tx.execute("release the streams", update).await?;
 
-        let streams: Vec<Option<Uuid>> = rows.iter().map(|row| row.stream_id).collect();
-        wakeups::wake_for_work(tx, *table, &streams).await?;
+        wakeups::wake_for_work(tx, *table, &column(rows, |row| row.stream_id)).await?;
     }
     tx.flush("release the streams").await
 }

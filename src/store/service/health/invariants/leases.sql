@@ -6,5 +6,6 @@ SELECT w.id::text AS key,
        ) AS details
 FROM work AS w
 WHERE w.processed_at IS NULL AND w.instance_id IS NOT NULL AND w.instance_id <> ALL ($excused_instances)
+  AND NOT has_hold_lease(w)
   AND (w.lease_expiry IS NULL OR w.lease_expiry >= now() OR w.lease_expiry < now() - interval '10 minutes')
 LIMIT $limit

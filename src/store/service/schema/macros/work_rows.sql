@@ -10,7 +10,8 @@ has_failed($row) := ($row.status & failed_bit()) = failed_bit();
 is_due($row) := $row.scheduled_for IS NULL OR $row.scheduled_for <= now();
 
 -- Whether it was set aside (domain/claim_window.rs), and hasn't been claimed since.
-has_aside_mark($row) := ($row.instance_id IS NULL AND $row.lease_expiry = aside_mark()) IS TRUE;
+has_aside_mark($row) :=
+    ($row.instance_id IS NULL AND $row.lease_expiry = aside_mark() OR $row.instance_id = aside_holder()) IS TRUE;
 
 is_set_aside($row) := is_postponed($row) AND has_aside_mark($row);
 
@@ -37,8 +38,20 @@ is_leased_forever($row) := $row.instance_id IS NOT NULL AND $row.lease_expiry IS
 -- Only a lease that has an end blocks the later items of a projection.
 has_timed_lease($item) := $item.instance_id IS NOT NULL AND coalesce($item.lease_expiry > now(), false);
 
+-- Whether its lease is that of a change which holds its stream, or was killed while it did.
+has_hold_lease($row) := ($row.instance_id IN (holder(), aside_holder())) IS TRUE;
+
+is_free_of_workers($row) := is_unleased($row) IS TRUE OR has_hold_lease($row);
+
 -- Whether a row's own state lets a worker claim it during a change's transaction.
-could_be_claimed($row) := $row.processed_at IS NULL AND NOT is_scheduled_ahead($row) AND is_unleased($row) IS TRUE;
+could_be_claimed($row) := $row.processed_at IS NULL AND NOT is_scheduled_ahead($row) AND is_free_of_workers($row);
+
+-- Whether a row differs in this column from its earlier `$image` only because it was set aside, or because a change
+-- was killed while it held the row's stream.
+is_incidental_change($row, $column, $image) :=
+    $column IN ('instance_id', 'lease_expiry') AND (has_aside_mark($row) OR has_hold_lease($row))
+    OR $column = 'scheduled_for' AND coalesce(($image ->> 'scheduled_for')::timestamptz <= now(), true)
+       AND (has_aside_mark($row) OR $row.scheduled_for IS NOT NULL AND NOT is_scheduled_ahead($row));
 
 -- Whether an outbox row has a place in its stream. idx_outbox_stream_run covers exactly these rows.
 is_in_line($row) := $row.processed_at IS NULL AND $row.published_at IS NULL AND $row.coalesce_group IS NULL;

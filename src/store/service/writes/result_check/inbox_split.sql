@@ -26,4 +26,5 @@ CROSS JOIN LATERAL (
     WHERE (jsonb_populate_record(w, left_as.image) *<> w OR s.message_id IS NULL
            OR jsonb_populate_record(s, left_as.image) *<> s)
       AND left_as.image ? expected.key AND now.value IS DISTINCT FROM expected.value
+      AND NOT (item.given IS NULL AND is_incidental_change(s, expected.key, left_as.image))
 ) AS changed

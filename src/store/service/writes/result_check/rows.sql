@@ -28,10 +28,5 @@ CROSS JOIN LATERAL (
     JOIN jsonb_each(to_jsonb(w)) AS now ON now.key = expected.key
     WHERE jsonb_populate_record(w, left_as.image) *<> w
       AND left_as.image ? expected.key AND now.value IS DISTINCT FROM expected.value
-      -- A row that was left due is unchanged if it has since been set aside. So is one with a schedule that delays
-      -- nothing, which remains if a change was killed while it held the row's stream.
-      AND CASE WHEN item.given IS NULL AND coalesce((left_as.image ->> 'scheduled_for')::timestamptz <= now(), true)
-          THEN has_aside_mark(w) AND expected.key IN ('scheduled_for', 'instance_id', 'lease_expiry')
-               OR expected.key = 'scheduled_for' AND w.scheduled_for IS NOT NULL AND NOT is_scheduled_ahead(w)
-          END IS NOT TRUE
+      AND NOT (item.given IS NULL AND is_incidental_change(w, expected.key, left_as.image))
 ) AS changed
