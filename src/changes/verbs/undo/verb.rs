@@ -330,6 +330,11 @@ impl Verb for UndoVerb {
         plan(tx, batch.ids, self.settings).await
     }
 
+    /// The undo of a replay races the workers, so it must keep up with the replay.
+    fn supports_concurrency(&self) -> bool {
+        self.settings.method == UndoMethod::RemoveRow
+    }
+
     fn changes_queues(&self) -> bool {
         self.settings.method.touches_work_row()
     }

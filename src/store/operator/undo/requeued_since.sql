@@ -4,8 +4,10 @@ FROM unnest($streams::uuid[]) AS stream (id)
 CROSS JOIN LATERAL (
     SELECT o.operation_id
     FROM (
-        SELECT DISTINCT i.operation_id FROM whizbang_operator.items AS i
-        WHERE i.stream_id = stream.id AND i.operation_id > $operation AND i.result IN ('done', 'pending')
+        -- Without the OFFSET, the planner may read all newer items for each stream, such as those of the undo itself.
+        SELECT DISTINCT i.operation_id
+        FROM (SELECT i.operation_id, i.result FROM whizbang_operator.items AS i WHERE i.stream_id = stream.id OFFSET 0) AS i
+        WHERE i.operation_id > $operation AND i.result IN ('done', 'pending')
     ) AS i
     JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
     WHERE o.action IN ('replay', 'unhold', 'retry-by-service', 'sweep', 'release-cohort')

@@ -21,5 +21,5 @@ WITH follower AS MATERIALIZED (
 )
 UPDATE {table} AS w SET scheduled_for = locked.until, instance_id = NULL, lease_expiry = aside_mark()
 FROM locked
-WHERE w.{key} = ANY ($ids) AND w.{key} = locked.id
+WHERE w.{key} = locked.id
 RETURNING locked.id

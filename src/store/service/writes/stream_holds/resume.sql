@@ -1,9 +1,11 @@
--- Gives postponed rows their schedules and leases back, unless someone has changed those in the meantime.
+-- Gives postponed rows their schedules and leases back, unless someone has changed those in the meantime. They are
+-- compared as one array, because a condition on the lease alone makes the planner expect one row, and loop.
 UPDATE {table} AS w
 SET scheduled_for = before.scheduled_for, instance_id = before.instance_id, lease_expiry = before.lease_expiry
 FROM unnest($keys::uuid[], $schedules::timestamptz[], $instances::uuid[], $lease_ends::timestamptz[])
     AS before (id, scheduled_for, instance_id, lease_expiry)
 WHERE w.{key} = ANY ($keys) AND w.{key} = before.id
-  AND w.scheduled_for = greatest(before.scheduled_for, $postponed_until)
-  AND CASE WHEN $with_lease THEN w.lease_expiry = $postponed_until
-           ELSE w.lease_expiry IS NOT DISTINCT FROM before.lease_expiry END
+  AND ARRAY[w.scheduled_for, w.lease_expiry] = ARRAY[
+      greatest(before.scheduled_for, $postponed_until),
+      CASE WHEN $with_lease THEN $postponed_until ELSE before.lease_expiry END
+  ]
