@@ -161,6 +161,10 @@ pub(super) struct OperationChunks<'a> {
 }
 
 impl OperationChunks<'_> {
+    pub fn operation(&self) -> Uuid {
+        self.spec.operation_id
+    }
+
     /// Applies the next chunk within `window`, if there is one, and adds its remarks once it is
     /// committed.
     pub async fn apply_next(

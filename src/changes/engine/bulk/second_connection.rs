@@ -12,9 +12,9 @@ use super::chunks::OperationChunks;
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::report::remarks::RunRemarks;
 use crate::domain::change::ItemTally;
-use crate::store::Store;
-use crate::store::operator::bulk::OrdinalWindow;
+use crate::store::operator::bulk::{OrdinalWindow, fetch_middle_ordinal};
 use crate::store::service::health::instances;
+use crate::store::{ReadTx, Store};
 
 /// With fewer chunks than this, a second connection does not pay off.
 const MIN_CHUNKS: u64 = 4;
@@ -57,7 +57,11 @@ impl SecondConnection {
             return remarks;
         }
 
-        let from = i32::try_from(tally.matched() - tally.pending / 2).unwrap_or(i32::MAX);
+        let middle = async |tx: &mut ReadTx<'_>| fetch_middle_ordinal(tx, chunks.operation()).await;
+        let Ok(Some(from)) = store.read_without_service(middle).await else {
+            store.close().await;
+            return remarks;
+        };
         let mut window = OrdinalWindow {
             from,
             below: None,

@@ -29,8 +29,8 @@ pub use self::member_list::MemberList;
 pub use self::members::MemberSelection;
 pub use self::no_ops::count_no_ops;
 pub use self::progress::{
-    OperationProgress, OperationStanding, ResultGroup, fetch_changed_paces, fetch_operation,
-    fetch_results, fetch_standing, fetch_totals,
+    OperationProgress, OperationStanding, ResultGroup, fetch_changed_paces, fetch_middle_ordinal,
+    fetch_operation, fetch_results, fetch_standing, fetch_totals,
 };
 pub use self::reserve::{count_reserved, find_reserved};
 pub use self::selection::{drop_members, keep_members, list_members, select_members};

@@ -16,6 +16,10 @@ use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
 
 queries! {
+    MIDDLE_ORDINAL = ["
+        SELECT ((min(m.ordinal)::bigint + max(m.ordinal) + 2) / 2)::int
+        FROM whizbang_operator.members AS m WHERE m.operation_id = $operation"];
+
     // The state and totals of an operation.
     STANDING = ["
         SELECT o.state, w.wait, o.done, o.skipped, o.failed, o.pending
@@ -67,6 +71,13 @@ pub async fn fetch_standing(
 pub async fn fetch_totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<ItemTally>> {
     let standing = fetch_standing(tx, operation).await?;
     Ok(standing.map(|standing| standing.tally()))
+}
+
+/// The ordinal at which the second half of the pending items begins, if there are any.
+pub async fn fetch_middle_ordinal(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<i32>> {
+    let query = statement(MIDDLE_ORDINAL).param("operation", operation);
+    let rows: Vec<(Option<i32>,)> = tx.fetch_all("read the pending items", query).await?;
+    Ok(rows.into_iter().find_map(|(ordinal,)| ordinal))
 }
 
 /// The paces with which flags overrode that of the plan.
