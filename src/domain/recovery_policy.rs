@@ -33,6 +33,23 @@ pub fn longest_wait(count: u64) -> Duration {
     wait
 }
 
+/// How many dead letters a scan takes if it has been put off for too long (facts §16.3).
+const FORCED_BATCH_SIZE: u64 = 20;
+const FORCED_SCAN_INTERVAL: Duration = Duration::from_secs(70 * MINUTE);
+
+/// When the service acts on a dead letter that is due. It puts its scans off while it has work.
+pub const AT_NEXT_SCAN: &str = "when it is next idle";
+
+/// Explains [`AT_NEXT_SCAN`].
+pub const BUSY_SERVICE_NOTE: &str = "One blocked message is enough to keep the service busy, and it \
+    then retries only 20 dead letters in 70 minutes.";
+
+/// How long a service that is never idle needs to reach the last of `count` due dead letters.
+pub fn longest_wait_if_busy(count: u64) -> Duration {
+    let scans = u32::try_from(count.div_ceil(FORCED_BATCH_SIZE)).unwrap_or(u32::MAX);
+    FORCED_SCAN_INTERVAL.saturating_mul(scans)
+}
+
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
 

@@ -2,8 +2,10 @@
 //! `report` share this list.
 
 use super::vitals::ServiceVitals;
+use crate::base::duration::format_coarse;
 use crate::base::text::counted;
 use crate::domain::check::CheckState;
+use crate::domain::recovery_policy::longest_wait_if_busy;
 use crate::error::ExitStatus;
 use crate::health::CheckResult;
 use crate::invocation::suggest::{SuggestedCommand, command};
@@ -191,6 +193,22 @@ pub fn describe_automatic_retries(vitals: &ServiceVitals) -> Option<String> {
     Some(format!(
         "{at_least}{} will be retried automatically",
         parts.join(" and ")
+    ))
+}
+
+/// Says how long the automatic retries of dead letters take, if blocked messages delay them.
+pub fn describe_slow_retries(vitals: &ServiceVitals) -> Option<String> {
+    let count = vitals.dead_letters.as_ref()?.retried_automatically();
+    let is_running = vitals.circumstances.as_ref()?.standstill_reason().is_none();
+    if count == 0 || !is_running || !vitals.is_kept_busy {
+        return None;
+    }
+
+    let wait = format_coarse(longest_wait_if_busy(count.unsigned_abs()));
+    let set_aside = command!("stream set-aside").for_service(vitals.service.as_str());
+    Some(format!(
+        "Retrying the dead letters can take {wait}, because blocked messages keep the service \
+         busy. Run {set_aside} to let it become idle."
     ))
 }
 

@@ -80,6 +80,8 @@ pub struct ServiceCache {
     pub partial_tables: Vec<TablePart>,
     /// What the `invariants` check found to be unchecked, even if it is not reported.
     pub invariant_gaps: InvariantGaps,
+    /// Whether the `stopped-queue` check found blocked messages that keep the service busy.
+    pub is_kept_busy: bool,
     sagas: CacheEntry<SagaCounts>,
     pub states: CacheEntry<WorkCountsByTable>,
     pub circumstances: CacheEntry<ServiceCircumstances>,
@@ -93,6 +95,7 @@ impl ServiceCache {
             options,
             partial_tables: Vec::new(),
             invariant_gaps: InvariantGaps::default(),
+            is_kept_busy: false,
             sagas: CacheEntry::Empty,
             states: CacheEntry::Empty,
             circumstances: CacheEntry::Empty,

@@ -32,6 +32,8 @@ pub struct ServiceVitals {
     /// The dead-letter totals, or `None` if they are unreadable or the service keeps none.
     pub dead_letters: Option<DeadLetterVitals>,
     pub invariant_gaps: InvariantGaps,
+    /// Whether blocked messages keep the service from ever being idle.
+    pub is_kept_busy: bool,
     /// The errors for the data that could not be read, including those of [`Self::try_read`].
     pub errors: Vec<Error>,
 }
@@ -108,6 +110,7 @@ impl ServiceVitals {
             now: round.now,
             check_results: round.results,
             invariant_gaps: round.cache.invariant_gaps,
+            is_kept_busy: round.cache.is_kept_busy,
             partial_tables: round.cache.partial_tables,
             work_counts: states,
             circumstances,

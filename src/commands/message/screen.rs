@@ -8,6 +8,7 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
+use crate::domain::recovery_policy::AT_NEXT_SCAN;
 use crate::domain::trace::{MessageTrace, QueueOutlook, TimelineEntry, TimelineRemark};
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
@@ -171,7 +172,7 @@ fn dead_letter_place(
         DeadLetterState::WillBeRetried(at) => {
             let when = match at.filter(|at| *at > layout.now) {
                 Some(at) => layout.format_due(at),
-                None => "at its next scan".to_owned(),
+                None => AT_NEXT_SCAN.to_owned(),
             };
             (
                 PlaceUrgency::Failed,

@@ -29,6 +29,7 @@ pub(super) fn draw_brief(service: &ServiceVitals, database: &str, layout: &Layou
 pub(super) fn draw_full(service: &ServiceVitals, database: &str, layout: &Layout) -> Screen {
     let mut remarks = describe_postponed(service, layout);
     remarks.extend(attention::describe_automatic_retries(service).map(|text| as_sentence(&text)));
+    remarks.extend(attention::describe_slow_retries(service));
     remarks.extend(describe_inapplicable_checks(service));
     if !service.partial_tables.is_empty() {
         remarks.push("Counts may be too low. Use --thorough to count everything.".to_owned());

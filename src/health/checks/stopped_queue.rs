@@ -8,7 +8,7 @@ use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::store::ReadTx;
 use crate::store::service::streams;
-use crate::store::service::work_rows::claim_window;
+use crate::store::service::work_rows::claim_window::{self, Crowding};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "stopped-queue",
@@ -28,7 +28,12 @@ const COMMAND: &str = "stream blocked";
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let circumstances = cache.circumstances(tx).await?;
-    let queues = claim_window::find_crowded(tx, circumstances).await?;
+    let Crowding {
+        queues,
+        keeps_service_busy,
+    } = claim_window::find_crowded(tx, circumstances).await?;
+    // The demo's service scans its dead letters whenever it is told to work.
+    cache.is_kept_busy = keeps_service_busy && !cache.options.is_demo;
 
     let blocked_count = queues.iter().map(|queue| queue.blocked_count).sum();
     let stopped_count = queues

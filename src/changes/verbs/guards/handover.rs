@@ -265,14 +265,15 @@ impl RecoveryAttempts {
 pub fn describe_scan(step: PolicyStep) -> &'static str {
     match step {
         PolicyStep::Recover { .. } => {
-            "The service retries it at its next scan, which can take hours while it is busy."
+            "The service retries it when it is next idle. That can take hours if any message is \
+             waiting or blocked."
         }
         PolicyStep::End { policy } => match policy.end_state {
             RecoveryEndState::Held => {
-                "It has no retries left, so the service holds it for review at its next scan."
+                "It has no retries left, so the service holds it for review when it is next idle."
             }
             RecoveryEndState::GivenUp => {
-                "It has no retries left, so the service gives it up at its next scan."
+                "It has no retries left, so the service gives it up when it is next idle."
             }
         },
     }

@@ -23,7 +23,7 @@ use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::Judge;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::Warning;
-use crate::domain::recovery_policy::longest_wait;
+use crate::domain::recovery_policy::{BUSY_SERVICE_NOTE, longest_wait};
 use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
 use crate::domain::saga::SagaDefinition;
 use crate::domain::status::RecoveryStatus;
@@ -187,11 +187,11 @@ impl Verb for ReplayVerb {
             item.warnings.push(Warning::new(
                 format!(
                     "Unless the service is busy, it will requeue the message within {wait}, behind \
-                     any others waiting in its stream."
+                     any others waiting in its stream. {BUSY_SERVICE_NOTE}"
                 ),
                 format!(
                     "Unless the service is busy, it will requeue them within {wait}, behind any \
-                     others waiting in their streams."
+                     others waiting in their streams. {BUSY_SERVICE_NOTE}"
                 ),
             ));
         }

@@ -611,8 +611,10 @@ fn describe_next_recovery(reason: FailureReason, state: Option<&Value>) -> [Stri
         .unwrap_or_default();
     let step = next_step(reason, i32::try_from(recovery_attempts).unwrap_or(i32::MAX));
     let timing = match step {
-        PolicyStep::Recover { .. } => "It is due immediately.",
-        PolicyStep::End { .. } => "That happens at its next scan.",
+        PolicyStep::Recover { .. } => {
+            "It is due immediately, but the service waits until it is idle."
+        }
+        PolicyStep::End { .. } => "That happens when the service is next idle.",
     };
     [step.describe(reason), timing.to_owned()]
 }

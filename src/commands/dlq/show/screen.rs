@@ -12,7 +12,9 @@ use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::envelope;
 use crate::domain::judgement::ErrorCause;
-use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step};
+use crate::domain::recovery_policy::{
+    AT_NEXT_SCAN, BUSY_SERVICE_NOTE, PolicyStep, RecoveryEndState, next_step,
+};
 use crate::domain::signature::{ErrorGroupKey, signature};
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
 use crate::reporting::columns::{ERROR, dead_letter_state_cell, queue_name};
@@ -163,12 +165,17 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
         }
         DeadLetterState::WillBeRetried(at) => {
             let when = format_scan_time(at, layout);
-            match next_step(letter.failure_reason, letter.recovery_attempts) {
+            let forecast = match next_step(letter.failure_reason, letter.recovery_attempts) {
                 PolicyStep::Recover { attempt, policy } => format!(
                     "The service will retry it {when} (retry {attempt} of {}).",
                     policy.max_attempts
                 ),
                 PolicyStep::End { .. } => format!("The service will retry it {when}."),
+            };
+            if at > Some(layout.now) {
+                forecast
+            } else {
+                format!("{forecast} {BUSY_SERVICE_NOTE}")
             }
         }
         DeadLetterState::OnHold => "It is on hold. The service won't retry it.".to_owned(),
@@ -253,7 +260,7 @@ fn explain_decision(details: &DeadLetterDetails, layout: &Layout) -> String {
 fn format_scan_time(at: Option<Instant>, layout: &Layout) -> String {
     match at {
         Some(at) if at > layout.now => layout.format_due(at),
-        _ => "at its next scan".to_owned(),
+        _ => AT_NEXT_SCAN.to_owned(),
     }
 }
 

@@ -189,7 +189,7 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
     let is_affected = |lane| may_depend_on_window(lane, &stream_facts.circumstances);
     if !tx.is_aborted() && stream_facts.lanes.iter().any(is_affected) {
         let circumstances = &mut stream_facts.circumstances;
-        circumstances.crowded_queues = claim_window::find_crowded(tx, circumstances).await?;
+        circumstances.crowded_queues = claim_window::find_crowded(tx, circumstances).await?.queues;
     }
     Ok(stream_facts)
 }
@@ -323,7 +323,7 @@ pub async fn fetch_circumstances_and_prefetch_health(
     tx.prefetch("check the service's health", queries).await;
 
     let mut circumstances = fetch_circumstances(tx).await?;
-    circumstances.crowded_queues = claim_window::find_crowded(tx, &circumstances).await?;
+    circumstances.crowded_queues = claim_window::find_crowded(tx, &circumstances).await?.queues;
     Ok(circumstances)
 }
 

@@ -56,6 +56,14 @@ struct WindowContents {
     is_claiming: bool,
 }
 
+/// What the blocked rows do to the rest of the service.
+#[derive(Default)]
+pub struct Crowding {
+    pub queues: Vec<CrowdedQueue>,
+    /// Whether some will be blocked for long. The service counts them as work to do (facts §16.3).
+    pub keeps_service_busy: bool,
+}
+
 /// The queries behind [`find_crowded`], for prefetching.
 pub fn crowding_queries(tx: &ReadTx<'_>) -> [Statement; 2] {
     TABLES.map(|table| contents_query(tx, table, FIRST_SEARCH_PLACES))
@@ -75,22 +83,26 @@ fn contents_query(tx: &ReadTx<'_>, table: WorkTable, places: i64) -> Statement {
 pub async fn find_crowded(
     tx: &mut ReadTx<'_>,
     circumstances: &ServiceCircumstances,
-) -> Result<Vec<CrowdedQueue>> {
+) -> Result<Crowding> {
     let first_results = tx.batch(ERROR_CONTEXT, crowding_queries(tx)).await?;
 
-    let mut queues = Vec::new();
+    let mut crowding = Crowding::default();
     for (table, rows) in TABLES.into_iter().zip(first_results) {
         let mut contents: Option<WindowContents> = read(ERROR_CONTEXT, &rows)?.pop();
-        if contents.as_ref().is_some_and(|first| first.is_lower_bound) {
+        if contents
+            .as_ref()
+            .is_some_and(|first| first.is_lower_bound && first.blocked >= SMALLEST_WINDOW)
+        {
             let query = contents_query(tx, table, LARGEST_WINDOW);
             contents = tx.fetch_all(ERROR_CONTEXT, query).await?.pop();
         }
         let Some(contents) = contents else { continue };
+        crowding.keeps_service_busy |= contents.lasting > 0;
 
         // Streams that wait for the service's own retries are normal while the others run.
         let has_stopped = has_stopped(tx, table, &contents, circumstances).await?;
         if has_stopped || contents.lasting >= SMALLEST_WINDOW {
-            queues.push(CrowdedQueue {
+            crowding.queues.push(CrowdedQueue {
                 table,
                 has_stopped,
                 blocked_count: contents.blocked,
@@ -101,7 +113,7 @@ pub async fn find_crowded(
             });
         }
     }
-    Ok(queues)
+    Ok(crowding)
 }
 
 /// Whether there is evidence that the window is full. Its size is unknown, so the number of blocked

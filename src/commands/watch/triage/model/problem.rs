@@ -433,13 +433,15 @@ fn automatic_retries(vitals: &ServiceVitals) -> Option<Problem> {
     let totals = vitals.dead_letters.as_ref();
     let explanation = if totals.is_some_and(|totals| totals.damaged_by_retry() > 0) {
         "Don't wait for the outbox dead letters, because the service's retry damages them."
+            .to_owned()
     } else {
-        "No action is needed yet."
+        attention::describe_slow_retries(vitals)
+            .unwrap_or_else(|| "No action is needed yet.".to_owned())
     };
 
     Some(Problem {
         figure: ProblemFigure::count(count, !vitals.partial_tables.is_empty()),
-        explanation: vec![explanation.to_owned()],
+        explanation: vec![explanation],
         source: ItemSource::List(ListSource::AutomaticRetries),
         ..Problem::new(
             ProblemId::AutomaticRetries,

@@ -1,5 +1,5 @@
 -- Describes the first $places rows that a claim would look at: how many are blocked, in which streams, and the first
--- that could run but has waited too long. There is no row unless enough are blocked to fill the smallest window.
+-- that could run but has waited too long. There is no row if none is blocked.
 WITH seen AS MATERIALIZED (
     SELECT r.*, row_number() OVER (ORDER BY r.urgency, r.place) AS rank
     FROM (
@@ -37,7 +37,7 @@ SELECT totals.*, largest.stream_id AS largest_stream, largest.size AS largest_co
        (SELECT o.id FROM overdue AS o
         WHERE (SELECT count(*) FROM blocked AS b WHERE b.rank < o.rank) >= $smallest_window) AS starved_id,
        -- A new row may be stored with a lease, but an old one gets it only from a claim.
-       EXISTS (
+       totals.blocked >= $smallest_window AND EXISTS (
            SELECT FROM {table} AS l
            WHERE has_timed_lease(l) AND l.lease_expiry > now() AND l.created_at < now() - usual_wait()
              AND (l.urgency >= min_idle_priority()) IS NOT TRUE
@@ -48,4 +48,3 @@ FROM (
     FROM blocked AS b
 ) AS totals
 CROSS JOIN largest
-WHERE totals.blocked >= $smallest_window

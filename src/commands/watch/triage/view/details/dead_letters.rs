@@ -8,6 +8,7 @@ use crate::base::text::counted;
 use crate::commands::watch::triage::model::facts::SelectionBackground;
 use crate::commands::watch::triage::model::item::{Item, ListedGroup, ListedLetter};
 use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::recovery_policy::AT_NEXT_SCAN;
 use crate::output::format::{Layout, Text, Tone, short_type};
 use crate::reporting::columns::queue_name;
 use crate::reporting::error_cells::short_headline;
@@ -37,7 +38,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
             format!("The service will retry it {}.", layout.format_due(at))
         }
         DeadLetterState::WillBeRetried(_) => {
-            "The service will retry it at its next scan.".to_owned()
+            format!("The service will retry it {AT_NEXT_SCAN}.")
         }
         DeadLetterState::OnHold => "It is on hold.".to_owned(),
         DeadLetterState::Requeued => "It was requeued.".to_owned(),
