@@ -25,6 +25,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 };
 
 const COMMAND: &str = "stream blocked";
+const WAY_OUT: &str = "stream set-aside";
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let circumstances = cache.circumstances(tx).await?;
@@ -50,13 +51,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         });
     };
 
-    let set_aside = command!("stream set-aside").for_service(tx.capabilities().service.as_str());
-    let way_out = format!("Run {set_aside} to let the other streams run.");
+    let set_aside = command!("{WAY_OUT}").for_service(tx.capabilities().service.as_str());
+    let streams = worst.describe_streams();
+    let remedy = format!("{streams} Run {set_aside} to let the other streams run.");
     let descriptions = Vec::from_iter(queues.iter().map(CrowdedQueue::describe));
-    let message = as_clause(&format!("{} {way_out}", descriptions.join(" ")));
+    let message = as_clause(descriptions.join(" ").trim_end_matches('.'));
 
-    Ok(CheckReading::new(values, message, COMMAND)
-        .with_advice(worst.headline(), None)
+    Ok(CheckReading::new(values, message, WAY_OUT)
+        .with_advice(worst.headline(), Some(COMMAND))
         .with_cause(worst.cause())
-        .with_remedy(&format!("{} {way_out}", worst.describe_streams())))
+        .with_remedy(&remedy))
 }

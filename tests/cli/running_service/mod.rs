@@ -6,18 +6,23 @@ mod circuit_breaker;
 mod claims;
 mod dry_runs;
 mod handover;
+mod holds;
 mod lossy_recovery;
 mod outage;
 mod previews;
 mod scan;
+mod set_aside;
+mod stopped_queue;
 
+use chrono::{DateTime, Duration, Utc};
 use uuid::Uuid;
 
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::message::Message;
-use crate::support::worker::Worker;
+use crate::support::row::time;
+use crate::support::worker::{RowOutcome, Worker};
 
 /// Prepares a confirmed change that reports in JSON.
 fn change(db: &TestDatabase, line: &str) -> Whizbang {
@@ -39,4 +44,38 @@ async fn send_stream<const N: usize>(db: &TestDatabase) -> [Message; N] {
 async fn die(worker: &mut Worker, message: &Message) -> Uuid {
     let letter = worker.give_up(WorkTable::Outbox, message.id).await;
     letter.unwrap()
+}
+
+/// Adds `length` waiting messages to a stream, which are `age` old and newer, and returns their ids.
+async fn queue_up(
+    db: &TestDatabase,
+    table: WorkTable,
+    stream: Uuid,
+    length: usize,
+    age: &str,
+) -> Vec<Uuid> {
+    let first_at: DateTime<Utc> = time(age).parse().unwrap();
+    let mut connection = db.connect().await;
+
+    let mut ids = Vec::new();
+    for at in (0..)
+        .map(|index| first_at + Duration::milliseconds(index))
+        .take(length)
+    {
+        let row = table.row().stream(stream).at(&at.to_rfc3339());
+        ids.push(row.insert(&mut connection).await);
+    }
+    ids
+}
+
+/// Runs all that can be claimed, and returns it in order.
+async fn run_all(worker: &mut Worker, table: WorkTable) -> Vec<Uuid> {
+    let mut ran = Vec::new();
+    loop {
+        let batch = worker.process_batch(table, |_| RowOutcome::Done).await;
+        if batch.is_empty() {
+            return ran;
+        }
+        ran.extend(batch);
+    }
 }

@@ -145,7 +145,7 @@ impl StreamQueues {
         row: &WorkRow,
         capabilities: &Capabilities,
     ) -> Option<&'static str> {
-        let followers = self.rows_behind(row, &BTreeSet::new())?.freed_count;
+        let followers = self.follower_count(row)?;
         (capabilities.has_claim_window(row.table) && followers >= CROWDED_FROM.unsigned_abs())
             .then_some(ANNOUNCEMENT)
     }

@@ -1,0 +1,116 @@
+//! The limits of a stream's hold: claims that check only the lease again, and streams that can't
+//! be held.
+
+use nix::sys::signal::Signal;
+use sqlx::{AssertSqlSafe, Executor};
+use uuid::Uuid;
+
+use super::{change, die, queue_up, run_all};
+use crate::on_eras;
+use crate::support::data::WorkTable::{Inbox, Outbox, Perspective};
+use crate::support::database::TestDatabase;
+use crate::support::message::{Message, MessageKind};
+use crate::support::pause::PausedChange;
+use crate::support::worker::Worker;
+
+on_eras!([D, EPlus]
+    a_claim_that_began_before_a_park_finds_its_rows_leased,
+    a_hold_leaves_no_lease_behind,
+    every_verb_reports_a_stream_that_it_could_not_hold,
+);
+on_eras!([EPlus] an_edit_holds_its_stream);
+
+async fn a_claim_that_began_before_a_park_finds_its_rows_leased(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let cases = [
+        (Perspective, "wh_perspective_events", 120),
+        (Inbox, "wh_inbox_state", 1),
+    ];
+
+    for (table, name, length) in cases {
+        let messages = queue_up(&db, table, Uuid::now_v7(), length, "-50m").await;
+
+        // Killing the park between its two transactions keeps the state that such a claim meets.
+        let park = change(&db, &format!("park {} --accept-deletion", messages[0]));
+        let event = format!("UPDATE ON {name}");
+        let ends_lease = "OLD.instance_id IS NOT NULL AND NEW.instance_id IS NULL";
+        let park = PausedChange::at(&db, &event, ends_lease, park).await;
+        park.command.signal(Signal::SIGKILL);
+        park.finish().await;
+
+        let claimable = format!(
+            "SELECT count(*) FROM {name} WHERE instance_id IS NULL
+             OR lease_expiry < (SELECT max(started_at) FROM whizbang_operator.operations)"
+        );
+        assert_eq!(db.scalar::<i64>(&claimable).await, 0);
+
+        db.wait_until(&format!(
+            "SELECT bool_and(lease_expiry < now()) FROM {name}"
+        ))
+        .await;
+        assert_eq!(
+            run_all(&mut worker, table).await,
+            [] as [Uuid; 0],
+            "{table:?}"
+        );
+        change(&db, "undo").run().expect_status(0);
+        assert_eq!(run_all(&mut worker, table).await, messages);
+    }
+}
+
+async fn a_hold_leaves_no_lease_behind(db: TestDatabase) {
+    for table in [Perspective, Inbox] {
+        let messages = queue_up(&db, table, Uuid::now_v7(), 3, "-50m").await;
+        let before = db.checksum_wh_tables().await;
+        change(&db, &format!("park {} --accept-deletion", messages[0]))
+            .run()
+            .expect_status(0);
+        change(&db, "undo").run().expect_status(0);
+        assert_eq!(db.checksum_wh_tables().await, before);
+    }
+}
+
+async fn every_verb_reports_a_stream_that_it_could_not_hold(db: TestDatabase) {
+    for verb in ["park", "retry --at +1h", "promote --generation g"] {
+        let messages = queue_up(&db, Outbox, Uuid::now_v7(), 3, "-50m").await;
+        let mut other = db.connect().await;
+        other.execute("BEGIN").await.unwrap();
+        let lock = format!(
+            "SELECT FROM wh_outbox WHERE message_id = '{}' FOR SHARE",
+            messages[2]
+        );
+        other.execute(AssertSqlSafe(lock)).await.unwrap();
+
+        let changed = change(&db, &format!("{verb} {}", messages[0])).run();
+        let warnings = changed.expect_status(0).json()["data"][0]["warnings"].to_string();
+        assert!(
+            warnings.contains("may run out of order"),
+            "{verb}: {warnings}"
+        );
+    }
+}
+
+async fn an_edit_holds_its_stream(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let stream = Uuid::now_v7();
+    let messages = [1, 2, 3].map(|number| Message::new(MessageKind::Command, stream, number));
+    for message in &messages {
+        message.send(&db).await;
+    }
+    let letter = die(&mut worker, &messages[0]).await;
+
+    let edit = change(
+        &db,
+        &format!("dlq edit {letter} --body - --allow-unknown-order"),
+    )
+    .stdin(r#"{"Fixed": true}"#);
+    let edit = PausedChange::before_commit(&db, edit).await;
+    let claimed = worker.claim(Outbox).await;
+    edit.finish().await.expect_status(0);
+
+    assert!(claimed.is_empty(), "{claimed:?}");
+    assert_eq!(
+        run_all(&mut worker, Outbox).await[1..],
+        [messages[1].id, messages[2].id]
+    );
+}

@@ -1,0 +1,213 @@
+//! A change that postpones a message sets its followers aside if they would stop the queue.
+
+use sqlx::Executor;
+use uuid::Uuid;
+
+use super::{change, queue_up, run_all};
+use crate::on_eras;
+use crate::support::command::Whizbang;
+use crate::support::data::WorkTable::{Outbox, Perspective};
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+use crate::support::worker::Worker;
+
+on_eras!([EPlus] quick: a_park_of_a_long_stream_lets_the_others_run);
+on_eras!([EPlus]
+    followers_return_when_their_head_is_released,
+    followers_return_by_themselves_after_a_timed_park,
+    followers_that_were_left_behind_are_reported,
+    a_follower_keeps_its_own_schedule,
+    a_follower_that_is_set_aside_is_changed_like_any_other,
+    a_park_goes_on_if_its_followers_cannot_be_set_aside,
+);
+on_eras!([D, EPlus]
+    small_parks_change_nothing_else_until_they_add_up,
+    a_replay_behind_a_parked_message_is_set_aside,
+);
+on_eras!([C] a_service_without_a_window_needs_nothing_set_aside);
+
+/// More than the window of the tests' worker holds.
+const LONG: usize = 221;
+
+async fn count_scheduled(db: &TestDatabase) -> i64 {
+    db.scalar("SELECT count(*) FROM wh_outbox WHERE scheduled_for > now()")
+        .await
+}
+
+/// Parks the first message of a long stream in the outbox, and returns the stream's messages.
+async fn park_long_stream(db: &TestDatabase, flags: &str) -> Vec<Uuid> {
+    let messages = queue_up(db, Outbox, Uuid::now_v7(), LONG, "-50m").await;
+    let park = format!("park {}{flags}", messages[0]);
+    change(db, &park).run().expect_status(0);
+    messages
+}
+
+async fn a_park_of_a_long_stream_lets_the_others_run(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let stream = Uuid::now_v7();
+    let messages = queue_up(&db, Outbox, stream, LONG, "-50m").await;
+    let healthy = db.insert(Row::outbox()).await;
+    let head = messages[0];
+
+    let mut screens = Screens::new();
+    let mut show = |line: String| {
+        let output = Whizbang::new(&db).args(line.split(' ')).run();
+        screens.add(&output.expect_status(0));
+    };
+    let park = format!("park {head} --expect 1 --max-items 1 --reason r");
+    show(format!("{park} --dry-run"));
+    show(format!("{park} --yes"));
+    assert_eq!(run_all(&mut worker, Outbox).await, [healthy]);
+
+    let recorded = "SELECT array_agg(after ->> 'followers_set_aside') FROM whizbang_operator.items \
+                    WHERE stream_id IS NOT NULL";
+    assert_eq!(db.scalar::<Vec<String>>(recorded).await, ["220"]);
+
+    show(format!("stream blocked {stream}"));
+    show("unpark --all --expect 1 --reason r --yes".to_owned());
+    assert_eq!(run_all(&mut worker, Outbox).await, messages);
+}
+
+async fn followers_return_when_their_head_is_released(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    for table in [Outbox, Perspective] {
+        for release in ["unpark ID", "retry ID", "promote ID --generation g", "undo"] {
+            let messages = queue_up(&db, table, Uuid::now_v7(), 110, "-50m").await;
+            let head = messages[0].to_string();
+            change(&db, &format!("park {head}")).run().expect_status(0);
+
+            let release = release.replace("ID", &head);
+            change(&db, &release).run().expect_status(0);
+            let recorded = "SELECT after ->> 'followers_returned' FROM whizbang_operator.items
+                            ORDER BY operation_id DESC LIMIT 1";
+            assert_eq!(db.scalar::<String>(recorded).await, "109", "{release}");
+
+            let first = usize::from(release.starts_with("promote"));
+            assert_eq!(run_all(&mut worker, table).await, messages[first..]);
+        }
+    }
+}
+
+async fn followers_return_by_themselves_after_a_timed_park(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let messages = park_long_stream(&db, "").await;
+    let shorten = format!("park {} --until +1h", messages[0]);
+    change(&db, &shorten).run().expect_status(0);
+    assert_eq!(count_scheduled(&db).await, 221);
+
+    db.execute("UPDATE wh_outbox SET scheduled_for = scheduled_for - interval '1 hour'")
+        .await;
+    assert_eq!(run_all(&mut worker, Outbox).await, messages);
+}
+
+async fn followers_that_were_left_behind_are_reported(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    for flags in ["", " --until +7d"] {
+        let messages = park_long_stream(&db, flags).await;
+        let head = messages[0];
+        db.execute(&format!(
+            "UPDATE wh_outbox SET scheduled_for = NULL WHERE message_id = '{head}'"
+        ))
+        .await;
+        assert_eq!(run_all(&mut worker, Outbox).await, [head]);
+
+        let overview = Whizbang::new(&db).args(["overview"]).run();
+        overview.assert_stdout_contains("1 stream is stuck, 219 messages waiting");
+        let explain = ["stream", "blocked", &messages[5].to_string(), "-o", "json"];
+        let lane = &Whizbang::new(&db).args(explain).run().json()["data"][0];
+        assert_eq!(lane["cause"], "set-aside");
+
+        let retry = format!("retry {}", messages[1]);
+        assert!(lane["remedies"][0].to_string().contains(&retry), "{lane}");
+        change(&db, &retry).run().expect_status(0);
+        assert_eq!(run_all(&mut worker, Outbox).await, messages[1..]);
+    }
+}
+
+async fn a_follower_keeps_its_own_schedule(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let messages = park_long_stream(&db, "").await;
+    let park_another = format!("park {} --until +1h", messages[10]);
+    change(&db, &park_another).run().expect_status(0);
+
+    let unpark = |id| change(&db, &format!("unpark {id}")).run().expect_status(0);
+    unpark(messages[0]);
+    assert_eq!(run_all(&mut worker, Outbox).await, messages[..10]);
+    assert_eq!(count_scheduled(&db).await, 211);
+
+    unpark(messages[10]);
+    assert_eq!(run_all(&mut worker, Outbox).await, messages[10..]);
+}
+
+async fn a_follower_that_is_set_aside_is_changed_like_any_other(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let messages = park_long_stream(&db, "").await;
+
+    let promote = format!("promote {} --generation g", messages[LONG - 1]);
+    let promoted = change(&db, &promote).run().expect_status(0).json();
+    assert_eq!(promoted["data"][0]["warnings"], serde_json::json!([]));
+    let saved = "SELECT envelope ->> 'scheduled_for' FROM wh_dead_letters";
+    assert_eq!(db.scalar::<Option<String>>(saved).await, None);
+    change(&db, "undo").run().expect_status(0);
+
+    let unpark = format!("unpark {}", messages[0]);
+    change(&db, &unpark).run().expect_status(0);
+    assert_eq!(run_all(&mut worker, Outbox).await, messages);
+}
+
+async fn a_park_goes_on_if_its_followers_cannot_be_set_aside(db: TestDatabase) {
+    let messages = queue_up(&db, Outbox, Uuid::now_v7(), LONG, "-50m").await;
+    let mut other = db.connect().await;
+    other.execute("BEGIN").await.unwrap();
+    let lock = sqlx::query("SELECT FROM wh_outbox WHERE message_id = $1 FOR SHARE");
+    other.execute(lock.bind(messages[7])).await.unwrap();
+
+    let parked = change(&db, &format!("park {}", messages[0])).run();
+    let item = &parked.expect_status(0).json()["data"][0];
+    assert_eq!(item["after"]["followers_set_aside"], 219);
+    assert!(
+        item["warnings"]
+            .to_string()
+            .contains("could not be set aside"),
+        "{item}"
+    );
+}
+
+async fn small_parks_change_nothing_else_until_they_add_up(db: TestDatabase) {
+    let mut scheduled = Vec::new();
+    for _ in 0..3 {
+        let messages = queue_up(&db, Outbox, Uuid::now_v7(), 41, "-50m").await;
+        let park = format!("park {}", messages[0]);
+        change(&db, &park).run().expect_status(0);
+        scheduled.push(count_scheduled(&db).await);
+    }
+    assert_eq!(scheduled, [1, 2, 43]);
+}
+
+async fn a_replay_behind_a_parked_message_is_set_aside(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let stream = Uuid::now_v7();
+    let messages = queue_up(&db, Outbox, stream, 121, "-50m").await;
+    for &id in &messages[1..] {
+        worker.give_up(Outbox, id).await;
+    }
+    let park = format!("park {}", messages[0]);
+    change(&db, &park).run().expect_status(0);
+
+    let replay =
+        format!("replay --stream {stream} --max-items 120 --allow-lossy --allow-out-of-order");
+    change(&db, &replay).run().expect_status(0);
+    let recorded =
+        "SELECT sum((after ->> 'followers_set_aside')::int) FROM whizbang_operator.items";
+    assert_eq!(db.scalar::<i64>(recorded).await, 120);
+
+    change(&db, "undo --max-items 120").run().expect_status(0);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
+}
+
+async fn a_service_without_a_window_needs_nothing_set_aside(db: TestDatabase) {
+    park_long_stream(&db, "").await;
+    change(&db, "stream set-aside").run().expect_status(0);
+    assert_eq!(count_scheduled(&db).await, 1);
+}

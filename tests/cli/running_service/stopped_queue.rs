@@ -1,0 +1,175 @@
+//! Blocked messages that stop a whole queue are reported, whoever caused that.
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::{change, queue_up, run_all};
+use crate::on_eras;
+use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::data::WorkTable::{self, Outbox, Perspective};
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+use crate::support::worker::Worker;
+
+on_eras!([EPlus] quick: the_screens_lead_out_of_a_stopped_outbox);
+on_eras!([EPlus]
+    projections_can_stop_too,
+    a_queue_counts_as_stopped_only_on_evidence,
+    retries_are_reported_only_if_they_stop_the_queue,
+    a_stream_park_says_whose_park_it_replaces,
+    a_blocked_message_slows_the_retries_of_dead_letters,
+);
+
+/// Adds a stream whose first message has `length` followers, and returns the followers.
+async fn block(db: &TestDatabase, table: WorkTable, head: Row, length: usize) -> Vec<Uuid> {
+    let stream = Uuid::now_v7();
+    db.insert(head.stream(stream).at("-1h")).await;
+    queue_up(db, table, stream, length, "-50m").await
+}
+
+fn check(db: &TestDatabase) -> i32 {
+    let check = Whizbang::new(db).args(["check", "stopped-queue"]);
+    check.run().status
+}
+
+const OK: i32 = 0;
+const WARNING: i32 = 1;
+const CRITICAL: i32 = 2;
+
+async fn the_screens_lead_out_of_a_stopped_outbox(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let stream = Uuid::now_v7();
+    let head = db.insert(Row::outbox().stream(stream).at("-1h")).await;
+    let park = format!("park {head} --until +4h");
+    change(&db, &park).run().expect_status(0);
+    let followers = queue_up(&db, Outbox, stream, 230, "-50m").await;
+    let healthy = db.insert(Row::outbox().at("-10m")).await;
+    assert!(run_all(&mut worker, Outbox).await.is_empty());
+
+    let mut screens = Screens::new();
+    for line in [
+        "overview",
+        "check stopped-queue",
+        "stream blocked",
+        &format!("stream blocked {healthy}"),
+        "stream set-aside --dry-run",
+        "stream set-aside --reason r --yes",
+    ] {
+        screens.add(&Whizbang::new(&db).args(line.split(' ')).run());
+    }
+    assert_eq!(run_all(&mut worker, Outbox).await, [healthy]);
+    assert_eq!(check(&db), OK);
+
+    // The park is still the one that its owner made.
+    change(&db, &format!("unpark {head}"))
+        .run()
+        .expect_status(0);
+    let ran = run_all(&mut worker, Outbox).await;
+    assert_eq!(ran, [vec![head], followers].concat());
+}
+
+async fn projections_can_stop_too(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    for _ in 0..2 {
+        block(&db, Perspective, Row::perspective_event().parked(), 110).await;
+    }
+    let stream = Uuid::now_v7();
+    let event = db.insert(Row::stored_event(stream, 1)).await;
+    let healthy = Row::perspective_event().stream(stream).event(event);
+    let healthy = db.insert(healthy.at("-10m")).await;
+
+    assert!(run_all(&mut worker, Perspective).await.is_empty());
+    assert_eq!(check(&db), CRITICAL);
+    change(&db, "stream set-aside").run().expect_status(0);
+    assert_eq!(run_all(&mut worker, Perspective).await, [healthy]);
+}
+
+async fn a_queue_counts_as_stopped_only_on_evidence(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    block(&db, Outbox, Row::outbox().parked(), 199).await;
+    assert_eq!(check(&db), OK);
+
+    block(&db, Outbox, Row::outbox().parked(), 1).await;
+    db.insert(Row::outbox()).await;
+    assert_eq!(
+        check(&db),
+        WARNING,
+        "the healthy message has only just arrived"
+    );
+
+    for _ in 0..30 {
+        db.insert(Row::outbox().at("-10m")).await;
+    }
+    assert_eq!(check(&db), CRITICAL);
+
+    worker.batch_size = 27;
+    assert_eq!(worker.claim(Outbox).await.len(), 16);
+    assert_eq!(
+        check(&db),
+        WARNING,
+        "the window is larger, and the service is only slow"
+    );
+
+    db.execute("UPDATE wh_outbox SET instance_id = NULL, lease_expiry = NULL")
+        .await;
+    worker.crash().await;
+    assert_eq!(
+        check(&db),
+        WARNING,
+        "no instance is there to claim anything"
+    );
+}
+
+async fn retries_are_reported_only_if_they_stop_the_queue(db: TestDatabase) {
+    let _worker = Worker::start(&db).await;
+    let retrying = Row::outbox()
+        .attempts(5)
+        .failed("timeout")
+        .scheduled_in("290s");
+    block(&db, Outbox, retrying, 210).await;
+    assert_eq!(check(&db), OK);
+
+    db.insert(Row::outbox().at("-10m")).await;
+    assert_eq!(check(&db), CRITICAL);
+}
+
+async fn a_stream_park_says_whose_park_it_replaces(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let messages = queue_up(&db, Outbox, stream, 3, "-50m").await;
+    let head = messages[0];
+    let warnings_of = |line: String| -> Value {
+        let output = change(&db, &line).run().expect_status(0).json();
+        [
+            &output["summary"]["warnings"],
+            &output["data"][0]["warnings"],
+        ]
+        .into_iter()
+        .cloned()
+        .collect()
+    };
+
+    warnings_of(format!("park {head} --until +4h --actor maria"));
+    let replaced = warnings_of(format!("stream park {stream}")).to_string();
+    assert!(replaced.contains("by maria"), "{replaced}");
+
+    let released = warnings_of(format!("unpark {head}")).to_string();
+    assert!(released.contains(&messages[1].to_string()), "{released}");
+}
+
+async fn a_blocked_message_slows_the_retries_of_dead_letters(db: TestDatabase) {
+    let _worker = Worker::start(&db).await;
+    for _ in 0..21 {
+        db.insert(DeadLetter::outbox_in_era_e()).await;
+    }
+    let overview = || Whizbang::new(&db).args(["overview"]).run().stdout;
+    db.insert(Row::outbox().parked()).await;
+    assert!(!overview().contains("busy"), "{}", overview());
+
+    block(&db, Outbox, Row::outbox().parked(), 1).await;
+    assert!(overview().contains("can take 2h 20m"), "{}", overview());
+
+    change(&db, "stream set-aside").run().expect_status(0);
+    assert!(!overview().contains("busy"), "{}", overview());
+}
