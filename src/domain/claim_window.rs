@@ -33,6 +33,8 @@ pub const ANNOUNCEMENT: &str =
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MovedFollowers {
     pub set_aside: u64,
+    /// Those that were set aside already, and have a new time.
+    pub kept_aside: u64,
     pub returned: u64,
     /// Those that should have been set aside, but were locked or refused.
     pub left_due: u64,
@@ -48,6 +50,13 @@ impl MovedFollowers {
                 "{count} blocked messages are set aside, so that other streams keep running."
             )),
         };
+        let kept_aside = match self.kept_aside {
+            0 => None,
+            1 => Some("1 message stays set aside until its stream continues.".into()),
+            count => Some(format!(
+                "{count} messages stay set aside until their stream continues."
+            )),
+        };
         let returned = match self.returned {
             0 => None,
             1 => Some("The message that was set aside is back in line.".into()),
@@ -55,7 +64,7 @@ impl MovedFollowers {
                 "The {count} messages that were set aside are back in line."
             )),
         };
-        set_aside.into_iter().chain(returned)
+        [set_aside, kept_aside, returned].into_iter().flatten()
     }
 }
 

@@ -6,9 +6,9 @@ use super::objection::Warning;
 
 /// The instance to which held inbox rows and projection items are leased for a moment, because
 /// their claims don't look at a schedule twice. Its first half spells "whizbang".
-pub const HOLDER: Uuid = Uuid::from_u128(0x7768697a_6261_6e67_0000_000000000001);
-/// Takes the place of [`HOLDER`] for a row that is set aside, whose mark the lease overwrites.
-pub const ASIDE_HOLDER: Uuid = Uuid::from_u128(0x7768697a_6261_6e67_0000_000000000002);
+pub const HOLD_INSTANCE: Uuid = Uuid::from_u128(0x7768697a_6261_6e67_0000_000000000001);
+/// Takes the place of [`HOLD_INSTANCE`] for a row that is set aside, whose mark the lease overwrites.
+pub const ASIDE_HOLD_INSTANCE: Uuid = Uuid::from_u128(0x7768697a_6261_6e67_0000_000000000002);
 
 /// The result of holding a stream that has claimable rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

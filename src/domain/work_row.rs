@@ -8,7 +8,7 @@ use super::backoff::{RetryCounter, tries_left};
 use super::claim_window::SET_ASIDE_MARK;
 use super::failure_reason::FailureReason;
 use super::status::MessageStatus;
-use super::stream_hold::ASIDE_HOLDER;
+use super::stream_hold::ASIDE_HOLD_INSTANCE;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
 
@@ -124,7 +124,7 @@ impl WorkRow {
     pub fn has_aside_mark(&self) -> bool {
         match self.instance_id {
             None => self.lease_expiry == Some(SET_ASIDE_MARK),
-            Some(holder) => holder == ASIDE_HOLDER,
+            Some(holder) => holder == ASIDE_HOLD_INSTANCE,
         }
     }
 

@@ -166,7 +166,12 @@ impl ServiceVitals {
         }
 
         let blocks_oldest = |lane: &&BlockedLaneHead| {
-            lane.position.table == table.wh_name() && lane.oldest_follower_at == Some(waiting_since)
+            // A head that was left behind counts as waiting itself.
+            let since = match self.diagnose_lane(lane) {
+                Some(WaitCause::SetAside(_)) => Some(lane.position.since),
+                _ => lane.oldest_follower_at,
+            };
+            lane.position.table == table.wh_name() && since == Some(waiting_since)
         };
         if let Some(lane) = self.lanes().iter().find(blocks_oldest) {
             let is_stuck = self

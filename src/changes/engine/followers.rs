@@ -19,13 +19,12 @@ use crate::invocation::suggest::command;
 use crate::store::AuditedTx;
 use crate::store::service::work_rows::claim_window;
 use crate::store::service::writes::set_aside::{self, Follower};
-use crate::store::service::writes::wakeups;
+use crate::store::service::writes::{stream_locks, wakeups};
 
 /// Moves the followers in the streams of the changed items, and says so in the first outcome of
 /// each stream.
 pub(super) async fn settle(tx: &mut AuditedTx<'_>, outcomes: &mut [ItemOutcome]) -> Result<()> {
     for table in WorkTable::ALL {
-        let mut changed = Vec::new();
         let mut first_outcomes: BTreeMap<Uuid, &mut ItemOutcome> = BTreeMap::new();
         for outcome in &mut *outcomes {
             if let Some(target) = &outcome.target
@@ -33,13 +32,12 @@ pub(super) async fn settle(tx: &mut AuditedTx<'_>, outcomes: &mut [ItemOutcome])
                 && outcome.result == ItemResult::Done
                 && target.source_table == table.name()
             {
-                changed.push(target.message_id);
                 first_outcomes.entry(stream).or_insert(outcome);
             }
         }
 
-        if !changed.is_empty() && tx.capabilities().has_claim_window(table) {
-            settle_in_table(tx, table, &changed, first_outcomes).await?;
+        if !first_outcomes.is_empty() && tx.capabilities().has_claim_window(table) {
+            settle_in_table(tx, table, first_outcomes).await?;
         }
     }
     Ok(())
@@ -48,11 +46,13 @@ pub(super) async fn settle(tx: &mut AuditedTx<'_>, outcomes: &mut [ItemOutcome])
 async fn settle_in_table(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
-    changed: &[Uuid],
     first_outcomes: BTreeMap<Uuid, &mut ItemOutcome>,
 ) -> Result<()> {
     let streams: Vec<Uuid> = first_outcomes.keys().copied().collect();
-    let followers = set_aside::find_followers(tx, table, &streams, changed).await?;
+    // Two changes that each release one of two blockers would both leave the followers aside.
+    stream_locks::lock(tx, &streams).await?;
+
+    let followers = set_aside::find_followers(tx, table, &streams).await?;
     let (aside, mut due): (Vec<Follower>, Vec<Follower>) =
         followers.into_iter().partition(|row| row.is_set_aside);
     if tx.action() != ChangeAction::SetAside && !is_crowded(tx, table, due.len()).await? {
@@ -71,6 +71,7 @@ async fn settle_in_table(
         let counts = moved.entry(row.stream_id).or_default();
         match row.until {
             None => counts.returned += 1,
+            Some(_) if row.is_set_aside => counts.kept_aside += 1,
             Some(_) if skipped.contains(&row.id) => counts.left_due += 1,
             Some(_) => counts.set_aside += 1,
         }
@@ -97,14 +98,14 @@ async fn is_crowded(
 ) -> Result<bool> {
     Ok(match i64::try_from(follower_count) {
         Ok(0) => false,
-        Ok(..CROWDED_FROM) => claim_window::count_blocked(tx, table)
+        Ok(..CROWDED_FROM) => claim_window::has_blocked_rows(tx, table, CROWDED_FROM)
             .await?
-            .is_none_or(|blocked| blocked >= CROWDED_FROM),
+            .unwrap_or(true),
         _ => true,
     })
 }
 
-/// Returns the ids of the rows that were not set aside. If the server refuses, the change goes on
+/// Returns the ids of the rows that were not set aside. If the server refuses, the change continues
 /// without that, because the message that it parks may be dangerous.
 async fn try_to_set_aside(
     tx: &mut AuditedTx<'_>,
@@ -149,7 +150,7 @@ fn record(outcome: &mut ItemOutcome, moved: MovedFollowers) {
     }
 
     let fields = SharedFields {
-        followers_set_aside: Some(moved.set_aside).filter(|&count| count > 0),
+        followers_set_aside: Some(moved.set_aside + moved.kept_aside).filter(|&count| count > 0),
         followers_returned: Some(moved.returned).filter(|&count| count > 0),
         ..SharedFields::default()
     };

@@ -52,7 +52,7 @@ pub(super) async fn object<F>(
 }
 
 /// Any change after a preview is news to the operator. A stored plan is meant to outlast other
-/// work on its items, so only a colleague's decision to set one aside stops it.
+/// work on its items, so only a colleague's decision to park, hold or give up one stops it.
 fn objection(change: &LaterChange) -> Option<Objection> {
     let who = format!(
         "{} ({}, operation {})",
@@ -63,9 +63,10 @@ fn objection(change: &LaterChange) -> Option<Objection> {
         return Some(Objection::new(ObjectionCode::ChangedSincePreview, message));
     }
 
-    (change.sets_aside && !change.is_by_planner).then(|| {
-        let message = format!("It was stopped by {who} after the plan was stored.");
-        Objection::new(ObjectionCode::SetAside, message)
+    (change.stops_item && !change.is_by_planner).then(|| {
+        let message =
+            format!("It was parked, held or given up by {who} after the plan was stored.");
+        Objection::new(ObjectionCode::StoppedSincePlan, message)
     })
 }
 

@@ -37,7 +37,7 @@ impl ItemWarnings {
         for outcome in outcomes {
             if outcome.result == ItemResult::Done {
                 warnings.add(&outcome.requested_id, &lost_columns_warning(outcome));
-                warnings.add(&outcome.requested_id, &set_aside_warning(outcome));
+                warnings.add(&outcome.requested_id, &follower_warnings(outcome));
                 warnings.add(&outcome.requested_id, &outcome.warnings);
             }
         }
@@ -167,13 +167,22 @@ fn lost_columns_warning(outcome: &ItemOutcome) -> Option<Warning> {
     ))
 }
 
-/// Stands in for the item's own message, which a summary leaves out.
-fn set_aside_warning(outcome: &ItemOutcome) -> Option<Warning> {
-    outcome.after.get("followers_set_aside")?;
-    Some(Warning::new(
-        "The blocked messages of its stream are set aside, so that other streams keep running.",
-        "The blocked messages of their streams are set aside, so that other streams keep running.",
-    ))
+/// These stand in for the item's own message, which a summary leaves out.
+fn follower_warnings(outcome: &ItemOutcome) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    if outcome.after.get("followers_set_aside").is_some() {
+        warnings.push(Warning::new(
+            "Blocked messages of its stream were set aside, so that other streams keep running.",
+            "Blocked messages of their streams were set aside, so that other streams keep running.",
+        ));
+    }
+    if outcome.after.get("followers_returned").is_some() {
+        warnings.push(Warning::new(
+            "The messages of its stream that were set aside are back in line.",
+            "The messages of their streams that were set aside are back in line.",
+        ));
+    }
+    warnings
 }
 
 #[cfg(test)]

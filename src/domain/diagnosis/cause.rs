@@ -22,8 +22,8 @@ pub enum WaitCause {
     RetryScheduled(Instant),
     /// The row is scheduled for infinity.
     Parked,
-    /// whizbang set the row aside until this time. That is a cause only for the first row of a
-    /// lane, which has outlasted the row that it waited for.
+    /// whizbang set the row aside until this time. That is a cause only if it outlasts the rows
+    /// ahead of it.
     SetAside(Instant),
     /// The service parked this at-most-once occurrence when it failed (facts §3.2).
     AtMostOnce { schedule: String },

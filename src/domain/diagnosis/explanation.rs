@@ -29,9 +29,9 @@ pub(super) fn explain_cause(
             "it is scheduled for infinity, but whizbang has no record of parking it".to_owned()
         })],
         WaitCause::SetAside(_) => vec![
-            "whizbang set it aside behind an earlier message, which no longer blocks the stream"
+            "whizbang set it aside to wait for an earlier message".to_owned(),
+            "that message was released without it, probably with SQL or an older version"
                 .to_owned(),
-            "it was left behind, probably because that message was released with SQL".to_owned(),
         ],
         WaitCause::AtMostOnce { schedule } => explain_at_most_once(facts, schedule, now),
         WaitCause::LiveLease {

@@ -196,8 +196,11 @@ pub fn diagnose(
     let first_followers = head
         .map(|head| list_followers(&diagnosed_rows[head].0.row, &later_blockers, circumstances))
         .unwrap_or_default();
+    let head_waits_until = head.and_then(|head| diagnosed_rows[head].0.row.scheduled_for);
     later_blockers.retain(|(facts, cause)| {
-        blocks_followers(facts, cause, circumstances) && !facts.row.has_aside_mark()
+        let row = &facts.row;
+        let returns_with_head = row.has_aside_mark() && row.scheduled_for <= head_waits_until;
+        blocks_followers(facts, cause, circumstances) && !returns_with_head
     });
     let notes = build_notes(
         &diagnosed_rows,

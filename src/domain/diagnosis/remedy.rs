@@ -77,6 +77,9 @@ pub(super) fn suggest_remedies(
     {
         return vec![inputs.wait()];
     }
+    if matches!(cause, WaitCause::SetAside(_)) {
+        return vec![inputs.wait(), inputs.retry()];
+    }
 
     vec![
         inputs.wait(),

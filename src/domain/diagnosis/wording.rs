@@ -193,7 +193,7 @@ fn describe_state(
             format!("failed and will be retried {}", at.relative_to(now))
         }
         WaitCause::Parked => "is parked and won't run automatically".to_owned(),
-        WaitCause::SetAside(_) => "is set aside".to_owned(),
+        WaitCause::SetAside(_) => "was set aside and left behind, so it needs a retry".to_owned(),
         WaitCause::AtMostOnce { .. } => {
             "failed and won't be retried because it is an at-most-once message".to_owned()
         }

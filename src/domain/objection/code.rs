@@ -175,8 +175,11 @@ pub enum ObjectionCode {
     ServerRefused,
     #[strum(message = "Only the service can requeue them.")]
     ServiceOnly,
-    #[strum(message = "They were stopped after the plan was stored.")]
-    SetAside,
+    #[strum(
+        serialize = "set-aside",
+        message = "They were parked, held or given up after the plan was stored."
+    )]
+    StoppedSincePlan,
     #[strum(message = "Their rows in wh_inbox_state are missing.")]
     StateMissing,
     #[strum(message = "Other dead letters rely on them as proof that their messages ran.")]

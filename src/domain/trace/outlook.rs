@@ -100,7 +100,7 @@ impl MessageTrace {
         } else if row.has_aside_mark() && row.scheduled_for > Some(now) {
             QueueOutlook::new(
                 "is set aside",
-                "It returns with the earlier message that blocks its stream.",
+                "It waits until whizbang releases an earlier message of its stream, or that one is due.",
             )
         } else if row.coalesce_group.is_some() {
             QueueOutlook::new(

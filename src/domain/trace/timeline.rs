@@ -374,12 +374,12 @@ fn add_work_row(row: &WorkRow, entries: &mut Vec<TimelineEntry>) {
     let entry = TimelineEntry::new(row.created_at, label, queue.clone());
     entries.push(entry.with_id(row.message_id).captioned(caption));
 
-    if let Some(time) = row.lease_expiry {
+    if let Some(time) = row.lease_expiry.filter(|_| !row.has_aside_mark()) {
         entries
             .push(TimelineEntry::new(time, "lease ends", queue.clone()).with_id(row.instance_id));
     }
 
-    if let Some(time) = row.scheduled_for {
+    if let Some(time) = row.own_schedule() {
         let label = if time == Instant::Infinity {
             "parked"
         } else {

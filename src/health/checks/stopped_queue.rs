@@ -44,7 +44,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let values = [blocked_count, stopped_count].map(MeasuredValue::from_count);
 
     let Some(worst) = queues.iter().min_by_key(|queue| !queue.has_stopped) else {
-        let message = "no queue is crowded with blocked messages".to_owned();
+        let message = "nothing shows that blocked messages have stopped a queue".to_owned();
         return Ok(CheckReading {
             is_omitted: !cache.options.requested_by_name,
             ..CheckReading::new(values, message, COMMAND)

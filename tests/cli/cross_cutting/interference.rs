@@ -198,7 +198,7 @@ async fn a_stored_plan_skips_only_what_a_colleague_has_set_aside(db: TestDatabas
     own_hold.run().expect_status(0);
 
     let output = apply.run().expect_status(3);
-    output.assert_stdout_contains("stopped after the plan was stored");
+    output.assert_stdout_contains("given up after the plan was stored");
 
     let open_sql = "SELECT array_agg(dead_letter_id ORDER BY dead_letter_id)
                     FROM wh_dead_letters WHERE recovered_at IS NULL";

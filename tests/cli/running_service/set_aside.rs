@@ -8,6 +8,7 @@ use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable::{Outbox, Perspective};
 use crate::support::database::TestDatabase;
+use crate::support::pause::PausedChange;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
@@ -17,6 +18,10 @@ on_eras!([EPlus]
     followers_return_when_their_head_is_released,
     followers_return_by_themselves_after_a_timed_park,
     followers_that_were_left_behind_are_reported,
+    followers_count_as_left_behind_while_their_head_is_retried,
+    the_way_out_of_a_stopped_queue_brings_back_those_left_behind,
+    two_releases_at_once_leave_nothing_behind,
+    a_stream_that_is_unparked_in_chunks_does_not_stop_the_queue,
     a_follower_keeps_its_own_schedule,
     a_follower_that_is_set_aside_is_changed_like_any_other,
     a_park_goes_on_if_its_followers_cannot_be_set_aside,
@@ -106,10 +111,7 @@ async fn followers_that_were_left_behind_are_reported(db: TestDatabase) {
     for flags in ["", " --until +7d"] {
         let messages = park_long_stream(&db, flags).await;
         let head = messages[0];
-        db.execute(&format!(
-            "UPDATE wh_outbox SET scheduled_for = NULL WHERE message_id = '{head}'"
-        ))
-        .await;
+        reschedule_with_sql(&db, head, "NULL").await;
         assert_eq!(run_all(&mut worker, Outbox).await, [head]);
 
         let overview = Whizbang::new(&db).args(["overview"]).run();
@@ -123,6 +125,75 @@ async fn followers_that_were_left_behind_are_reported(db: TestDatabase) {
         change(&db, &retry).run().expect_status(0);
         assert_eq!(run_all(&mut worker, Outbox).await, messages[1..]);
     }
+}
+
+async fn reschedule_with_sql(db: &TestDatabase, id: Uuid, schedule: &str) {
+    let sql = format!("UPDATE wh_outbox SET scheduled_for = {schedule} WHERE message_id = '{id}'");
+    db.execute(&sql).await;
+}
+
+async fn followers_count_as_left_behind_while_their_head_is_retried(db: TestDatabase) {
+    let messages = park_long_stream(&db, "").await;
+    reschedule_with_sql(&db, messages[0], "now() + interval '4 minutes'").await;
+
+    let read = |line: &str| Whizbang::new(&db).args(line.split(' ')).run().json();
+    let stuck = read("stream blocked --stalled -o json");
+    assert_eq!(stuck["data"][0]["message_id"], messages[1].to_string());
+    let lane = read(&format!("stream blocked {} -o json", messages[0])).to_string();
+    assert!(lane.contains("left behind"), "{lane}");
+}
+
+async fn the_way_out_of_a_stopped_queue_brings_back_those_left_behind(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let mut messages = park_long_stream(&db, "").await;
+    reschedule_with_sql(&db, messages[0], "NULL").await;
+    let stream = db.scalar("SELECT stream_id FROM wh_outbox LIMIT 1").await;
+    messages.extend(queue_up(&db, Outbox, stream, 3, "-1m").await);
+
+    change(&db, "stream set-aside").run().expect_status(0);
+    assert_eq!(run_all(&mut worker, Outbox).await, messages);
+}
+
+async fn two_releases_at_once_leave_nothing_behind(db: TestDatabase) {
+    let messages = park_long_stream(&db, "").await;
+    change(&db, &format!("park {}", messages[1]))
+        .run()
+        .expect_status(0);
+
+    let unpark = |index: usize| change(&db, &format!("unpark {}", messages[index]));
+    let first = PausedChange::before_commit(&db, unpark(0)).await;
+    let second = unpark(1).args(["--lock-timeout", "5m"]).spawn();
+    db.wait_until(
+        "SELECT count(*) = 2 FROM pg_stat_activity
+         WHERE datname = current_database() AND wait_event_type = 'Lock'",
+    )
+    .await;
+
+    first.finish().await.expect_status(0);
+    second.wait().expect_status(0);
+    assert_eq!(count_scheduled(&db).await, 0);
+}
+
+async fn a_stream_that_is_unparked_in_chunks_does_not_stop_the_queue(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let retrying = Row::outbox()
+        .attempts(5)
+        .failed("timeout")
+        .scheduled_in("290s");
+    let head = db.insert(retrying.stream(stream).at("-1h")).await;
+    queue_up(&db, Outbox, stream, LONG, "-50m").await;
+
+    for verb in ["park", "unpark"] {
+        let line = format!("stream {verb} {stream} --chunk 110 --expect 222");
+        change(&db, &line).run().expect_status(0);
+    }
+    assert_eq!(count_scheduled(&db).await, 220, "the last chunk is small");
+
+    // The followers have a park in the audit log, but it is not what delays them.
+    change(&db, &format!("park {head}")).run().expect_status(0);
+    change(&db, "unpark --all --expect 1")
+        .run()
+        .expect_status(0);
 }
 
 async fn a_follower_keeps_its_own_schedule(db: TestDatabase) {

@@ -37,6 +37,7 @@ use crate::store::service::dead_letters;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::writes::recovery::{self, LetterToRecover};
 use crate::store::service::writes::replay::{self, MessageToRequeue, ObservationChange};
+use crate::store::service::writes::stream_locks;
 use crate::store::service::writes::wakeups::{self, WokenInstances};
 use crate::store::{AuditedTx, ReadTx};
 
@@ -209,7 +210,7 @@ impl Verb for ReplayVerb {
     /// Uses larger chunks if the outbox has no index by stream. Every chunk then scans the outbox,
     /// so fewer chunks are faster.
     ///
-    /// Even larger chunks would need too many stream locks ([`replay::lock_streams`]), and two
+    /// Even larger chunks would need too many stream locks ([`stream_locks::lock`]), and two
     /// connections would wait for each other.
     fn default_chunk_size(&self, capabilities: &Capabilities) -> u32 {
         if capabilities.has_outbox_stream_index() {
@@ -465,7 +466,7 @@ impl ReplayVerb {
             .filter(|choice| replay_table(&choice.chosen.letter) == Some(WorkTable::Outbox))
             .filter_map(|choice| choice.chosen.letter.stream())
             .collect();
-        replay::lock_streams(tx, &streams).await?;
+        stream_locks::lock(tx, &streams).await?;
 
         Ok(Locks::new(locked, located))
     }

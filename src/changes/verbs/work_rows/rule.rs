@@ -93,7 +93,7 @@ pub struct PlannedRow {
     pub is_renewed: bool,
     /// Whether the row is set aside. It is brought back just before the change, so a rule plans it
     /// like any other follower, and the audit log saves it as one.
-    was_set_aside: bool,
+    pub was_set_aside: bool,
 }
 
 impl PlannedRow {

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::WorkRowGuardArgs;
 use super::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
+use crate::base::text::counted;
 use crate::changes::done;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::claim_window::ANNOUNCEMENT;
@@ -35,6 +36,10 @@ impl WorkRowRule for SetAsideRule {
     ) -> Result<()> {
         for item in planned {
             let Some(facts) = &item.facts else { continue };
+            if facts.was_set_aside {
+                item.effect = "It was left behind, and returns with its followers.".into();
+                continue;
+            }
             if facts.will_be_due() {
                 let message = "it no longer blocks its stream";
                 item.objections
@@ -42,11 +47,12 @@ impl WorkRowRule for SetAsideRule {
             }
 
             item.effect = match facts.batch.queues.follower_count(&facts.row) {
-                Some(1) => "It still blocks 1 message, which returns with it.".into(),
-                Some(count) => {
-                    format!("It still blocks {count} messages, which return with it.").into()
-                }
-                None => "It still blocks its stream, which returns with it.".into(),
+                Some(count) => format!(
+                    "It still blocks {}. The stream continues in order when it is released.",
+                    counted(count, "message", "messages")
+                )
+                .into(),
+                None => "The stream continues in order when it is released.".into(),
             };
             item.effect.push(ANNOUNCEMENT);
         }

@@ -18,6 +18,7 @@ use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
+use crate::invocation::suggest::command;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::work_rows::parks::{self, RecordedPark};
 use crate::store::{AuditedTx, ReadTx};
@@ -138,6 +139,13 @@ impl WorkRowRule for UnparkRule {
             let restored = schedules.get(&row.message_id);
             match restored {
                 Some(restored) => item.effect.clone_from(&restored.effect),
+                None if facts.was_set_aside => item.objections.push(Objection::new(
+                    ObjectionCode::NotParked,
+                    format!(
+                        "It is not parked, but set aside. Run {} to see what it waits for.",
+                        command!("stream blocked {}", row.message_id)
+                    ),
+                )),
                 None if row.coalesce_group.is_some() => {
                     item.objections
                         .push(Objection::new(ObjectionCode::NotParked, "it is not parked"));

@@ -4,7 +4,7 @@ CASE
     WHEN p.state_missing THEN NULL
     WHEN 'parked' = ANY ($no_op_states::text[]) AND is_parked(p) THEN 'parked'
     WHEN 'not-leased' = ANY ($no_op_states) AND p.instance_id IS NULL THEN 'not-leased'
-    WHEN 'not-parked' = ANY ($no_op_states) AND (p.scheduled_for IS NULL OR NOT is_parked(p) AND (
+    WHEN 'not-parked' = ANY ($no_op_states) AND (p.scheduled_for IS NULL OR has_aside_mark(p) OR NOT is_parked(p) AND (
         SELECT true
         FROM recorded_items AS i
         JOIN recorded_operations AS o ON o.operation_id = i.operation_id

@@ -9,13 +9,13 @@ WITH parked AS (
     ORDER BY i.source_table, i.message_id, o.settled_at DESC NULLS FIRST
 ), still AS (
     SELECT p.operation_id FROM parked AS p JOIN outbox_rows AS w ON w.message_id = p.message_id
-    WHERE p.source_table = 'outbox' AND w.scheduled_for = p.until AND w.processed_at IS NULL
+    WHERE p.source_table = 'outbox' AND w.scheduled_for = p.until AND w.processed_at IS NULL AND NOT has_aside_mark(w)
     UNION ALL
     SELECT p.operation_id FROM parked AS p JOIN inbox_states AS w ON w.message_id = p.message_id
     WHERE p.source_table = 'inbox' AND w.scheduled_for = p.until AND w.processed_at IS NULL
     UNION ALL
     SELECT p.operation_id FROM parked AS p JOIN perspective_rows AS w ON w.event_work_id = p.message_id
-    WHERE p.source_table = 'perspective' AND w.scheduled_for = p.until AND w.processed_at IS NULL
+    WHERE p.source_table = 'perspective' AND w.scheduled_for = p.until AND w.processed_at IS NULL AND NOT has_aside_mark(w)
 )
 SELECT o.operation_id, o.ran_by AS actor, o.reason, o.ran_at AS started_at, counted.count
 FROM (SELECT still.operation_id, count(*) AS count FROM still GROUP BY still.operation_id) AS counted

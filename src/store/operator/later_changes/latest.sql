@@ -1,5 +1,5 @@
 -- For each row, the latest change that another operation committed after a preview or, failing that, the latest
--- that set it aside or released it after a plan was stored. An item was committed with the record of its chunk, so
+-- that stopped or released it after a plan was stored. An item was committed with the record of its chunk, so
 -- an operation that is still running counts only with its later chunks.
 -- Services can share their dead letters, but not their work rows.
 WITH plan AS (
@@ -10,7 +10,7 @@ WITH plan AS (
 ), later AS MATERIALIZED (
     SELECT a.sequence, a.operation_id, o.action, o.service, (a.body::jsonb ->> 'chunk')::int AS chunk,
            coalesce(a.body::jsonb #>> '{by,actor}', o.actor) AS actor,
-           o.action IN ('hold', 'give-up', 'park') OR coalesce(undone.action IN ('unhold', 'unpark'), false) AS sets_aside,
+           o.action IN ('hold', 'give-up', 'park') OR coalesce(undone.action IN ('unhold', 'unpark'), false) AS stops_item,
            EXISTS (SELECT FROM plan WHERE plan.actor = o.actor AND plan.database_role = o.database_role) AS is_by_planner
     FROM whizbang_operator.audit AS a
     JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
@@ -18,11 +18,13 @@ WITH plan AS (
         ON undone.operation_id = CASE WHEN o.action = 'undo' THEN (o.parameters ->> 'operation')::uuid END
     WHERE a.sequence > least($preview_position::bigint, (SELECT position FROM plan))
       AND a.operation_id IS DISTINCT FROM $own_operation::uuid
+      -- This leaves its items as they are.
+      AND o.action <> 'set-aside'
       AND (a.sequence > $preview_position
            OR coalesce(undone.action, o.action) IN ('hold', 'unhold', 'give-up', 'park', 'unpark'))
 )
 SELECT DISTINCT ON (given.ordinal) given.ordinal - 1 AS index, later.operation_id, later.action, later.actor,
-       coalesce(later.sequence > $preview_position, false) AS is_after_preview, later.sets_aside, later.is_by_planner
+       coalesce(later.sequence > $preview_position, false) AS is_after_preview, later.stops_item, later.is_by_planner
 FROM unnest($messages::uuid[], $source_tables::text[], $dead_letters::uuid[]) WITH ORDINALITY
     AS given (message_id, source_table, dead_letter_id, ordinal)
 CROSS JOIN LATERAL (

@@ -23,7 +23,7 @@ use crate::domain::error_text::MAX_CHARS_READ;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::max_attempts_by_reason;
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::stream_hold::{ASIDE_HOLDER, HOLDER};
+use crate::domain::stream_hold::{ASIDE_HOLD_INSTANCE, HOLD_INSTANCE};
 use crate::domain::work_row::{MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 use crate::store::postgres::sql_text::{replace_parameters, strip_comments};
 
@@ -96,8 +96,8 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "max_idle_wait" => |_, _| Some(format!("interval '{} s'", MAX_IDLE_WAIT.as_secs())),
         "max_retry_delay" => |_, _| Some(format!("interval '{} s'", MAX_DELAY.as_secs())),
         "usual_wait" => |_, _| Some(format!("interval '{} s'", USUAL_WAIT.as_secs())),
-        "holder" => |_, _| Some(format!("uuid '{HOLDER}'")),
-        "aside_holder" => |_, _| Some(format!("uuid '{ASIDE_HOLDER}'")),
+        "hold_instance" => |_, _| Some(format!("uuid '{HOLD_INSTANCE}'")),
+        "aside_hold_instance" => |_, _| Some(format!("uuid '{ASIDE_HOLD_INSTANCE}'")),
         "aside_mark" => |_, _| Some(format!("timestamptz '{}'", SET_ASIDE_MARK.rfc3339())),
         "recovery_follows_message" => {
             |_, schema| Some(schema.recovery_rules().follows_message.to_string())

@@ -1,8 +1,8 @@
 -- Reads a stream's waiting outbox rows. A row waits for blocking rows that are strictly earlier (facts §4).
 -- idx_outbox_scheduled_for finds the blockers, and idx_outbox_stream_run finds the rest. Without that index this is a
 -- scan and needs a timeout. Rows waiting to be grouped are never followers. They block if $grouped_rows_block is set,
--- and otherwise one of them is returned as an example. A row that is set aside counts as a blocker only if it is the
--- first, because it returns with the row ahead of it.
+-- and otherwise one of them is returned as an example. A row that is set aside counts as a blocker only if it
+-- outlasts all that are ahead of it, because it otherwise returns with them.
 SELECT
     'wh_outbox' AS source_table, NULL::text AS perspective_name, w.waiting, b.blockers, w.followers, w.freed,
     w.oldest_follower_at, w.ahead, coalesce(b.ids[:$max_ids], '{}') || coalesce(w.ids[:$max_ids], '{}')
@@ -15,11 +15,13 @@ FROM (
     FROM (
         SELECT e.message_id, e.created_at, e.coalesce_group IS NULL OR $grouped_rows_block AS blocks,
                has_aside_mark(e) AS is_set_aside,
-               row_number() OVER (ORDER BY e.coalesce_group IS NOT NULL, e.created_at, e.message_id) = 1 AS is_first
+               (e.scheduled_for <= max(e.scheduled_for) OVER (
+                   ORDER BY e.created_at, e.message_id ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
+               )) IS NOT TRUE AS outlasts_others
         FROM outbox_rows AS e
         WHERE e.stream_id = $stream AND e.scheduled_for > now() AND e.processed_at IS NULL
     ) AS row
-    WHERE row.is_first OR NOT row.is_set_aside
+    WHERE row.outlasts_others OR NOT row.is_set_aside
 ) AS b
 CROSS JOIN LATERAL (
     SELECT count(*) AS waiting,

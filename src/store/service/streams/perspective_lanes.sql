@@ -1,12 +1,11 @@
 -- Reads a stream's items for each perspective, in event order (facts §4). "before" counts the earlier blocking items.
 -- An item with a valid lease or a future schedule blocks, even if it is finished. One that is set aside counts only if
--- it is the first, because it returns with the item ahead of it.
+-- it outlasts all that are ahead of it, because it otherwise returns with them.
 WITH item AS (
     SELECT w.perspective_name::text, w.event_work_id, w.event_id, w.created_at, w.processed_at IS NULL AS open,
-           item_blocks(w) AND (
-               NOT has_aside_mark(w)
-               OR count(*) FILTER (WHERE item_blocks(w)) OVER (PARTITION BY w.perspective_name ORDER BY w.event_id) = 1
-           ) AS blocks
+           item_blocks(w) AND (has_aside_mark(w) AND w.scheduled_for <= max(w.scheduled_for) OVER (
+               PARTITION BY w.perspective_name ORDER BY w.event_id ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
+           )) IS NOT TRUE AS blocks
     FROM perspective_rows AS w
     WHERE w.stream_id = $stream
 ), placed AS (

@@ -13,7 +13,10 @@ use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::streams::fetch_rows_with_context;
 
 queries! {
-    BLOCKED_COUNT = ["SELECT coalesce(sum(l.blocked), 0)::bigint FROM crowding_lanes({table}) AS l"],
+    // Each lane has a blocked row, so more lanes than that needn't be read.
+    HAS_BLOCKED_ROWS = ["
+        SELECT coalesce(sum(l.blocked), 0) >= $count::bigint
+        FROM (SELECT l.blocked FROM crowding_lanes({table}) AS l LIMIT $count) AS l"],
         tables: ["outbox_queue", "projection_queue"];
     CONTENTS = [include_str!("claim_window/contents.sql")],
         tables: ["outbox_queue", "projection_queue"];
@@ -34,10 +37,17 @@ pub(in crate::store) fn queue_shape(table: WorkTable) -> &'static str {
     }
 }
 
-/// Counts the blocked rows that compete for the window. Returns `None` if that takes too long.
-pub async fn count_blocked(tx: &mut ReadTx<'_>, table: WorkTable) -> Result<Option<i64>> {
-    let count = statement(BLOCKED_COUNT).for_table(queue_shape(table));
-    let rows: Option<Vec<(i64,)>> = tx.fetch_if_quick("count the blocked rows", count).await?;
+/// Whether at least `count` blocked rows compete for the window. Returns `None` if finding that out
+/// takes too long.
+pub async fn has_blocked_rows(
+    tx: &mut ReadTx<'_>,
+    table: WorkTable,
+    count: i64,
+) -> Result<Option<bool>> {
+    let query = statement(HAS_BLOCKED_ROWS)
+        .for_table(queue_shape(table))
+        .param("count", count);
+    let rows: Option<Vec<(bool,)>> = tx.fetch_if_quick("count the blocked rows", query).await?;
     Ok(rows.and_then(|rows| Some(rows.first()?.0)))
 }
 

@@ -21,6 +21,7 @@ pub(in crate::store) mod rows;
 pub mod schedules;
 pub mod set_aside;
 pub mod stream_holds;
+pub mod stream_locks;
 pub mod table_writes;
 pub(super) mod trial;
 pub mod undo;

@@ -11,6 +11,7 @@ use uuid::Uuid;
 use super::dispositions;
 use super::result_check;
 use super::rows::{self, InsertColumns};
+use super::stream_locks;
 use super::undo::{DECISION_COLUMNS, REPLAY_COLUMNS};
 use crate::base::instant::Instant;
 use crate::domain::audit_record::ObservationCounts;
@@ -24,7 +25,6 @@ use crate::store::service::fragments::{REQUESTED_MESSAGES, TO_REPLAY};
 use crate::store::service::writes::recovery::DEAD_LETTER_IMAGES;
 
 queries! {
-    LOCK_STREAMS = [include_str!("replay/lock_streams.sql")];
     LOCK = [REQUESTED_MESSAGES, include_str!("replay/lock.sql")], needs: ["wh_dead_letters"];
     DEVIATIONS_OUTBOX = [include_str!("replay/check_outbox.sql")], needs: ["wh_dead_letters"];
     DEVIATIONS_INBOX = [include_str!("replay/check_inbox.sql")], needs: ["wh_dead_letters"];
@@ -89,17 +89,6 @@ pub struct MessageToRequeue {
     pub inferred_columns: Value,
 }
 
-/// Keeps other replays from placing messages into these streams until this transaction ends.
-pub async fn lock_streams(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<()> {
-    if streams.is_empty() {
-        return Ok(());
-    }
-    let lock = statement(LOCK_STREAMS).param("streams", streams.to_vec());
-    tx.execute("wait for another replay into the stream", lock)
-        .await
-        .map(drop)
-}
-
 /// Locks the dead letters that replaying `ids` may change, and their streams. Skips dead letters
 /// that other sessions hold, and returns the locked ones.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
@@ -110,7 +99,7 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>
     let locked: Vec<LockedLetterRow> = tx.fetch_all("lock the dead letters", lock).await?;
 
     let streams: BTreeSet<Uuid> = locked.iter().filter_map(|row| row.stream_id).collect();
-    lock_streams(tx, &streams.into_iter().collect::<Vec<_>>()).await?;
+    stream_locks::lock(tx, &streams.into_iter().collect::<Vec<_>>()).await?;
     Ok(locked.into_iter().map(|row| row.id).collect())
 }
 

@@ -37,17 +37,14 @@ pub struct Follower {
 }
 
 /// Finds the rows of these streams that could be set aside, and those that need a new schedule.
-/// `changed` has the rows that the transaction has changed.
 pub async fn find_followers(
     tx: &mut ReadTx<'_>,
     table: WorkTable,
     streams: &[Uuid],
-    changed: &[Uuid],
 ) -> Result<Vec<Follower>> {
     let find = statement(FOLLOWERS)
         .for_table(queue_shape(table))
-        .param("streams", streams)
-        .param("changed", changed);
+        .param("streams", streams);
     tx.fetch_all("look for the followers", find).await
 }
 
@@ -63,7 +60,6 @@ pub async fn set_aside(
         let update = statement(SET_ASIDE)
             .for_table(table.wh_name())
             .param("ids", column(batch, |row| row.id))
-            .param("streams", column(batch, |row| row.stream_id))
             .param("schedules", column(batch, |row| row.until));
         let ids: Vec<Uuid> = tx.fetch_ids("set the followers aside", update).await?;
         changed.extend(ids);

@@ -11,7 +11,7 @@ is_due($row) := $row.scheduled_for IS NULL OR $row.scheduled_for <= now();
 
 -- Whether it was set aside (domain/claim_window.rs), and hasn't been claimed since.
 has_aside_mark($row) :=
-    ($row.instance_id IS NULL AND $row.lease_expiry = aside_mark() OR $row.instance_id = aside_holder()) IS TRUE;
+    ($row.instance_id IS NULL AND $row.lease_expiry = aside_mark() OR $row.instance_id = aside_hold_instance()) IS TRUE;
 
 is_set_aside($row) := is_postponed($row) AND has_aside_mark($row);
 
@@ -39,7 +39,7 @@ is_leased_forever($row) := $row.instance_id IS NOT NULL AND $row.lease_expiry IS
 has_timed_lease($item) := $item.instance_id IS NOT NULL AND coalesce($item.lease_expiry > now(), false);
 
 -- Whether its lease is that of a change which holds its stream, or was killed while it did.
-has_hold_lease($row) := ($row.instance_id IN (holder(), aside_holder())) IS TRUE;
+has_hold_lease($row) := ($row.instance_id IN (hold_instance(), aside_hold_instance())) IS TRUE;
 
 is_free_of_workers($row) := is_unleased($row) IS TRUE OR has_hold_lease($row);
 

@@ -2,11 +2,15 @@
 -- earliest postponed row, or else the earliest that is leased forever. A row without a stream blocks nothing, and is
 -- listed on its own. Without $is_thorough, idx_outbox_scheduled_for covers the search.
 --
--- A grouped row waits for the coalesce worker, and not for a claim. A head that is set aside has been left behind.
+-- A grouped row waits for the coalesce worker, and not for a claim. A row that is set aside for longer than any
+-- other of its stream waits has been left behind, and takes precedence as the head.
 WITH suspect AS NOT MATERIALIZED (
     SELECT w.stream_id, w.message_id, w.created_at, is_postponed(w) AS is_postponed,
            is_parked(w) IS TRUE OR is_set_aside(w) AS needs_release, w.coalesce_group IS NOT NULL AS is_grouped,
-           $is_thorough AND is_overdue_for_grouping(w) AS is_overdue
+           $is_thorough AND is_overdue_for_grouping(w) AS is_overdue,
+           is_set_aside(w) AND (
+               w.scheduled_for > max(w.scheduled_for) FILTER (WHERE has_own_wait(w)) OVER (PARTITION BY w.stream_id)
+           ) IS TRUE AS is_left_behind
     FROM outbox_part AS w
     WHERE (w.scheduled_for > now() OR $is_thorough AND (is_leased_forever(w) OR w.coalesce_group IS NOT NULL))
       -- A saga's watchdog always has a tick waiting, which is no problem until it fails (facts §1.15).
@@ -21,7 +25,7 @@ WITH suspect AS NOT MATERIALIZED (
         SELECT s.stream_id IS NOT NULL AND (NOT s.is_grouped OR $grouped_rows_block AND s.is_postponed)
     ) AS lane (is_in_lane)
     ORDER BY s.stream_id, CASE WHEN NOT is_in_lane THEN s.message_id END,
-             s.is_postponed DESC, s.created_at, s.message_id
+             s.is_left_behind DESC, s.is_postponed DESC, s.created_at, s.message_id
 ), head AS NOT MATERIALIZED (
     SELECT 'wh_outbox' AS source_table, w.stream_id, '' COLLATE "C" AS perspective_name, w.message_id,
            w.created_at AS since, w.is_in_lane AND w.is_postponed AS blocks,

@@ -28,7 +28,10 @@ WITH item AS NOT MATERIALIZED (
            CASE WHEN i.is_postponed THEN is_parked(i) OR is_set_aside(i) ELSE i.is_unassigned OR NOT i.is_leased END
                AS stalled,
            NOT i.is_postponed AND i.is_leased AND NOT i.is_unassigned AND i.instance_id = ANY ($healthy_instances)
-               AS is_being_worked_on
+               AS is_being_worked_on,
+           -- As in blocked_outbox.sql.
+           is_set_aside(i) AND (i.scheduled_for > max(i.scheduled_for) FILTER (WHERE has_own_wait(i))
+               OVER (PARTITION BY i.stream_id, i.perspective_name)) IS TRUE AS is_left_behind
     FROM item AS i
     WHERE i.is_postponed OR i.is_leased OR i.is_unassigned
        OR i.is_waiting AND is_leased_forever(i) AND NOT EXISTS (
@@ -38,7 +41,7 @@ WITH item AS NOT MATERIALIZED (
     -- The item is leased again and again without an error, because its event is missing or has gone without a commit
     -- sequence for a minute.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at,
-           i.is_leased AS blocks, true AS stalled, false AS is_being_worked_on
+           i.is_leased AS blocks, true AS stalled, false AS is_being_worked_on, false AS is_left_behind
     FROM due_item AS i
     WHERE NOT is_collective(i) AND NOT EXISTS (
         SELECT FROM event_rows AS e
@@ -48,19 +51,19 @@ WITH item AS NOT MATERIALIZED (
     UNION ALL
     -- The item is leased again and again, because its event has no body (facts §6.37).
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at,
-           i.is_leased AS blocks, true AS stalled, false AS is_being_worked_on
+           i.is_leased AS blocks, true AS stalled, false AS is_being_worked_on, false AS is_left_behind
     FROM due_item AS i
     WHERE i.attempts > 1 AND NOT is_collective(i) AND lacks_body(i.event_id)
     UNION ALL
     -- The item's cursor is locked or must rewind.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at,
-           i.is_leased AS blocks, c.is_overdue AS stalled, false AS is_being_worked_on
+           i.is_leased AS blocks, c.is_overdue AS stalled, false AS is_being_worked_on, false AS is_left_behind
     FROM busy_cursor AS c
     JOIN due_item AS i ON i.stream_id = c.stream_id AND i.perspective_name = c.perspective_name
     UNION ALL
     -- Only the stream's owner may claim the item. The owner has stopped, but is still registered or connected.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at,
-           false AS blocks, true AS stalled, false AS is_being_worked_on
+           false AS blocks, true AS stalled, false AS is_being_worked_on, false AS is_left_behind
     FROM wh_active_streams AS a
     JOIN due_item AS i ON i.stream_id = a.stream_id
     WHERE $stopped_owners_block AND a.assigned_instance_id <> ALL ($healthy_instances)
@@ -75,7 +78,8 @@ WITH item AS NOT MATERIALIZED (
     FROM suspect AS s
     CROSS JOIN LATERAL (SELECT (s.is_being_worked_on AND NOT $include_working) IS TRUE) AS work (is_harmless)
     CROSS JOIN LATERAL (SELECT NOT s.blocks AND NOT s.stalled) AS cursor (only_waits)
-    ORDER BY s.stream_id, s.perspective_name, s.blocks DESC, is_harmless, only_waits, s.event_id, s.stalled DESC
+    ORDER BY s.stream_id, s.perspective_name, s.is_left_behind DESC, s.blocks DESC, is_harmless, only_waits,
+             s.event_id, s.stalled DESC
 ), head AS (
     SELECT 'wh_perspective_events' AS source_table, s.stream_id, s.perspective_name, s.event_work_id AS message_id,
            s.created_at AS since, s.blocks, s.stalled,

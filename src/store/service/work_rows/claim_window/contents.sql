@@ -39,7 +39,7 @@ SELECT totals.*, largest.stream_id AS largest_stream, largest.size AS largest_co
        -- A new row may be stored with a lease, but an old one gets it only from a claim.
        totals.blocked >= $smallest_window AND EXISTS (
            SELECT FROM {table} AS l
-           WHERE has_timed_lease(l) AND l.lease_expiry > now() AND l.created_at < now() - usual_wait()
+           WHERE l.instance_id IS NOT NULL AND l.lease_expiry > now() AND l.created_at < now() - usual_wait()
              AND (l.urgency >= min_idle_priority()) IS NOT TRUE
        ) AS is_claiming
 FROM (

@@ -3,11 +3,8 @@
 WITH line AS (
     SELECT r.id, r.stream_id, r.place, r.scheduled_for, could_be_claimed(r) AS is_due,
            has_aside_mark(r) AND is_scheduled_ahead(r) AS is_set_aside,
-           max(r.scheduled_for) FILTER (WHERE row.blocks) OVER ahead AS until,
-           -- The service's own retries are left to it.
-           bool_or(has_long_wait(r) OR r.id = ANY ($changed)) FILTER (WHERE row.blocks) OVER ahead AS is_deliberate
+           max(r.scheduled_for) FILTER (WHERE is_scheduled_ahead(r) AND NOT has_aside_mark(r)) OVER ahead AS until
     FROM {table} AS r
-    CROSS JOIN LATERAL (SELECT is_scheduled_ahead(r) AND NOT has_aside_mark(r)) AS row (blocks)
     WHERE r.stream_id = ANY (ARRAY(
         SELECT DISTINCT b.stream_id FROM {table} AS b WHERE b.stream_id = ANY ($streams) AND b.scheduled_for > now()
     ))
@@ -17,5 +14,5 @@ WITH line AS (
 )
 SELECT l.id, l.stream_id, l.is_set_aside, l.until
 FROM line AS l
-WHERE l.is_due AND l.is_deliberate OR l.is_set_aside AND l.until IS DISTINCT FROM l.scheduled_for
+WHERE l.is_due AND l.until IS NOT NULL OR l.is_set_aside AND l.until IS DISTINCT FROM l.scheduled_for
 ORDER BY l.stream_id, l.place DESC

@@ -4,8 +4,8 @@ UPDATE {table} AS w
 SET scheduled_for = greatest(w.scheduled_for, pause.until),
     instance_id = CASE
         WHEN NOT $with_lease THEN w.instance_id
-        WHEN has_aside_mark(w) THEN aside_holder()
-        ELSE holder()
+        WHEN has_aside_mark(w) THEN aside_hold_instance()
+        ELSE hold_instance()
     END,
     lease_expiry = CASE WHEN $with_lease THEN pause.until ELSE w.lease_expiry END
 FROM (SELECT statement_timestamp() + $seconds::int * interval '1 second' AS until) AS pause,
