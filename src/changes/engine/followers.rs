@@ -49,7 +49,8 @@ async fn settle_in_table(
     first_outcomes: BTreeMap<Uuid, &mut ItemOutcome>,
 ) -> Result<()> {
     let streams: Vec<Uuid> = first_outcomes.keys().copied().collect();
-    // Two changes that each release one of two blockers would both leave the followers aside.
+    // Two changes that each release one of two blockers would both leave the followers aside. Most
+    // verbs have this lock already.
     stream_locks::lock(tx, &streams).await?;
 
     let followers = set_aside::find_followers(tx, table, &streams).await?;

@@ -478,6 +478,7 @@ fn check_report(report: &Value, context: &str) -> String {
         "audit prune",
         "dlq campaigns",
         "stream erase",
+        "stream set-aside",
     ]
     .iter()
     .any(|command| context.starts_with(command));

@@ -16,6 +16,7 @@ use crate::support::worker::Worker;
 on_eras!([D, EPlus]
     a_claim_that_began_before_a_park_finds_its_rows_leased,
     a_hold_leaves_no_lease_behind,
+    a_change_that_waited_for_another_holds_the_stream_that_it_released,
     every_verb_reports_a_stream_that_it_could_not_hold,
 );
 on_eras!([EPlus] an_edit_holds_its_stream);
@@ -56,6 +57,47 @@ async fn a_claim_that_began_before_a_park_finds_its_rows_leased(db: TestDatabase
         change(&db, "undo").run().expect_status(0);
         assert_eq!(run_all(&mut worker, table).await, messages);
     }
+}
+
+async fn a_change_that_waited_for_another_holds_the_stream_that_it_released(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let messages = queue_up(&db, Outbox, Uuid::now_v7(), 3, "-50m").await;
+    let command = |verb: &str| change(&db, &format!("{verb} {}", messages[0]));
+    command("park").run().expect_status(0);
+
+    // The second change is refused, and stops just before it records that.
+    db.execute(
+        "CREATE FUNCTION public.linger() RETURNS trigger LANGUAGE plpgsql AS $$
+         BEGIN PERFORM pg_advisory_xact_lock_shared(64); RETURN NEW; END $$;
+         CREATE TRIGGER linger BEFORE INSERT ON whizbang_operator.items
+         FOR EACH ROW WHEN (NEW.result = 'skipped') EXECUTE FUNCTION public.linger()",
+    )
+    .await;
+    let mut blocker = db.connect().await;
+    blocker
+        .execute("SELECT pg_advisory_lock(64)")
+        .await
+        .unwrap();
+
+    let first = PausedChange::before_commit(&db, command("retry")).await;
+    let second = command("unpark").args(["--lock-timeout", "5m"]).spawn();
+    db.wait_until(
+        "SELECT count(*) = 2 FROM pg_stat_activity
+         WHERE datname = current_database() AND wait_event_type = 'Lock'",
+    )
+    .await;
+    first.finish().await.expect_status(0);
+    db.wait_until(
+        "SELECT EXISTS (SELECT FROM pg_locks JOIN pg_database AS d ON d.oid = database
+                        WHERE objid = 64 AND NOT granted AND d.datname = current_database())",
+    )
+    .await;
+
+    let claimed = worker.claim(Outbox).await;
+    drop(blocker);
+    second.wait().expect_status(6);
+    assert!(claimed.is_empty(), "{claimed:?}");
+    assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
 async fn a_hold_leaves_no_lease_behind(db: TestDatabase) {

@@ -16,9 +16,9 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::operator::undo::DoneItem;
 use crate::store::operator::{self, images};
-use crate::store::service::writes::stream_holds;
 use crate::store::service::writes::undo::{self, PromotedItem};
 use crate::store::service::writes::wakeups::{self, WokenInstances};
+use crate::store::service::writes::{stream_holds, stream_locks};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{AuditedTx, ReadTx};
 
@@ -239,14 +239,14 @@ impl UndoVerb {
                 && method != UndoMethod::ReinsertRow
                 && let Some(table) = done.work_table
             {
-                rows.push((table, done.row_id));
+                rows.push((table, done));
             }
             if method != UndoMethod::RestoreRow {
                 dead_letter_ids.extend(done.dead_letter_id);
             }
         }
 
-        let distinct_ids: BTreeSet<Uuid> = rows.iter().map(|(_, id)| *id).collect();
+        let distinct_ids: BTreeSet<Uuid> = rows.iter().map(|(_, done)| done.row_id).collect();
         if distinct_ids.len() != rows.len() {
             return Ok(None);
         }
@@ -375,7 +375,7 @@ impl Verb for UndoVerb {
         let items = || located.iter().filter_map(|item| item.facts.as_ref());
         let rows: Vec<_> = items()
             .filter(|item| item.row_exists)
-            .map(|item| (item.table, item.recorded.row_id))
+            .map(|item| (item.table, &item.recorded))
             .collect();
         let dead_letter_ids: Vec<_> = items()
             .filter(|item| item.letter_exists)
@@ -427,17 +427,20 @@ impl Verb for UndoVerb {
 /// Locks work rows and dead letters. Returns the ids that were locked in all their tables.
 async fn lock(
     tx: &mut AuditedTx<'_>,
-    rows: &[(WorkTable, Uuid)],
+    rows: &[(WorkTable, &DoneItem)],
     dead_letter_ids: &[Uuid],
     wait_for_lock: bool,
 ) -> Result<BTreeSet<Uuid>> {
+    let streams = rows.iter().map(|(table, done)| (*table, done.stream_id));
+    stream_locks::lock_before_rows(tx, streams).await?;
+
     let mut locked = BTreeSet::new();
     let mut unavailable = BTreeSet::new();
     for table in WorkTable::ALL {
         let ids: Vec<Uuid> = rows
             .iter()
             .filter(|(row_table, _)| *row_table == table)
-            .map(|(_, id)| *id)
+            .map(|(_, done)| done.row_id)
             .collect();
         let locked_in_table = work_rows::lock(tx, table, &ids, wait_for_lock).await?;
         unavailable.extend(ids.into_iter().filter(|id| !locked_in_table.contains(id)));

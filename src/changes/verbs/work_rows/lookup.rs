@@ -19,6 +19,7 @@ use crate::store::service::dead_letters::{self, LetterMatches};
 use crate::store::service::health::instances;
 use crate::store::service::messages::other_ids;
 use crate::store::service::work_rows;
+use crate::store::service::writes::stream_locks;
 use crate::store::{AuditedTx, DecodedRow, ReadTx};
 
 /// The rows of each id. An id can be in two tables.
@@ -250,6 +251,9 @@ pub(super) async fn lock(
     queues: &StreamQueues,
 ) -> Result<Locks> {
     let wait_for_lock = located.len() == 1;
+    let rows = located.iter().filter_map(|item| item.facts.as_ref());
+    stream_locks::lock_before_rows(tx, rows.map(|row| (row.table, row.stream_id))).await?;
+
     let mut locked = BTreeSet::new();
     for table in WorkTable::ALL {
         let ids: Vec<Uuid> = located

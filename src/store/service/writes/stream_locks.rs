@@ -3,6 +3,7 @@
 
 use uuid::Uuid;
 
+use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
@@ -21,4 +22,21 @@ pub async fn lock(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<()> {
     tx.execute("wait for another change to the stream", lock)
         .await
         .map(drop)
+}
+
+/// Locks the streams of work rows that are about to be locked.
+///
+/// A change must not wait for another at a row. If that one made the row claimable, this one would
+/// get its lock without holding its stream, and a worker would take the followers first.
+pub async fn lock_before_rows(
+    tx: &mut AuditedTx<'_>,
+    rows: impl Iterator<Item = (WorkTable, Option<Uuid>)>,
+) -> Result<()> {
+    // No inbox row overtakes one that is locked (facts §4).
+    let ordered = rows.filter(|(table, _)| *table != WorkTable::Inbox);
+    lock(
+        tx,
+        &Vec::from_iter(ordered.filter_map(|(_, stream)| stream)),
+    )
+    .await
 }
