@@ -13,8 +13,8 @@ use crate::store::service::work_rows::claim_window::{self, Crowding};
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "stopped-queue",
     measures: &[
+        MeasureDefinition::count("stopped-queue", "", "0"),
         MeasureDefinition::count("crowding-messages", "0", ""),
-        MeasureDefinition::count("stopped-queues", "", "0"),
     ],
     prefetch: |tx, _| {
         let mut queries = Vec::from(streams::circumstances_queries(tx));
@@ -41,7 +41,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         .iter()
         .map(|queue| i64::from(queue.has_stopped))
         .sum();
-    let values = [blocked_count, stopped_count].map(MeasuredValue::from_count);
+    let values = [stopped_count, blocked_count].map(MeasuredValue::from_count);
 
     let Some(worst) = queues.iter().min_by_key(|queue| !queue.has_stopped) else {
         let message = "nothing shows that blocked messages have stopped a queue".to_owned();

@@ -1,5 +1,7 @@
 //! Blocked messages that stop a whole queue are reported, whoever caused that.
 
+use std::time::Duration;
+
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -17,6 +19,7 @@ on_eras!([EPlus] quick: the_screens_lead_out_of_a_stopped_outbox);
 on_eras!([EPlus]
     projections_can_stop_too,
     a_queue_counts_as_stopped_only_on_evidence,
+    a_service_between_two_batches_has_not_stopped,
     retries_are_reported_only_if_they_stop_the_queue,
     a_stream_park_says_whose_park_it_replaces,
     a_blocked_message_slows_the_retries_of_dead_letters,
@@ -120,6 +123,28 @@ async fn a_queue_counts_as_stopped_only_on_evidence(db: TestDatabase) {
         WARNING,
         "no instance is there to claim anything"
     );
+}
+
+async fn a_service_between_two_batches_has_not_stopped(db: TestDatabase) {
+    let _worker = Worker::start(&db).await;
+    block(&db, Outbox, Row::outbox().parked(), 210).await;
+    let next = db.insert(Row::outbox().at("-10m")).await;
+
+    // This stands for a claim after the check's snapshot, but leaves no lease to be seen.
+    let claim = format!("UPDATE wh_outbox SET attempts = 1 WHERE message_id = '{next}'");
+    let check_during_claims = async || {
+        let mut check = Whizbang::new(&db).args(["check", "stopped-queue"]).spawn();
+        while check.is_running() {
+            db.execute(&claim).await;
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+        check.wait().status
+    };
+    assert_eq!(check_during_claims().await, WARNING);
+
+    // One row that is touched proves nothing while another stays as it is.
+    db.insert(Row::outbox().at("-9m")).await;
+    assert_eq!(check_during_claims().await, CRITICAL);
 }
 
 async fn retries_are_reported_only_if_they_stop_the_queue(db: TestDatabase) {

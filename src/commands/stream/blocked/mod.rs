@@ -471,6 +471,10 @@ impl listing::PagedList for BlockedStreams {
             if survey.total == 0 && !survey.is_incomplete && self.scope() == SurveyScope::All {
                 continue;
             }
+            // The totals would promise that nothing needs attention.
+            if survey.stalled == 0 && !service.crowded_queues.is_empty() {
+                continue;
+            }
 
             let totals = survey.describe(service.standstill, self.scope());
             if self.by_service.len() > 1 {

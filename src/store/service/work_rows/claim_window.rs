@@ -1,6 +1,9 @@
 //! Reads how blocked rows fill [the window of a claim](crate::domain::claim_window).
 
+use std::time::Duration;
+
 use sqlx::FromRow;
+use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
 use crate::domain::claim_window::{CrowdedQueue, LARGEST_WINDOW, SMALLEST_WINDOW};
@@ -20,6 +23,8 @@ queries! {
         tables: ["outbox_queue", "projection_queue"];
     CONTENTS = [include_str!("claim_window/contents.sql")],
         tables: ["outbox_queue", "projection_queue"];
+    IS_ANY_UNTOUCHED = [include_str!("claim_window/untouched.sql")],
+        tables: ["wh_outbox", "wh_perspective_events"];
 }
 
 const ERROR_CONTEXT: &str = "check whether blocked messages stop a queue";
@@ -28,6 +33,10 @@ const TABLES: [WorkTable; 2] = [WorkTable::Outbox, WorkTable::Perspective];
 /// How many rows the first search reads, which every overview pays for. Blocked rows further back
 /// have a backlog ahead of them, and so can't stop the queue yet.
 const FIRST_SEARCH_PLACES: i64 = 1_000;
+
+/// A service that has work claims again within this time. In between, it may hold no lease.
+const LONGEST_PAUSE: Duration = Duration::from_millis(1500);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The shape that shows a table in the terms of its window.
 pub(in crate::store) fn queue_shape(table: WorkTable) -> &'static str {
@@ -60,8 +69,8 @@ struct WindowContents {
     is_lower_bound: bool,
     largest_stream: Uuid,
     largest_count: i64,
-    /// An unblocked row that has waited too long behind a full window of blocked ones.
-    starved_id: Option<Uuid>,
+    /// The first unblocked rows that have waited too long behind a full window of blocked ones.
+    starved_ids: Vec<Uuid>,
     /// Whether a claim has recently taken an old row.
     is_claiming: bool,
 }
@@ -137,11 +146,36 @@ async fn has_stopped(
     if contents.is_claiming || circumstances.standstill_reason().is_some() {
         return Ok(false);
     }
-    let Some(id) = contents.starved_id else {
+    if contents.starved_ids.is_empty() {
         return Ok(contents.blocked >= LARGEST_WINDOW);
-    };
+    }
 
-    let rows = fetch_rows_with_context(tx, &[id], Some(table)).await?;
-    let mut rows = rows.into_iter().filter_map(|(_, row)| row.into_read());
-    Ok(rows.any(|facts| diagnose_row(&facts, circumstances).is_claimable()))
+    let rows = fetch_rows_with_context(tx, &contents.starved_ids, Some(table)).await?;
+    let claimable: Vec<Uuid> = rows
+        .into_iter()
+        .filter_map(|(_, row)| row.into_read())
+        .filter(|facts| diagnose_row(facts, circumstances).is_claimable())
+        .map(|facts| facts.row.message_id)
+        .collect();
+    any_stays_unclaimed(tx, table, &claimable).await
+}
+
+/// Watches rows for long enough to tell a stopped service from one that is between two batches.
+///
+/// One row would not do, because storing a message locks the first of its stream (facts §16.1),
+/// which looks like a claim.
+async fn any_stays_unclaimed(tx: &mut ReadTx<'_>, table: WorkTable, ids: &[Uuid]) -> Result<bool> {
+    let query = statement(IS_ANY_UNTOUCHED)
+        .for_table(table.wh_name())
+        .param("ids", ids);
+
+    let deadline = Instant::now() + LONGEST_PAUSE;
+    loop {
+        let answer: Vec<(bool,)> = tx.fetch_all(ERROR_CONTEXT, query.clone()).await?;
+        let is_any_untouched = answer == [(true,)];
+        if !is_any_untouched || Instant::now() >= deadline {
+            return Ok(is_any_untouched);
+        }
+        sleep(POLL_INTERVAL).await;
+    }
 }

@@ -280,6 +280,7 @@ fn figure_of_check(
             return ProblemFigure::count(totals.needs_decision_count(), result.is_partial);
         }
         (Some(ListSource::StuckStreams), _) => result.measurements.last(),
+        _ if result.name == "stopped-queue" => result.measurements.last(),
         _ => result.measurements.first(),
     };
     let Some((measurement, number)) =

@@ -1,5 +1,5 @@
--- Describes the first $places rows that a claim would look at: how many are blocked, in which streams, and the first
--- that could run but has waited too long. There is no row if none is blocked.
+-- Describes the first $places rows that a claim would look at: how many are blocked, in which streams, and the first few
+-- that could run but have waited too long. There is no row if none is blocked.
 WITH seen AS MATERIALIZED (
     SELECT r.*, row_number() OVER (ORDER BY r.urgency, r.place) AS rank
     FROM (
@@ -29,13 +29,15 @@ WITH seen AS MATERIALIZED (
     FROM seen AS s
     WHERE s.due_since < now() - usual_wait() AND s.rank NOT IN (SELECT b.rank FROM blocked AS b)
     ORDER BY s.rank
-    LIMIT 1
+    LIMIT 10
 ), largest AS (
     SELECT b.stream_id, count(*) AS size FROM blocked AS b GROUP BY b.stream_id ORDER BY size DESC, b.stream_id LIMIT 1
 )
 SELECT totals.*, largest.stream_id AS largest_stream, largest.size AS largest_count,
-       (SELECT o.id FROM overdue AS o
-        WHERE (SELECT count(*) FROM blocked AS b WHERE b.rank < o.rank) >= $smallest_window) AS starved_id,
+       ARRAY(
+           SELECT o.id FROM overdue AS o
+           WHERE (SELECT count(*) FROM blocked AS b WHERE b.rank < (SELECT min(rank) FROM overdue)) >= $smallest_window
+       ) AS starved_ids,
        -- A new row may be stored with a lease, but an old one gets it only from a claim.
        totals.blocked >= $smallest_window AND EXISTS (
            SELECT FROM {table} AS l
