@@ -87,8 +87,8 @@ pub trait Verb {
         false
     }
 
-    /// Whether it adds, removes or reschedules work rows, which affects their followers.
-    fn changes_queues(&self) -> bool {
+    /// Whether changing an item adds, removes or reschedules a work row that may have followers.
+    fn affects_followers(&self, _item: &PlannedItem<Self::Facts>) -> bool {
         false
     }
 

@@ -19,7 +19,7 @@ use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::operator::bulk::{MemberSelection, OperationProgress};
+use crate::store::operator::bulk::{self, MemberSelection, OperationProgress};
 use crate::store::operator::undo::{LastChange, find_last_change};
 
 // Shared with `operation undo`, where the id is required.
@@ -67,15 +67,17 @@ struct ObsoleteUndoArgs {
 
 impl UndoArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let target = match self.id {
-            Some(id) => LastChange {
-                id,
-                is_older: false,
-            },
+        let (target, operation) = match self.id {
+            Some(id) => {
+                let is_older = false;
+                (
+                    LastChange { id, is_older },
+                    fetch_operation(context, id).await?,
+                )
+            }
             None => find_own_last_change(context).await?,
         };
         let id = target.id;
-        let operation = fetch_operation(context, id).await?;
 
         let (method, action) = check_undoable(id, &operation).map_err(|error| match self.id {
             Some(_) => error,
@@ -155,14 +157,25 @@ impl UndoArgs {
 }
 
 /// Finds the current actor's last change.
-async fn find_own_last_change(context: &mut Context<'_>) -> Result<LastChange> {
+async fn find_own_last_change(
+    context: &mut Context<'_>,
+) -> Result<(LastChange, OperationProgress)> {
     let actor = context.actor()?.name;
-    let read = async |tx: &mut ReadTx<'_>| find_last_change(tx, &actor).await;
+    let read = async |tx: &mut ReadTx<'_>| {
+        let (last, unfinished) = find_last_change(tx, &actor).await?;
+        let operation = match last {
+            Some(last) => bulk::fetch_operation(tx, last.id).await?,
+            None => None,
+        };
+        Ok((last.zip(operation), unfinished))
+    };
     let (last, unfinished) = context.store.read(read).await?;
 
     // Operation ids sort by time. If the unfinished operation is itself the last change, `check`
     // reports that instead.
-    if let Some(unfinished_id) = unfinished.filter(|id| last.is_none_or(|last| last.id < *id)) {
+    if let Some(unfinished_id) =
+        unfinished.filter(|id| last.as_ref().is_none_or(|(last, _)| last.id < *id))
+    {
         context.console.warn(&format!(
             "you have a more recent unfinished operation; resume it with {}",
             command!("operation resume {unfinished_id}")

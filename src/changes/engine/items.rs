@@ -71,7 +71,7 @@ pub async fn change<V: Verb>(
     let waiting_objection =
         |item: &PlannedItem<V::Facts>| lapsed.for_item(item, overrides).cloned();
     let mut applied = apply_ready(tx, verb, &ready, waiting_objection).await?;
-    if verb.changes_queues() {
+    if ready.iter().any(|(_, item)| verb.affects_followers(item)) {
         followers::settle(tx, &mut applied).await?;
     }
     let mut applied = applied.into_iter();

@@ -55,13 +55,28 @@ async fn a_single_change_takes_few_round_trips() {
             .to_string();
         let promote = ["promote", &id, "--generation", "g"];
 
-        count("park", 25, &["park", &id, "--accept-deletion"]);
+        // Only a lease keeps a running claim from the other tables' rows if they are due. Ending it
+        // takes a second transaction, but the change's locks are gone by then.
+        let park = ["park", &id, "--accept-deletion"];
+        count(
+            "park",
+            if table == WorkTable::Outbox { 25 } else { 40 },
+            &park,
+        );
         count("undo of the last change", 40, &["undo"]);
         let promoted = count("promote", 40, &promote);
         count("undo of a promote", 40, &["undo", &promoted]);
         count("promote", 40, &promote);
         let replayed = count("replay", 40, &["replay", &id, "--allow-out-of-order"]);
         count("undo of a replay", 40, &["undo", &replayed]);
+
+        let retrying = table.row().failed("timeout").scheduled_in("4m");
+        let id = db.insert(retrying).await.to_string();
+        count(
+            "park before a retry",
+            25,
+            &["park", &id, "--accept-deletion"],
+        );
     }
 
     counts.retain(|(.., trips, limit)| trips > limit);

@@ -87,7 +87,7 @@ impl Verb for EditVerb {
         Ok(planned)
     }
 
-    fn changes_queues(&self) -> bool {
+    fn affects_followers(&self, _: &PlannedItem<ReplayItem>) -> bool {
         true
     }
 

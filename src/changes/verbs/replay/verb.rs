@@ -220,7 +220,7 @@ impl Verb for ReplayVerb {
         }
     }
 
-    fn changes_queues(&self) -> bool {
+    fn affects_followers(&self, _: &PlannedItem<ReplayItem>) -> bool {
         true
     }
 

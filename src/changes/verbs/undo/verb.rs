@@ -51,6 +51,15 @@ impl UndoVerb {
         let undone = self.restore(tx, table, items).await?;
         results.undone_ordinals.extend(undone);
 
+        let now = tx.now();
+        let postponed = items.iter().filter_map(|(_, item)| {
+            let done = &item.recorded;
+            let was_due = item.row_exists && is_due(done.scheduled_after, now);
+            (was_due && !is_due(done.row_before.as_ref()?.scheduled_for, now))
+                .then_some(done.row_id)
+        });
+        stream_holds::hold_postponed(tx, table, postponed);
+
         let claimable_streams: Vec<Option<Uuid>> = items
             .iter()
             .filter(|(_, item)| results.undone_ordinals.contains(&item.recorded.ordinal))
@@ -335,7 +344,7 @@ impl Verb for UndoVerb {
         self.settings.method == UndoMethod::RemoveRow
     }
 
-    fn changes_queues(&self) -> bool {
+    fn affects_followers(&self, _: &PlannedItem<UndoItem>) -> bool {
         self.settings.method.touches_work_row()
     }
 

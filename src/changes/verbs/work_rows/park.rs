@@ -8,10 +8,11 @@ use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_value
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, attempt_limit};
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, ScheduledWait, explain_wait};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::flags::time::FutureTime;
@@ -104,7 +105,9 @@ impl WorkRowRule for ParkRule {
     ) -> Result<()> {
         let until = self.until.at().unwrap_or(Instant::Infinity);
         let retention = retention::fetch_inbox_retention(tx, planned).await?;
-        work_rows::warn_about_parked(tx, planned).await?;
+        if work_rows::rows(planned).any(|row| has_planned_wait(row, tx.now())) {
+            work_rows::warn_about_parked(tx, planned).await?;
+        }
 
         for item in planned {
             let Some(facts) = &mut item.facts else {
@@ -179,4 +182,10 @@ impl WorkRowRule for ParkRule {
     ) -> Result<Vec<ItemOutcome>> {
         reschedule(tx, items, self.reset.reset_attempts).await
     }
+}
+
+/// Whether the row may be under someone's timed park, which this one would replace.
+fn has_planned_wait(row: &WorkRow, now: Instant) -> bool {
+    explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now)
+        == ScheduledWait::Planned
 }

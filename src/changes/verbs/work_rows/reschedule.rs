@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::rule::PlannedRow;
-use super::{append_woken, retention, rows_in_table};
+use super::{append_woken, is_due, retention, rows_in_table};
 use crate::base::instant::Instant;
 use crate::changes::{done, moved};
 use crate::domain::audit_record::{ResetCounts, ScheduleColumns, ScheduleRecord};
@@ -17,7 +17,7 @@ use crate::error::Result;
 use crate::store::AuditedTx;
 use crate::store::operator::images;
 use crate::store::service::writes::result_check::{self, AssignedValues};
-use crate::store::service::writes::{schedules, wakeups};
+use crate::store::service::writes::{schedules, stream_holds, wakeups};
 
 /// Saves the rows, then gives them their planned schedules and renewals, and clears their leases.
 ///
@@ -37,6 +37,12 @@ pub async fn reschedule(
             continue;
         }
         changed_ids.extend(change.apply(tx, table, &rows).await?);
+
+        let postponed = rows.iter().filter_map(|(_, facts)| {
+            let was_due = is_due(facts.row.scheduled_for, facts.batch.now);
+            (was_due && !facts.will_be_due()).then_some(facts.row.message_id)
+        });
+        stream_holds::hold_postponed(tx, table, postponed);
 
         let claimable_streams: Vec<Option<Uuid>> = rows
             .iter()

@@ -151,8 +151,9 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         self.rule.adjust_selection(selected)
     }
 
-    fn changes_queues(&self) -> bool {
-        true
+    fn affects_followers(&self, item: &PlannedItem<PlannedRow>) -> bool {
+        let facts = item.facts.as_ref();
+        facts.is_some_and(|facts| !facts.batch.queues.are_rows_alone(facts.row.table))
     }
 
     async fn plan(

@@ -73,7 +73,7 @@ impl SchemaShape {
             Self::Complete => "mid-December 2026",
             Self::Corrected => "December 2026",
             Self::Revised => "late December 2026",
-            Self::Windowed => "the end of December 2026",
+            Self::Windowed => "end-of-December 2026",
         }
     }
 }

@@ -78,22 +78,17 @@ pub async fn lock(
     wait: bool,
 ) -> Result<BTreeSet<Uuid>> {
     claimable::stop_trial_at_rows(tx, table, ids).await?;
-    let claimable = stream_holds::hold_streams_of(tx, table, ids).await?;
-    let locked = rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await?;
-    stream_holds::hold_locked_rows(tx, table, locked.intersection(&claimable));
-    Ok(locked)
+    stream_holds::hold_streams_of(tx, table, ids).await?;
+    rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
 }
 
-/// Like [`lock`], for rows that are known to be alone in their streams, which may save a round trip.
+/// Like [`lock`], for rows that are known to be alone in their streams, which saves a round trip.
 pub async fn lock_lone_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     ids: &[Uuid],
     wait: bool,
 ) -> Result<BTreeSet<Uuid>> {
-    if stream_holds::holds_with_lease(tx, table) {
-        return lock(tx, table, ids, wait).await;
-    }
     claimable::stop_trial_at_rows(tx, table, ids).await?;
     rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
 }

@@ -42,9 +42,9 @@ queries! {
     WRITERS = [include_str!("stream_holds/writers.sql")];
     OVERTAKEN = [include_str!("stream_holds/overtaken.sql")];
 
-    // Those of the rows that a worker could claim.
-    CLAIMABLE = ["
-        SELECT w.id, w.stream_id FROM work AS w
+    // The streams of those rows that a worker could claim, with null for a row without one.
+    STREAMS_OF_CLAIMABLE = ["
+        SELECT DISTINCT w.stream_id FROM work AS w
         WHERE w.name = $table AND w.id = ANY ($ids) AND could_be_claimed(w)"];
 }
 
@@ -131,39 +131,31 @@ async fn hold_streams(
 }
 
 /// Holds the streams of those rows that could be claimed, so that the rows can be locked safely.
-/// Returns those rows. A trial that gets here has none.
+/// A trial that gets here has no such rows.
 pub(in crate::store) async fn hold_streams_of(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     ids: &[Uuid],
-) -> Result<BTreeSet<Uuid>> {
-    let needs_no_hold = table == WorkTable::Inbox && !holds_with_lease(tx, table);
-    if ids.is_empty() || needs_no_hold || tx.is_dry_run() {
-        return Ok(BTreeSet::new());
+) -> Result<()> {
+    // A received event waits for an earlier one that is locked, so it can't overtake (facts §4).
+    if ids.is_empty() || table == WorkTable::Inbox || tx.is_dry_run() {
+        return Ok(());
     }
 
-    let query = statement(CLAIMABLE)
+    let query = statement(STREAMS_OF_CLAIMABLE)
         .param("table", table.name())
         .param("ids", ids);
-    let rows: Vec<(Uuid, Option<Uuid>)> = tx.fetch_all("look for waiting rows", query).await?;
+    let streams: Vec<(Option<Uuid>,)> = tx.fetch_all("look for waiting rows", query).await?;
+    let streams: Vec<Uuid> = streams.into_iter().filter_map(|(id,)| id).collect();
 
-    // A received event waits for an earlier one that is locked, so it can't overtake (facts §4).
-    if table != WorkTable::Inbox {
-        let streams: BTreeSet<Uuid> = rows.iter().filter_map(|&(_, stream)| stream).collect();
-        // A row that is alone in its stream can't be overtaken either.
-        let min_rows = 2;
-        hold_streams(tx, table, &Vec::from_iter(streams), min_rows).await?;
-    }
-    Ok(rows.into_iter().map(|(id, _)| id).collect())
+    // A row that is alone in its stream can't be overtaken.
+    let min_rows = 2;
+    hold_streams(tx, table, &streams, min_rows).await.map(drop)
 }
 
-/// Keeps a claim that has already seen these locked rows from taking them after the commit,
-/// although the change may have postponed them.
-pub(in crate::store) fn hold_locked_rows<'r>(
-    tx: &mut AuditedTx<'_>,
-    table: WorkTable,
-    ids: impl Iterator<Item = &'r Uuid>,
-) {
+/// Keeps a claim that has seen these rows as due from taking them, now that the change has
+/// postponed them.
+pub fn hold_postponed(tx: &mut AuditedTx<'_>, table: WorkTable, ids: impl Iterator<Item = Uuid>) {
     if holds_with_lease(tx, table) {
         tx.held_rows.entry(table).or_default().extend(ids);
     }
@@ -171,7 +163,7 @@ pub(in crate::store) fn hold_locked_rows<'r>(
 
 /// Whether only a lease keeps a running claim from a row of this table. Before the inbox was split,
 /// nothing keeps it from a projection item (facts §16.1).
-pub(in crate::store) fn holds_with_lease(tx: &ReadTx<'_>, table: WorkTable) -> bool {
+fn holds_with_lease(tx: &ReadTx<'_>, table: WorkTable) -> bool {
     table != WorkTable::Outbox && tx.capabilities().has_split_inbox()
 }
 

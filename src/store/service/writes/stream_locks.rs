@@ -19,9 +19,9 @@ pub async fn lock(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<()> {
         return Ok(());
     }
     let lock = statement(LOCK).param("streams", streams.to_vec());
-    tx.execute("wait for another change to the stream", lock)
+    // This shares the round trip of the next statement, which then reports a timeout as its own.
+    tx.enqueue("wait for another change to the stream", lock)
         .await
-        .map(drop)
 }
 
 /// Locks the streams of work rows that are about to be locked.
