@@ -70,7 +70,8 @@ async fn a_single_change_takes_few_round_trips() {
         let replayed = count("replay", 40, &["replay", &id, "--allow-out-of-order"]);
         count("undo of a replay", 40, &["undo", &replayed]);
 
-        let retrying = table.row().failed("timeout").scheduled_in("4m");
+        let retrying = table.row().failed("timeout").attempts(5).failures(5);
+        let retrying = retrying.scheduled_in("4m");
         let id = db.insert(retrying).await.to_string();
         count(
             "park before a retry",

@@ -50,19 +50,7 @@ fn shape_definition(
         None => table(name),
     };
 
-    // The lookup is costly to plan, so it is added only if the statement mentions the column.
-    let with_is_unstored = |rows: String| {
-        if !statement.contains("is_unstored") {
-            return rows;
-        }
-
-        let is_unstored = if schema.has_inbox_chain() {
-            macros::expand(&strip_comments(IS_UNSTORED), schema)
-        } else {
-            "false".to_owned()
-        };
-        format!("(SELECT t.*, {is_unstored} AS is_unstored FROM {rows} AS t)")
-    };
+    let with_is_unstored = |rows| with_is_unstored(rows, statement, schema);
 
     Some(match name {
         "outbox_rows" => table("wh_outbox"),
@@ -121,6 +109,21 @@ fn shape_definition(
         "plan_applications" => subquery(include_str!("shapes/applications.sql")),
         _ => return optional_shape(name, schema),
     })
+}
+
+/// Adds the column `is_unstored` to inbox rows. Its lookup is costly to plan, so that happens only
+/// if the statement mentions it.
+fn with_is_unstored(rows: String, statement: &str, schema: &Capabilities) -> String {
+    if !statement.contains("is_unstored") {
+        return rows;
+    }
+
+    let is_unstored = if schema.has_inbox_chain() {
+        macros::expand(&strip_comments(IS_UNSTORED), schema)
+    } else {
+        "false".to_owned()
+    };
+    format!("(SELECT t.*, {is_unstored} AS is_unstored FROM {rows} AS t)")
 }
 
 fn optional_shape(name: &str, schema: &Capabilities) -> Option<String> {

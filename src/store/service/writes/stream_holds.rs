@@ -6,7 +6,8 @@
 //! 1. It locks all of the stream's claimable rows, from the last to the first.
 //! 2. Just before it commits, it postpones them. A claim that began earlier can't see the change,
 //!    and would take whichever rows it reaches after the commit. Now it finds them scheduled.
-//!    The claims of the inbox and of projections check only the lease again, so it leases those too.
+//!    The claims of the inbox and of projections check only the lease again, so it also leases
+//!    their rows.
 //! 3. Once such claims have ended, it restores the rows in a second transaction. If that never
 //!    happens, they become due by themselves.
 //!
