@@ -271,10 +271,12 @@ const CHANGES: [&str; 10] = [
 
 /// The only statements that lock rows in the service's tables. Locking needs the same privileges as
 /// changing.
-const LOCKS: [&str; 4] = [
+const LOCKS: [&str; 6] = [
     "service/writes/replay/lock.sql",
     "service/writes/rows/lock_inbox.sql",
     "service/writes/rows::LOCK",
+    "service/writes/set_aside/reschedule.sql",
+    "service/writes/set_aside/set_aside.sql",
     "service/writes/stream_holds/hold.sql",
 ];
 

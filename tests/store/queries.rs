@@ -95,7 +95,9 @@ pub async fn probe_capabilities(db: &TestDatabase) -> Capabilities {
 /// Prepares each query whose needs the database meets, in all of its forms. Returns those queries,
 /// or panics.
 async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'static str>)> {
-    let available = list_objects(db).await;
+    let mut available = list_objects(db).await;
+    // These shapes stand in for a table, and every era has them.
+    available.extend(["outbox_queue", "projection_queue"].map(str::to_owned));
     let schema = probe_capabilities(db).await;
     let unmigrated = Capabilities {
         has_operator_schema: false,
