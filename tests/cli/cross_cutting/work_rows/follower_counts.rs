@@ -5,6 +5,7 @@ use uuid::Uuid;
 use super::{fetch_column, first_item, run_change, text};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::{on_eras, on_two_eras};
@@ -59,7 +60,12 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
         screens.add_field(&retried, "/data/0/warnings");
 
         let promoted = run_change(&db, 0, &["promote", &text(head), "--generation", "g"]);
-        screens.add_field(&promoted, "/data/0/message");
+        let message = first_item(&promoted)["message"].to_string();
+        assert!(message.contains("They were not counted."), "{message}");
+
+        // Without a count, a park has to assume that the followers fill the window of a claim.
+        let has_window = db.era() != Era::C;
+        assert_eq!(message.contains("set aside"), has_window, "{message}");
     }
 }
 
