@@ -16,6 +16,7 @@ use uuid::Uuid;
 
 pub use self::batch::ItemBatch;
 pub use self::consent::requirements::{check_expected, warn_about_unused_flags};
+pub use self::engine::guards::{RunnableMessage, SagaGuard};
 pub use self::engine::locks::{Locks, OnLocked};
 pub use self::engine::one_step::{OneStepChange, PromptPolicy};
 pub use self::engine::outcome::{HANDED_OVER, done, moved};
@@ -67,6 +68,11 @@ pub trait Verb {
         tx: &mut ReadTx<'_>,
         batch: ItemBatch<'_, Self::Prefetched>,
     ) -> Result<Vec<PlannedItem<Self::Facts>>>;
+
+    /// The message that will run if the item is changed, and that wouldn't run otherwise. The
+    /// engine applies its [guards](engine::guards) to it.
+    fn makes_runnable<'i>(&self, item: &'i PlannedItem<Self::Facts>)
+    -> Option<RunnableMessage<'i>>;
 
     /// Adds the notes that depend on which other items change too. Called once, after all
     /// objections are known.

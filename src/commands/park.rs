@@ -3,6 +3,7 @@
 use clap::Args;
 
 use crate::changes::selection::SelectionArgs;
+use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
@@ -39,6 +40,8 @@ pub struct ParkArgs {
     #[command(flatten)]
     guards: work_rows::WorkRowGuardArgs,
     #[command(flatten)]
+    rerun: RerunGuard,
+    #[command(flatten)]
     change: ChangeArgs,
 }
 
@@ -46,7 +49,12 @@ impl ParkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let until = FutureTime::new("--until", self.until, work_rows::RETRY_NOW_HINT)?;
         let guards = self.guards.with_table(self.selection.table());
-        let verb = ParkVerb::new(until, self.retention, self.reset, guards);
+        let verb = ParkVerb::new(
+            until,
+            self.retention,
+            self.reset,
+            guards.with_rerun(self.rerun),
+        );
 
         match self.failing_types {
             Some(count) => {

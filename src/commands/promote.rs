@@ -6,6 +6,7 @@ use clap::Args;
 use crate::base::text::contains_control;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
+use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb, PromotedFate};
 use crate::commands::message::report::MessageReportArgs;
@@ -63,6 +64,8 @@ pub struct PromoteArgs {
     #[command(flatten)]
     guards: work_rows::WorkRowGuardArgs,
     #[command(flatten)]
+    rerun: RerunGuard,
+    #[command(flatten)]
     change: ChangeArgs,
 }
 
@@ -79,7 +82,7 @@ impl PromoteArgs {
 
         let author = NoteAuthor::with_reason(context)?;
         let guards = self.guards.with_table(self.selection.table());
-        let verb = PromoteVerb::new(author, options, guards);
+        let verb = PromoteVerb::new(author, options, guards.with_rerun(self.rerun));
 
         if self.report && !context.console.layout().is_human_readable() {
             return Err(

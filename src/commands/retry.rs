@@ -39,7 +39,7 @@ impl RetryArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let at = FutureTime::new("--at", self.at, work_rows::RETRY_NOW_HINT)?;
         let guards = self.guards.with_table(self.selection.table());
-        let verb = RetryVerb::new(at, self.cap, self.retention, guards, self.rerun);
+        let verb = RetryVerb::new(at, self.cap, self.retention, guards.with_rerun(self.rerun));
         self.selection.run(context, &verb, &self.change).await
     }
 }

@@ -33,7 +33,7 @@ pub struct UnparkArgs {
 impl UnparkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let guards = self.guards.with_table(self.selection.table());
-        let verb = UnparkVerb::new(self.cap, self.retention, guards, self.rerun);
+        let verb = UnparkVerb::new(self.cap, self.retention, guards.with_rerun(self.rerun));
         self.selection.run(context, &verb, &self.change).await
     }
 }

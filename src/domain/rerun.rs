@@ -40,6 +40,27 @@ pub enum RerunRoute {
     InPlace,
 }
 
+/// Where a message is stored before a change makes it runnable.
+#[derive(Clone, Copy, Debug)]
+pub enum MessageSource<'a> {
+    DeadLetter(Uuid),
+    WorkRow(WorkTable, Uuid),
+    /// A dead letter in the JSON of an export, which the service doesn't have yet.
+    Exported {
+        id: Uuid,
+        line: &'a str,
+    },
+}
+
+impl MessageSource<'_> {
+    /// The id of the dead letter or work row.
+    pub fn id(self) -> Uuid {
+        match self {
+            Self::DeadLetter(id) | Self::WorkRow(_, id) | Self::Exported { id, .. } => id,
+        }
+    }
+}
+
 /// The evidence in the service's tables about a message and its stream. The default value has no
 /// evidence.
 #[derive(Clone, Debug, Default)]

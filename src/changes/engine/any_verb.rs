@@ -6,6 +6,7 @@ use futures_util::future::LocalBoxFuture;
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::guards::{self, SagaGuard};
 use super::precedence::LapsedObjections;
 use super::{interference, items};
 use crate::base::instant::Instant;
@@ -20,7 +21,7 @@ use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{AuditedTx, ReadTx};
 
 /// The operator's overrides and expectations for a batch of items.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 pub struct BatchTerms<'a> {
     /// The override flags.
     pub overrides: &'a [&'static str],
@@ -29,6 +30,20 @@ pub struct BatchTerms<'a> {
     /// The items that the operator saw as refused before agreeing to the others.
     pub left_out: &'a [ItemOutcome],
     pub baseline: Baseline,
+    /// `None` skips the check of sagas.
+    pub sagas: Option<&'a SagaGuard>,
+}
+
+impl<'a> BatchTerms<'a> {
+    pub fn new(overrides: &'a [&'static str], sagas: Option<&'a SagaGuard>) -> Self {
+        Self {
+            overrides,
+            expected_count: None,
+            left_out: &[],
+            baseline: Baseline::default(),
+            sagas,
+        }
+    }
 }
 
 /// The plan of a batch, for display only. It lacks the facts that are needed to apply it.
@@ -116,7 +131,8 @@ impl<V: Verb> AnyVerb for V {
         state: &'a PreviewState,
     ) -> LocalBoxFuture<'a, Result<BatchPreview>> {
         Box::pin(async move {
-            let mut planned = self.plan(tx, ItemBatch::new(ids, table)).await?;
+            let batch = ItemBatch::new(ids, table);
+            let mut planned = guards::plan(tx, self, batch, terms.sagas).await?;
             for objection in planned.iter_mut().flat_map(|item| &mut item.objections) {
                 // The plan of one batch doesn't know that the others are part of the same change.
                 if let Some(earlier) = objection.lapses_with

@@ -139,10 +139,9 @@ impl ChangeRun<'_> {
             None
         };
         let terms = BatchTerms {
-            overrides: &consent.overrides,
             expected_count: expected,
             left_out: &consent.left_out,
-            ..BatchTerms::default()
+            ..BatchTerms::new(&consent.overrides, Some(&self.sagas))
         };
         let verb = consent.restrict(self.verb);
         let mut ordinals: Vec<i32> = Vec::new();

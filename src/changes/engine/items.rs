@@ -8,7 +8,7 @@ use super::any_verb::BatchTerms;
 use super::locks::{self, OnLocked};
 use super::outcome::{refused, refused_by_server};
 use super::precedence::LapsedObjections;
-use super::{followers, interference, side_effects};
+use super::{followers, guards, interference, side_effects};
 use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTarget, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode};
@@ -31,7 +31,7 @@ pub async fn change<V: Verb>(
 
     let mut batch = ItemBatch::new(&claim.ids, claim.table);
     let locks = verb.lock(tx, &mut batch, on_locked).await?;
-    let mut planned = verb.plan(tx, batch).await?;
+    let mut planned = guards::plan(tx, verb, batch, terms.sagas).await?;
     tx.resolve_parameters(verb.parameters());
     object_to_moved_rows(&mut planned, locks.targets);
 
@@ -279,16 +279,14 @@ pub(super) fn object_to_unexpected_count<F>(planned: &mut [PlannedItem<F>], expe
 }
 
 /// Like [`change`], but all or nothing: an item that cannot be changed causes a conflict (exit code
-/// 6).
+/// 6). This is for the steps of a repair, which would otherwise be refused because of that repair.
 pub async fn change_all(
     tx: &mut AuditedTx<'_>,
     verb: &dyn super::any_verb::AnyVerb,
     ids: &[Uuid],
 ) -> Result<Vec<ItemOutcome>> {
-    let terms = BatchTerms {
-        overrides: &verb.overrides(),
-        ..BatchTerms::default()
-    };
+    let overrides = verb.overrides();
+    let terms = BatchTerms::new(&overrides, None);
     let outcomes = verb
         .change(tx, &MemberClaim::from_ids(ids), terms, OnLocked::Wait)
         .await?;

@@ -26,6 +26,7 @@ mod direct;
 mod dry_run;
 mod exclusions;
 mod followers;
+pub mod guards;
 pub mod interference;
 pub mod items;
 pub mod locks;
@@ -51,6 +52,7 @@ use self::bulk::pace::BulkPace;
 use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use self::direct::DirectResult;
 use self::exclusions::{ExclusionCounter, ExclusionCounts};
+use self::guards::SagaGuard;
 use self::outcome::exit_status;
 use super::consent::requirements::{check_count, has_implied_count, warn_about_unused_flags};
 use super::consent::{approver, prompt};
@@ -75,6 +77,7 @@ struct ChangeRun<'a> {
     selected: &'a SelectedItems,
     flags: &'a ChangeArgs,
     bulk: &'a BulkArgs,
+    sagas: SagaGuard,
     spec: OperationSpec,
     /// Whether `spec` still lacks its reason, which is asked for after the preview.
     needs_reason: bool,
@@ -232,6 +235,7 @@ impl<'a> ChangeRun<'a> {
             selected: chosen,
             flags,
             bulk,
+            sagas: SagaGuard::new(&context.settings),
             spec: request,
             needs_reason,
             named_ids: named,

@@ -147,6 +147,7 @@ impl ChangeRun<'_> {
             let verb = consent.restrict(self.verb);
             let options = PreviewOptions {
                 overrides: &consent.overrides,
+                sagas: &self.sagas,
                 trial: &Trial::default(),
                 will_prompt: false,
                 detail: detail.clone(),

@@ -96,6 +96,7 @@ impl<'a> ChangeRun<'a> {
     ) -> Result<ServicePreview> {
         let options = PreviewOptions {
             overrides: &self.verb.overrides(),
+            sagas: &self.sagas,
             trial,
             will_prompt: self.applies_now || self.previews_prompt(context),
             detail: self.choose_detail(context),

@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use crate::base::sentences::Sentences;
 use crate::base::text::counted;
-use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done};
+use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::error::Result;
@@ -53,6 +53,10 @@ impl Verb for EraseStreamVerb {
             plan_stream(stream, leftovers, &warnings)
         });
         Ok(planned.collect())
+    }
+
+    fn makes_runnable<'i>(&self, _: &'i PlannedItem<()>) -> Option<RunnableMessage<'i>> {
+        None
     }
 
     /// A stream has no row to lock. The delete waits for its dead letters.

@@ -12,8 +12,7 @@ use super::dead_letters::sweep::SweepVerb;
 use super::dead_letters::unhold::UnholdVerb;
 use super::dead_letters::{DispositionGuard, NoteAuthor, release_cohort, retry_by_service};
 use super::erase_stream::EraseStreamVerb;
-use super::guards::handover::HandoverChecks;
-use super::guards::rerun::RerunGuard;
+use super::guards::handover::HandoverGuard;
 use super::resolve_finding::ResolveFindingVerb;
 use super::work_rows::park::{ParkOptions, ParkVerb, ResetFlag};
 use super::work_rows::promote::PromoteVerb;
@@ -62,7 +61,6 @@ fn work_row_verb(
     author: NoteAuthor,
 ) -> Result<Box<dyn AnyVerb>> {
     let retention = RetentionFlag::from_recorded(parameters);
-    let rerun = RerunGuard::from_recorded(parameters);
 
     Ok(match action {
         ChangeAction::Promote => Box::new(PromoteVerb::new(
@@ -79,13 +77,13 @@ fn work_row_verb(
         ChangeAction::Unpark => {
             let attempt_limit = parse_options(parameters)?;
             let guards = WorkRowGuardArgs::from_recorded(parameters)?;
-            Box::new(UnparkVerb::new(attempt_limit, retention, guards, rerun))
+            Box::new(UnparkVerb::new(attempt_limit, retention, guards))
         }
         ChangeAction::Retry => {
             let at = parse_options::<RetryOptions>(parameters)?.into_future_time()?;
             let attempt_limit = parse_options(parameters)?;
             let guards = WorkRowGuardArgs::from_recorded(parameters)?;
-            Box::new(RetryVerb::new(at, attempt_limit, retention, guards, rerun))
+            Box::new(RetryVerb::new(at, attempt_limit, retention, guards))
         }
         ChangeAction::Release => {
             let guards = WorkRowGuardArgs::from_recorded(parameters)?;
@@ -102,7 +100,7 @@ fn dead_letter_verb(
     author: NoteAuthor,
 ) -> Result<Box<dyn AnyVerb>> {
     let guard = DispositionGuard::from_recorded(parameters);
-    let handover = HandoverChecks::from_recorded(parameters, &context.settings);
+    let handover = HandoverGuard::from_recorded(parameters);
 
     Ok(match action {
         ChangeAction::Hold => Box::new(HoldVerb {

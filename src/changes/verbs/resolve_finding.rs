@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
+use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::finding::InvariantFinding;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
@@ -153,6 +153,13 @@ impl Verb for ResolveFindingVerb {
             planned.push(item);
         }
         Ok(planned)
+    }
+
+    fn makes_runnable<'i>(
+        &self,
+        _: &'i PlannedItem<InvariantFinding>,
+    ) -> Option<RunnableMessage<'i>> {
+        None
     }
 
     fn rows_to_lock(&self, item: &PlannedItem<InvariantFinding>) -> Vec<Uuid> {

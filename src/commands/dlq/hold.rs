@@ -5,7 +5,7 @@ use clap::Args;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
-use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
+use crate::changes::verbs::guards::handover::HandoverGuard;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -36,7 +36,7 @@ impl DlqHoldArgs {
                 until_deploy: self.until_deploy,
             },
             guard: self.guard,
-            handover: HandoverChecks::new(self.handover, &context.settings),
+            handover: self.handover,
             author,
         };
 

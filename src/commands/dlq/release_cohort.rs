@@ -12,7 +12,7 @@ use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::release_cohort::{
     CohortOptions, LossGuard, ReleaseCohortVerb,
 };
-use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
+use crate::changes::verbs::guards::handover::HandoverGuard;
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
@@ -78,7 +78,7 @@ impl DlqReleaseCohortArgs {
         let held_ids = cohort.iter().map(|member| member.dead_letter_id).collect();
         let selection = json!({"fingerprint": fingerprint});
         let stagger_seconds = i32::try_from(stagger.as_secs()).unwrap_or(i32::MAX);
-        let handover = HandoverChecks::new(self.handover, &context.settings);
+        let handover = self.handover;
         let verb = ReleaseCohortVerb {
             options: CohortOptions {
                 fingerprint,

@@ -9,7 +9,7 @@ use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::selection::ItemFilter;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::sweep::{SweepOptions, SweepVerb};
-use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
+use crate::changes::verbs::guards::handover::HandoverGuard;
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
@@ -68,7 +68,7 @@ impl DlqSweepArgs {
 
         let verb = SweepVerb {
             options: SweepOptions { generation },
-            handover: HandoverChecks::new(self.handover, &context.settings),
+            handover: self.handover,
             author,
         };
         let items = SelectedItems::new(members, selection);

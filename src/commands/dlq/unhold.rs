@@ -5,7 +5,7 @@ use clap::Args;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::unhold::UnholdVerb;
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
-use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
+use crate::changes::verbs::guards::handover::HandoverGuard;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -29,7 +29,7 @@ impl DlqUnholdArgs {
         let author = NoteAuthor::with_reason(context)?;
         let verb = UnholdVerb {
             guard: self.guard,
-            handover: HandoverChecks::new(self.handover, &context.settings),
+            handover: self.handover,
             author,
         };
         self.selection.run(context, &verb, &self.change).await

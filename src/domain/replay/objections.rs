@@ -45,22 +45,20 @@ pub struct ReplayRules {
     pub skip_held: bool,
 }
 
-/// Collects all objections to a replay, the most serious first.
+/// Collects the objections that are specific to a replay, the most serious first.
 pub fn objections(
     facts: &ReplayFacts,
     restoration: &ColumnRestoration,
     rules: ReplayRules,
 ) -> Vec<Objection> {
-    if let Some(purge) = facts.evidence.stream.purge {
-        return vec![rerun::purged_objection(purge)];
+    // The engine refuses a message of a purged stream, and nothing else is worth saying about it.
+    if facts.evidence.stream.purge.is_some() {
+        return Vec::new();
     }
 
     let is_open = is_unrecovered(&facts.choice.chosen.letter);
     let mut objections = identity_objections(facts);
     objections.extend(state_objection(facts, rules));
-    if is_open {
-        objections.extend(rerun::objections(&facts.evidence, RerunRoute::Replay));
-    }
     objections.extend(destination_objections(facts, restoration, rules));
     if rules.follows_message && is_open && was_requeued(facts) {
         objections.push(already_ran_objection(facts.table));
@@ -74,14 +72,6 @@ pub fn objections(
         evidence,
         RerunRoute::Replay,
     ));
-
-    // A skipped item shows no warnings, and whoever adds the suggested flag must know of a hold.
-    if let Some(holder) = &facts.details.holder
-        && !(holder.is_imported || holder.is_promoted || rules.skip_held)
-        && let Some(last) = objections.last_mut()
-    {
-        last.about_one.extend(holder.description.about_one.iter());
-    }
     objections
 }
 

@@ -1,13 +1,78 @@
-//! Guards against replaying messages of sagas that have ended or are compensating, whose effects
-//! are no longer expected.
+//! Guards against running messages of sagas that have ended or were compensated, whose effects are
+//! no longer expected.
+
+use uuid::Uuid;
 
 use super::SagaStatus;
+use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::rerun::MessageSource;
 
 /// The flag for messages of sagas that are closed, or may be.
 pub const INCLUDE_CLOSED_SAGAS: &str = "--include-closed-sagas";
+
+/// What is needed to find the sagas of a message.
+#[derive(Clone, Copy, Debug)]
+pub struct MessageIdentity<'a> {
+    pub source: MessageSource<'a>,
+    pub message_id: Uuid,
+    pub stream_id: Option<Uuid>,
+}
+
+/// A compensation that whizbang has made, may have made or is about to make. It is on record, so
+/// every operator sees it, whatever their configuration.
+#[derive(Clone, Debug)]
+pub struct RecordedCompensation {
+    /// The kind of saga.
+    pub saga: String,
+    pub saga_id: String,
+    /// The messages that the saga had at the time.
+    pub message_ids: Vec<Uuid>,
+    pub is_confirmed: bool,
+    pub may_have_effect: bool,
+    pub started_at: Instant,
+    pub actor: String,
+}
+
+impl RecordedCompensation {
+    /// Whether a message belongs to the compensated saga. `configured` are the sagas that this
+    /// operator's configuration gives it.
+    pub fn covers(&self, message: &MessageIdentity<'_>, configured: &[MessageSaga]) -> bool {
+        let is_its_stream = |stream: Uuid| stream.to_string() == self.saga_id;
+        self.message_ids.contains(&message.message_id)
+            || message.stream_id.is_some_and(is_its_stream)
+            || configured.iter().any(|saga| self.is_of(saga))
+    }
+
+    fn is_of(&self, saga: &MessageSaga) -> bool {
+        saga.saga == self.saga && saga.saga_id == self.saga_id
+    }
+
+    fn objection(&self) -> Objection {
+        let Self {
+            saga,
+            saga_id,
+            actor,
+            ..
+        } = self;
+        let time = self.started_at.rfc3339();
+        let event = if self.is_confirmed {
+            format!("Its saga ({saga} {saga_id}) was compensated by {actor} at {time}.")
+        } else if self.may_have_effect {
+            format!("Its saga ({saga} {saga_id}) may have been compensated by {actor} at {time}.")
+        } else {
+            format!("Its saga ({saga} {saga_id}) is being compensated by {actor}.")
+        };
+
+        let risk = "Running it could repeat a refund, or redo a step that was undone.";
+        let message = Sentences::from_iter([event.as_str(), risk]);
+        Objection::unless(INCLUDE_CLOSED_SAGAS, ObjectionCode::SagaClosed, message).with_plural(
+            "Running them could repeat refunds, because a compensation of their sagas is on record.",
+        )
+    }
+}
 
 /// A saga that a message belongs to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,6 +88,7 @@ pub struct MessageSaga {
 #[derive(Clone, Debug, Default)]
 pub struct MessageSagas {
     pub configured: Vec<MessageSaga>,
+    pub compensation: Option<RecordedCompensation>,
     /// Warnings about the library's sagas that are not configured, which never cause a refusal.
     pub warnings: Vec<Warning>,
 }
@@ -30,8 +96,14 @@ pub struct MessageSagas {
 impl MessageSagas {
     /// Adds the sagas' objections and warnings to the message's item in a plan.
     pub fn add_to<F>(&self, item: &mut PlannedItem<F>) {
+        let compensation = self.compensation.as_ref();
+        let configured = self.configured.iter();
+        let others = configured.filter(|saga| !compensation.is_some_and(|made| made.is_of(saga)));
+
         item.objections
-            .extend(self.configured.iter().filter_map(MessageSaga::objection));
+            .extend(compensation.map(RecordedCompensation::objection));
+        item.objections
+            .extend(others.filter_map(MessageSaga::objection));
         item.warnings.extend(self.warnings.iter().cloned());
     }
 }
@@ -57,10 +129,10 @@ impl MessageSaga {
             Ok(SagaStatus::CompensationFailed) => closed("has a failed compensation")
                 .with_plural("The compensations of their sagas have failed."),
             Ok(SagaStatus::Failed) => closed(
-                "has ended (failed), so a replay could repeat a refund or redo an undone step",
+                "has ended (failed), so running it could repeat a refund or redo an undone step",
             )
             .with_plural(
-                "Their sagas have ended, so a replay could repeat refunds or redo undone steps.",
+                "Their sagas have ended, so running them could repeat refunds or redo undone steps.",
             ),
             Ok(status @ (SagaStatus::Succeeded | SagaStatus::Ended)) => {
                 closed(&format!("has ended ({status})")).with_plural("Their sagas have ended.")

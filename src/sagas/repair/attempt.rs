@@ -1,5 +1,7 @@
 //! One attempt at the repair of a stored operation, under the saga's lock.
 
+use uuid::Uuid;
+
 use super::RepairReport;
 use super::effect;
 use super::history::{RepairHistory, RepairOperation};
@@ -138,7 +140,7 @@ impl RepairSession<'_> {
 
         result.before = task.probe(context, prober).await?;
         if task.proposal(&result.before) == Some(RepairProposal::NotUndone) {
-            self.start(context, attempt, result).await?;
+            self.start(context, attempt, &[], result).await?;
             return Ok(CarriedOut::Verdict(self.judge_not_undone(&result.before)));
         }
         self.check_answers(&result.before)?;
@@ -150,7 +152,8 @@ impl RepairSession<'_> {
         if let Some(previous) = attempt.previous {
             self.close_repeated(context, history, previous).await?;
         }
-        self.start(context, attempt, result).await?;
+        self.start(context, attempt, &pending.all_message_ids, result)
+            .await?;
         let started_at = context.store.server_now().unwrap_or_else(|| context.now());
 
         if task.repair == SagaRepair::Compensate {
@@ -159,6 +162,7 @@ impl RepairSession<'_> {
             // Messages that were in flight during the first probe have arrived by now, or are held.
             result.before = task.probe(context, prober).await?;
             self.check_answers(&result.before)?;
+            hold::check_nothing_escaped(context, task, &pending).await?;
         }
 
         // The probes and holds take time, in which an approver may have rejected another plan.
@@ -174,10 +178,14 @@ impl RepairSession<'_> {
         &self,
         context: &mut Context<'_>,
         attempt: RepairAttempt<'_>,
+        message_ids: &[Uuid],
         result: &mut AttemptResult,
     ) -> Result<(), RepairStop> {
         let by = attribution(self.spec);
-        let refusal = match context.store.start_repair(self.spec, &by, attempt).await {
+        let started = context
+            .store
+            .start_repair(self.spec, &by, attempt, message_ids);
+        let refusal = match started.await {
             Ok(refusal) => refusal,
             Err(error) => Some(RepairStop::from(error).into_refusal("not-possible")?),
         };

@@ -5,13 +5,16 @@
 //! If the service has no dead-letter table, they are parked instead. Projections only reflect
 //! events, and are left alone.
 
+use std::collections::BTreeSet;
+
 use uuid::Uuid;
 
 use super::stop::RepairStop;
 use super::task::RepairTask;
+use crate::base::message_type::MessageType;
 use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
-use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
+use crate::changes::verbs::guards::handover::HandoverGuard;
 use crate::changes::verbs::undo::{self, UndoVerb};
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
@@ -19,7 +22,7 @@ use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::{Verb, apply_as_part};
 use crate::domain::change::ChangeAction;
-use crate::domain::dead_letter::DeadLetter;
+use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::saga::repair::SagaRepair;
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::domain::tables::{SourceTable, WorkTable};
@@ -28,6 +31,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::FutureTime;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
+use crate::store::operator::bulk::find_reserved;
 use crate::store::operator::repairs;
 use crate::store::service::sagas::messages;
 use crate::store::service::streams::EntryContent;
@@ -39,12 +43,41 @@ use crate::store::{DecodedRow, OperationSpec, ReadTx};
 pub struct PendingSagaMessages {
     /// The ids of all of them, which stay the same if a row becomes a dead letter.
     pub(super) message_ids: Vec<Uuid>,
+    /// Their types, as people name them.
+    pub(super) types: BTreeSet<String>,
+    /// The ids of all the saga's messages, including those that are parked, held or given up.
+    pub(super) all_message_ids: Vec<Uuid>,
     row_ids: Vec<Uuid>,
     dead_letter_ids: Vec<Uuid>,
-    /// Rows that are parked already. They are left as they are, because someone chose that.
+    /// Rows that are parked indefinitely. They are left as they are, because someone chose that,
+    /// and only a change can release them.
     pub(super) parked_ids: Vec<Uuid>,
     /// The generation for the new dead letters. `None` if the service has no dead-letter table.
     generation: Option<String>,
+}
+
+impl PendingSagaMessages {
+    fn add(&mut self, message_id: Uuid, message_type: &str) {
+        self.message_ids.push(message_id);
+        self.types.insert(MessageType::new(message_type).short());
+    }
+}
+
+/// Refuses if a message of the saga can run although `held` were held. It has arrived since, or a
+/// change that began before the repair has released it.
+pub(super) async fn check_nothing_escaped(
+    context: &mut Context<'_>,
+    task: &RepairTask<'_>,
+    held: &PendingSagaMessages,
+) -> Result<(), RepairStop> {
+    let pending = find_pending(context, task).await?.message_ids;
+    match pending.iter().find(|id| !held.message_ids.contains(id)) {
+        Some(id) => {
+            let why = format!("its message {id} has become ready to run in the meantime");
+            Err(RepairStop::refused("moved", why))
+        }
+        None => Ok(()),
+    }
 }
 
 /// Finds the messages that a repair must hold first, and refuses if they cannot be held. Only a
@@ -88,9 +121,21 @@ async fn read_pending(
         );
     }
 
+    // A reservation ends when its operation is cancelled, so it is no protection.
+    let dead_letter_ids: Vec<Uuid> = search
+        .entries
+        .iter()
+        .filter_map(|entry| match entry.content.as_ref()?.as_read()? {
+            EntryContent::DeadLetter(letter) => Some(letter.dead_letter_id),
+            EntryContent::Row(_) => None,
+        })
+        .collect();
+    let reserved = find_reserved(tx, &dead_letter_ids).await?;
+
     let now = tx.now();
     let mut pending = PendingSagaMessages::default();
     for entry in search.entries {
+        pending.all_message_ids.push(entry.message_id);
         match entry.content {
             Some(DecodedRow::Read(EntryContent::Row(facts))) if advances_saga(&facts.row) => {
                 if facts.row.is_parked() {
@@ -102,13 +147,14 @@ async fn read_pending(
                     return refused("leased", reason);
                 }
                 pending.row_ids.push(entry.message_id);
-                pending.message_ids.push(entry.message_id);
+                let message_type = facts.row.message_type.as_deref();
+                pending.add(entry.message_id, message_type.unwrap_or("unknown"));
             }
             Some(DecodedRow::Read(EntryContent::DeadLetter(letter)))
-                if may_be_requeued(&letter) =>
+                if may_be_requeued(&letter, &reserved) =>
             {
                 pending.dead_letter_ids.push(letter.dead_letter_id);
-                pending.message_ids.push(entry.message_id);
+                pending.add(entry.message_id, &letter.message_type);
             }
             Some(DecodedRow::Unreadable(unreadable)) => {
                 return refused("messages-unknown", unreadable.to_string());
@@ -130,10 +176,12 @@ fn advances_saga(row: &WorkRow) -> bool {
     row.table != WorkTable::Perspective && row.processed_at.is_none() && !row.is_state_missing
 }
 
-/// Whether the service may requeue a dead letter automatically.
-fn may_be_requeued(letter: &DeadLetter) -> bool {
-    let source = SourceTable::from_wh_name(&letter.source_table);
-    source != Some(SourceTable::Perspective) && letter.next_recovery.may_be_recovered()
+/// Whether the service may requeue a dead letter without any change by an operator.
+fn may_be_requeued(letter: &DeadLetter, reserved: &BTreeSet<Uuid>) -> bool {
+    let is_reserved =
+        letter.next_recovery == NextRecovery::Held && reserved.contains(&letter.dead_letter_id);
+    SourceTable::from_wh_name(&letter.source_table) != Some(SourceTable::Perspective)
+        && (letter.next_recovery.may_be_recovered() || is_reserved)
 }
 
 /// The operations that hold the messages of a saga, the last one first.
@@ -340,7 +388,7 @@ async fn hold_dead_letters(
             until_deploy: false,
         },
         guard: DispositionGuard::default(),
-        handover: HandoverChecks::new(HandoverGuard::default(), &context.settings),
+        handover: HandoverGuard::default(),
         author,
     };
     held.add(context, &hold, &pending.dead_letter_ids, parent)

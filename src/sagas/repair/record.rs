@@ -14,6 +14,7 @@ use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::objection::Warning;
 use crate::domain::saga::Saga;
+use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
 use crate::domain::saga::repair::{
     ParticipantAnswer, RepairFacts, RepairKey, RepairPreview, RepairResult, RepairState,
     SagaRepair, StepFacts,
@@ -154,8 +155,8 @@ impl AttemptResult {
     fn warnings(&self) -> Vec<Warning> {
         let parked = self.parked_ids.iter().map(|id| {
             format!(
-                "the saga's message {id} was parked, so it was not put on hold. If it is \
-                 unparked, it can redo what was compensated"
+                "the saga's message {id} stays parked. It could redo what was compensated, so \
+                 unparking it needs {INCLUDE_CLOSED_SAGAS}"
             )
         });
         let texts = self.held.warnings().into_iter().chain(parked);

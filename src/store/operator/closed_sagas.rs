@@ -1,96 +1,137 @@
-//! Looks up the sagas of dead letters and their states, with one query per kind of saga.
+//! Looks up the sagas of messages: their states, with one query per kind of saga, and the
+//! compensations that are on record.
 
 use std::collections::BTreeMap;
 
-use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::repairs;
 use crate::base::ids::parse_uuid;
 use crate::base::sentences::as_sentence;
 use crate::domain::objection::Warning;
-use crate::domain::saga::closed::{MessageSaga, MessageSagas};
+use crate::domain::saga::closed::{MessageIdentity, MessageSaga, MessageSagas};
 use crate::domain::saga::library::{ABANDONED, ROLLED_BACK};
-use crate::domain::saga::repair::SagaRepair;
-use crate::domain::saga::{SagaDefinition, SagaMessageMatch, SagaStatus};
+use crate::domain::saga::{Saga, SagaDefinition, SagaMessageMatch, SagaStatus};
 use crate::error::{Error, Result};
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::statement;
 use crate::store::service::configured::explain_query_failure;
+use crate::store::service::messages::rerun::bind_sources;
 use crate::store::service::sagas;
 use crate::store::service::sagas::SavepointResult;
 use crate::store::service::sagas::library::{self, OwningSaga};
 
 queries! {
-    // The text at a path in dead letters. Those without one are omitted.
-    TEXTS_AT_PATH = ["
-        SELECT found.dead_letter_id, found.text
-          FROM (SELECT d.dead_letter_id,
-                       CASE ($path::text[])[1]
-                           WHEN 'payload'
-                           THEN payload_of(d.envelope -> 'event_data') #>> ($path::text[])[2:]
-                           ELSE coalesce(d.metadata #>> ($path::text[])[2:], d.envelope #>> $path)
-                       END AS text
-                  FROM wh_dead_letters AS d
-                 WHERE d.dead_letter_id = ANY ($dead_letters)) AS found
-         WHERE found.text IS NOT NULL"],
+    PATH_IN_DEAD_LETTERS = ["
+        WITH message AS (
+            SELECT d.dead_letter_id AS id, d.metadata, d.envelope
+            FROM wh_dead_letters AS d WHERE d.dead_letter_id = ANY ($ids)
+        )", TEXT_AT_PATH],
+        needs: ["wh_dead_letters"];
+
+    PATH_IN_WORK_ROWS = ["
+        WITH message AS (
+            SELECT asked.id, w.metadata, jsonb_build_object('event_data', w.event_data) AS envelope
+            FROM unnest($tables::text[], $ids::uuid[]) AS asked (source_table, id)
+            CROSS JOIN LATERAL (
+                SELECT w.metadata, w.event_data FROM outbox_rows AS w
+                WHERE asked.source_table = 'wh_outbox' AND w.message_id = asked.id
+                UNION ALL
+                SELECT w.metadata, w.event_data FROM inbox_rows AS w
+                WHERE asked.source_table = 'wh_inbox' AND w.message_id = asked.id
+            ) AS w
+        )", TEXT_AT_PATH];
+
+    PATH_IN_EXPORTED = ["
+        WITH message AS (
+            SELECT d.dead_letter_id AS id, d.metadata, d.envelope
+            FROM unnest($lines::text[]) AS l (line)
+            CROSS JOIN LATERAL json_populate_record(NULL::wh_dead_letters, l.line::json) AS d
+        )", TEXT_AT_PATH],
         needs: ["wh_dead_letters"];
 }
 
-/// The options for looking up the sagas of dead letters.
-#[derive(Clone, Copy)]
+/// Follows a query that selects the messages. Those without a text at the path are omitted.
+const TEXT_AT_PATH: &str = "
+    SELECT found.id, found.text
+    FROM (SELECT m.id,
+                 CASE ($path::text[])[1]
+                     WHEN 'payload'
+                     THEN payload_of(m.envelope -> 'event_data') #>> ($path::text[])[2:]
+                     ELSE coalesce(m.metadata #>> ($path::text[])[2:], m.envelope #>> $path)
+                 END AS text
+          FROM message AS m) AS found
+    WHERE found.text IS NOT NULL";
+
+/// The options for looking up the sagas of messages.
 pub struct SagaLookup<'d> {
-    pub configured: &'d [SagaDefinition],
+    pub configured: Vec<&'d SagaDefinition>,
     /// Whether to also look for the library's sagas that are not configured.
     pub include_library: bool,
     /// Whether a failed saga query yields an unknown status instead of an error.
     pub allow_unknown: bool,
 }
 
-/// Finds the sagas of dead letters, which are given as `(dead letter id, stream id)`. Dead letters
-/// without a saga are omitted.
-///
-/// If a configured query fails, [`explain_query_failure`] describes the error.
-pub async fn find_for_dead_letters(
-    tx: &mut ReadTx<'_>,
-    lookup: SagaLookup<'_>,
-    dead_letters: &[(Uuid, Option<Uuid>)],
-) -> Result<BTreeMap<Uuid, MessageSagas>> {
-    let mut sagas_by_dead_letter: BTreeMap<Uuid, MessageSagas> = BTreeMap::new();
-    // The list is empty when there are only projection items, for example, which never depend on a
-    // saga.
-    if dead_letters.is_empty() {
-        return Ok(sagas_by_dead_letter);
-    }
+/// The sagas of each message, by the id of its dead letter or work row.
+type SagasById = BTreeMap<Uuid, MessageSagas>;
 
+/// Finds the sagas of messages. If a configured query fails, [`explain_query_failure`] describes
+/// the error.
+pub async fn find(
+    tx: &mut ReadTx<'_>,
+    lookup: &SagaLookup<'_>,
+    messages: &[MessageIdentity<'_>],
+) -> Result<SagasById> {
+    let mut sagas_by_id = find_states(tx, lookup, messages).await?;
+
+    let configured = sagas_by_id.values().flat_map(|sagas| &sagas.configured);
+    let saga_ids = with_streams(messages)
+        .map(|(_, stream)| stream.to_string())
+        .chain(configured.map(|saga| saga.saga_id.clone()));
+    let message_ids = messages.iter().map(|message| message.message_id);
+    let compensations =
+        repairs::find_compensations(tx, message_ids.collect(), saga_ids.collect()).await?;
+
+    for message in messages {
+        let sagas = sagas_by_id.entry(message.source.id()).or_default();
+        sagas.compensation = compensations
+            .iter()
+            .find(|compensation| compensation.covers(message, &sagas.configured))
+            .cloned();
+    }
+    Ok(sagas_by_id)
+}
+
+/// Asks the service for the states of the messages' sagas.
+async fn find_states(
+    tx: &mut ReadTx<'_>,
+    lookup: &SagaLookup<'_>,
+    messages: &[MessageIdentity<'_>],
+) -> Result<SagasById> {
+    let mut sagas_by_id = SagasById::new();
     let owners = if lookup.include_library
         || lookup
             .configured
             .iter()
-            .any(SagaDefinition::is_library_saga)
+            .any(|definition| definition.is_library_saga())
     {
-        fetch_library_owners(tx, dead_letters).await?
+        fetch_library_owners(tx, messages).await?
     } else {
         Ok(SagaOwners::new())
     };
 
     if lookup.include_library {
-        for (dead_letter, stream) in with_streams(dead_letters) {
-            if let Some(warning) = library_warning(&owners, lookup.configured, stream) {
-                sagas_by_dead_letter
-                    .entry(dead_letter)
-                    .or_default()
-                    .warnings
-                    .push(warning);
+        for (id, stream) in with_streams(messages) {
+            if let Some(warning) = library_warning(&owners, &lookup.configured, stream) {
+                sagas_by_id.entry(id).or_default().warnings.push(warning);
             }
         }
     }
 
-    for definition in lookup.configured {
-        let Some(messages) = &definition.messages else {
+    for definition in &lookup.configured {
+        let Some(rule) = &definition.messages else {
             continue;
         };
-        let saga_ids = find_saga_ids(tx, messages, &owners, dead_letters).await?;
+        let saga_ids = find_saga_ids(tx, rule, &owners, messages).await?;
 
         // Run the query even without ids, so that a broken one is noticed with the first messages.
         let statuses = match &owners {
@@ -111,7 +152,7 @@ pub async fn find_for_dead_letters(
             statuses => statuses.map_err(|error| error.message_with_causes()),
         };
 
-        for (dead_letter, saga_id) in saga_ids {
+        for (id, saga_id) in saga_ids {
             let status = match &statuses {
                 Ok(statuses) => match find_status(statuses, &saga_id) {
                     Some(status) => Ok(status),
@@ -125,43 +166,37 @@ pub async fn find_for_dead_letters(
                 saga_id,
                 status,
             };
-            sagas_by_dead_letter
-                .entry(dead_letter)
-                .or_default()
-                .configured
-                .push(saga);
+            sagas_by_id.entry(id).or_default().configured.push(saga);
         }
     }
 
-    Ok(sagas_by_dead_letter)
+    Ok(sagas_by_id)
 }
 
-/// The dead letters that have a stream, each with its stream.
-fn with_streams(dead_letters: &[(Uuid, Option<Uuid>)]) -> impl Iterator<Item = (Uuid, Uuid)> {
-    dead_letters
+/// The messages that have a stream, each with its stream.
+fn with_streams(messages: &[MessageIdentity<'_>]) -> impl Iterator<Item = (Uuid, Uuid)> {
+    messages
         .iter()
-        .filter_map(|&(dead_letter, stream)| Some((dead_letter, stream?)))
+        .filter_map(|message| Some((message.source.id(), message.stream_id?)))
 }
 
-/// Pairs dead letters with the id of the saga that each may belong to.
+/// Pairs messages with the id of the saga that each may belong to.
 async fn find_saga_ids(
     tx: &mut ReadTx<'_>,
-    messages: &SagaMessageMatch,
+    rule: &SagaMessageMatch,
     owners: &Result<SagaOwners>,
-    dead_letters: &[(Uuid, Option<Uuid>)],
+    messages: &[MessageIdentity<'_>],
 ) -> Result<Vec<(Uuid, String)>> {
-    match (messages, owners) {
-        (SagaMessageMatch::Path(path), _) => fetch_texts_at_path(tx, dead_letters, path).await,
-        (SagaMessageMatch::Items, Ok(owners)) => Ok(with_streams(dead_letters)
-            .filter_map(|(dead_letter, stream)| {
-                Some((dead_letter, owners.get(&stream)?.saga_id.clone()))
-            })
+    match (rule, owners) {
+        (SagaMessageMatch::Path(path), _) => fetch_texts_at_path(tx, messages, path).await,
+        (SagaMessageMatch::Items, Ok(owners)) => Ok(with_streams(messages)
+            .filter_map(|(id, stream)| Some((id, owners.get(&stream)?.saga_id.clone())))
             .collect()),
         // If the owners could not be read, any stream may belong to a saga item, so all are
         // returned and get an unknown status.
         (SagaMessageMatch::Items, Err(_)) | (SagaMessageMatch::Stream, _) => {
-            Ok(with_streams(dead_letters)
-                .map(|(dead_letter, stream)| (dead_letter, stream.to_string()))
+            Ok(with_streams(messages)
+                .map(|(id, stream)| (id, stream.to_string()))
                 .collect())
         }
     }
@@ -179,12 +214,9 @@ type SagaOwners = BTreeMap<Uuid, OwningSaga>;
 
 async fn fetch_library_owners(
     tx: &mut ReadTx<'_>,
-    dead_letters: &[(Uuid, Option<Uuid>)],
+    messages: &[MessageIdentity<'_>],
 ) -> Result<SavepointResult<SagaOwners>> {
-    let streams = dead_letters
-        .iter()
-        .filter_map(|(_, stream)| *stream)
-        .collect();
+    let streams = with_streams(messages).map(|(_, stream)| stream).collect();
     let owners = library::with_tables(tx, Some(library::QUICK_TIMEOUT), async |tx, tables| {
         tables.fetch_owners(tx, streams).await
     })
@@ -201,7 +233,7 @@ async fn fetch_library_owners(
 /// Builds a warning if the stream's saga has ended or was abandoned, unless it is configured.
 fn library_warning(
     owners: &Result<SagaOwners>,
-    configured: &[SagaDefinition],
+    configured: &[&SagaDefinition],
     stream: Uuid,
 ) -> Option<Warning> {
     let owner = match owners {
@@ -251,26 +283,20 @@ fn library_warning(
     ))
 }
 
-#[derive(FromRow)]
-struct MetadataText {
-    dead_letter_id: Uuid,
-    text: String,
-}
-
 async fn fetch_texts_at_path(
     tx: &mut ReadTx<'_>,
-    dead_letters: &[(Uuid, Option<Uuid>)],
+    messages: &[MessageIdentity<'_>],
     path: &[String],
 ) -> Result<Vec<(Uuid, String)>> {
-    let ids: Vec<Uuid> = dead_letters.iter().map(|(id, _)| *id).collect();
-    let query = statement(TEXTS_AT_PATH)
-        .param("dead_letters", ids)
-        .param("path", path.to_vec());
-    let texts: Vec<MetadataText> = tx.fetch_all("find the messages' sagas", query).await?;
-    Ok(texts
-        .into_iter()
-        .map(|row| (row.dead_letter_id, row.text))
-        .collect())
+    let sources = Vec::from_iter(messages.iter().map(|message| message.source));
+    let queries = [PATH_IN_DEAD_LETTERS, PATH_IN_WORK_ROWS, PATH_IN_EXPORTED];
+
+    let mut texts = Vec::new();
+    for query in bind_sources(&sources, queries) {
+        let query = query.param("path", path.to_vec());
+        texts.append(&mut tx.fetch_all("find the messages' sagas", query).await?);
+    }
+    Ok(texts)
 }
 
 type SagaStatuses = BTreeMap<String, SagaStatus>;
@@ -291,30 +317,10 @@ async fn read_statuses(
     definition: &SagaDefinition,
     ids: &[String],
 ) -> Result<SavepointResult<SagaStatuses>> {
-    let sagas = match sagas::find_in_savepoint(tx, definition, ids).await? {
-        Ok(sagas) => sagas,
-        Err(error) => return Ok(Err(error)),
+    let with_status = |saga: Saga| {
+        let status = definition.status(&saga);
+        (saga.saga_id, status)
     };
-    let mut statuses: SagaStatuses = sagas
-        .into_iter()
-        .map(|saga| {
-            let status = definition.status(&saga);
-            (saga.saga_id, status)
-        })
-        .collect();
-
-    // The service may not know yet that one of our repairs has held the saga's messages in order to
-    // compensate it.
-    let ids: Vec<String> = statuses.keys().cloned().collect();
-    for repair in repairs::fetch_for_sagas(tx, &definition.name, Some(&ids)).await? {
-        let is_compensating = repair.repair == SagaRepair::Compensate && repair.state.is_open();
-        if let Some(status) = statuses.get_mut(&repair.saga_id)
-            && is_compensating
-            && status.is_terminal() != Some(true)
-        {
-            *status = SagaStatus::Compensating;
-        }
-    }
-
-    Ok(Ok(statuses))
+    let sagas = sagas::find_in_savepoint(tx, definition, ids).await?;
+    Ok(sagas.map(|sagas| sagas.into_iter().map(with_status).collect()))
 }

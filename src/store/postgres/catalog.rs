@@ -48,6 +48,9 @@ pub struct Capabilities {
     /// Our schema records what an operation waits for, and lets a repair's approval cover its
     /// holds (migration 18).
     pub has_operation_lifecycle: bool,
+    /// Our schema records the messages of a compensated saga, and the version of each runner
+    /// (migration 20).
+    pub has_repaired_messages: bool,
     /// This role may call `cancel_operation`, which needs no write privilege.
     pub may_cancel_operations: bool,
     /// This role may record changes of its own.

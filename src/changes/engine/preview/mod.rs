@@ -26,6 +26,7 @@ pub use self::skips::{SkipReason, SkipReasons};
 use super::bulk::pace::runs_messages;
 use super::outcome::{done, malformed, refused, without_consequences};
 use super::trial::Trial;
+use crate::changes::SagaGuard;
 use crate::changes::consent::requirements::RunRequirements;
 use crate::changes::engine::any_verb::{AnyVerb, BatchPreview, BatchTerms, PreviewState};
 use crate::changes::report::warnings::ItemWarnings;
@@ -109,6 +110,7 @@ impl PreviewDetail {
 
 pub(super) struct PreviewOptions<'a> {
     pub overrides: &'a [&'static str],
+    pub sagas: &'a SagaGuard,
     /// The result of the dry run's rolled-back attempt.
     pub trial: &'a Trial,
     /// Whether the change has a prompt, at which the operator can accept a risk.
@@ -118,10 +120,7 @@ pub(super) struct PreviewOptions<'a> {
 
 impl PreviewOptions<'_> {
     fn terms(&self) -> BatchTerms<'_> {
-        BatchTerms {
-            overrides: self.overrides,
-            ..BatchTerms::default()
-        }
+        BatchTerms::new(self.overrides, Some(self.sagas))
     }
 }
 
@@ -130,7 +129,8 @@ pub(super) async fn resolve_options(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) 
     let claim = bulk::fetch_first_member(tx).await?;
 
     let state = PreviewState::default();
-    verb.preview(tx, &claim.ids, claim.table, BatchTerms::default(), &state)
+    let terms = BatchTerms::new(&[], None);
+    verb.preview(tx, &claim.ids, claim.table, terms, &state)
         .await?;
     Ok(())
 }
@@ -155,9 +155,15 @@ impl Preview {
     }
 
     /// Previews what a prompt would offer for these ids, without locking or writing anything.
-    pub async fn for_prompt(tx: &mut ReadTx<'_>, verb: &dyn AnyVerb, ids: &[Uuid]) -> Result<Self> {
+    pub async fn for_prompt(
+        tx: &mut ReadTx<'_>,
+        verb: &dyn AnyVerb,
+        ids: &[Uuid],
+        sagas: &SagaGuard,
+    ) -> Result<Self> {
         let options = PreviewOptions {
             overrides: &verb.overrides(),
+            sagas,
             trial: &Trial::default(),
             will_prompt: true,
             detail: PreviewDetail::Nothing,

@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use super::{Preview, PreviewDetail, PreviewOptions};
+use crate::changes::SagaGuard;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::trial::Trial;
 use crate::error::Result;
@@ -20,6 +21,7 @@ impl Preview {
     ) -> Result<Self> {
         let options = PreviewOptions {
             overrides: &verb.overrides(),
+            sagas: &SagaGuard::new(&context.settings),
             trial: &Trial::default(),
             // The overrides of a stored plan are fixed, so no prompt can add one.
             will_prompt: false,

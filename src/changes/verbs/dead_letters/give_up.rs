@@ -23,6 +23,10 @@ impl DeadLetterRule for GiveUpVerb {
 
     const ACTION: ChangeAction = ChangeAction::GiveUp;
 
+    fn hands_over(&self) -> bool {
+        false
+    }
+
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         selected.without_no_ops([
             NoOp::Recovered,

@@ -7,7 +7,7 @@ use uuid::Uuid;
 use super::rule::DeadLetterRule;
 use super::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
+use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::changes::verbs::guards::other_incarnations;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, is_build, is_default_generation};
@@ -31,7 +31,7 @@ pub struct HoldOptions {
 pub struct HoldVerb {
     pub options: HoldOptions,
     pub guard: DispositionGuard,
-    pub handover: HandoverChecks,
+    pub handover: HandoverGuard,
     pub author: NoteAuthor,
 }
 
@@ -54,6 +54,10 @@ impl DeadLetterRule for HoldVerb {
     type Facts = ResolvedLetter;
 
     const ACTION: ChangeAction = ChangeAction::Hold;
+
+    fn hands_over(&self) -> bool {
+        self.options.until_deploy
+    }
 
     fn overrides(&self) -> Vec<&'static str> {
         [self.guard.override_flags(), self.handover.override_flags()].concat()
@@ -138,14 +142,13 @@ impl DeadLetterRule for HoldVerb {
 
         // A deploy or a campaign ends such a hold without any checks, so run them now.
         if self.options.until_deploy {
-            self.handover
-                .check(
-                    tx,
-                    &mut planned,
-                    RequeueTime::AtNextScan,
-                    RecoveryAttempts::Kept,
-                )
-                .await?;
+            handover::check(
+                tx,
+                &mut planned,
+                RequeueTime::AtNextScan,
+                RecoveryAttempts::Kept,
+            )
+            .await?;
 
             if !stays_held {
                 handover::warn_about_consequences(

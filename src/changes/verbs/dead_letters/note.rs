@@ -30,6 +30,10 @@ impl DeadLetterRule for NoteVerb {
     /// The outcome of a recovery is worth recording.
     const ACCEPTS_RECOVERED: bool = true;
 
+    fn hands_over(&self) -> bool {
+        false
+    }
+
     fn parameters(&self) -> Value {
         json!(self.options)
     }

@@ -47,6 +47,10 @@ impl DeadLetterRule for PurgeVerb {
     const ACTION: ChangeAction = ChangeAction::Purge;
     const ACCEPTS_RECOVERED: bool = true;
 
+    fn hands_over(&self) -> bool {
+        false
+    }
+
     fn overrides(&self) -> Vec<&'static str> {
         self.guard.override_flags()
     }

@@ -10,7 +10,7 @@ use super::NoteAuthor;
 use super::rule::DeadLetterRule;
 use crate::base::duration::format_exact;
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
+use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::recovery_policy::PolicyStep;
@@ -42,7 +42,7 @@ overrides! {
 
 pub struct ReleaseCohortVerb {
     pub options: CohortOptions,
-    pub handover: HandoverChecks,
+    pub handover: HandoverGuard,
     pub loss: LossGuard,
     pub author: NoteAuthor,
 }
@@ -53,6 +53,10 @@ impl DeadLetterRule for ReleaseCohortVerb {
     const ACTION: ChangeAction = ChangeAction::ReleaseCohort;
     /// There is a single chunk, because the service releases a cohort completely or not at all.
     const CHUNK_SIZE: u32 = i32::MAX.unsigned_abs();
+
+    fn hands_over(&self) -> bool {
+        true
+    }
 
     fn overrides(&self) -> Vec<&'static str> {
         [self.handover.override_flags(), self.loss.override_flags()].concat()
@@ -114,9 +118,7 @@ impl DeadLetterRule for ReleaseCohortVerb {
         } else {
             RequeueTime::AtNextScan
         };
-        self.handover
-            .check(tx, &mut planned, requeue_time, RecoveryAttempts::Reset)
-            .await?;
+        handover::check(tx, &mut planned, requeue_time, RecoveryAttempts::Reset).await?;
         handover::warn_about_consequences(
             tx.capabilities().recovery_rules(),
             &mut planned,

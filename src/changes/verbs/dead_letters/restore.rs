@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use crate::changes::engine::side_effects;
 use crate::changes::verbs::guards::rerun;
-use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
+use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::error::Result;
@@ -58,6 +58,11 @@ impl Verb for RestoreVerb {
 
         rerun::refuse_purged(tx, &mut planned).await?;
         Ok(planned)
+    }
+
+    /// A purge deletes only dead letters that were recovered or given up.
+    fn makes_runnable<'i>(&self, _: &'i PlannedItem<PurgedLetter>) -> Option<RunnableMessage<'i>> {
+        None
     }
 
     /// There is no row to lock yet. If two sessions insert the same one, only one succeeds.

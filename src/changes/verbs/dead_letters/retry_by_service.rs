@@ -6,7 +6,7 @@ use super::rule::DeadLetterRule;
 use super::{DispositionGuard, NoteAuthor};
 use crate::base::instant::Instant;
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
+use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::changes::verbs::work_rows::retry::RetryOptions;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
@@ -26,7 +26,7 @@ use crate::store::{AuditedTx, ReadTx};
 pub struct RetryByServiceVerb {
     pub at: FutureTime,
     pub guard: DispositionGuard,
-    pub handover: HandoverChecks,
+    pub handover: HandoverGuard,
     pub author: NoteAuthor,
 }
 
@@ -34,6 +34,10 @@ impl DeadLetterRule for RetryByServiceVerb {
     type Facts = ResolvedLetter;
 
     const ACTION: ChangeAction = ChangeAction::RetryByService;
+
+    fn hands_over(&self) -> bool {
+        true
+    }
 
     fn overrides(&self) -> Vec<&'static str> {
         [self.guard.override_flags(), self.handover.override_flags()].concat()
@@ -107,14 +111,13 @@ impl DeadLetterRule for RetryByServiceVerb {
             }
         }
 
-        self.handover
-            .check(
-                tx,
-                &mut planned,
-                RequeueTime::AtNextScan,
-                RecoveryAttempts::ResetForInbox,
-            )
-            .await?;
+        handover::check(
+            tx,
+            &mut planned,
+            RequeueTime::AtNextScan,
+            RecoveryAttempts::ResetForInbox,
+        )
+        .await?;
         handover::warn_about_consequences(
             tx.capabilities().recovery_rules(),
             &mut planned,

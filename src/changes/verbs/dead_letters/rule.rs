@@ -5,8 +5,10 @@ use serde_json::{Value, json};
 use super::{find, find_unrecovered, lock};
 use crate::base::instant::Instant;
 use crate::changes::engine::bulk::DEFAULT_CHUNK_SIZE;
-use crate::changes::{ItemBatch, Locks, OnLocked, Verb};
+use crate::changes::verbs::guards::handover::unrecovered_dead_letter_id;
+use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -28,6 +30,9 @@ pub trait DeadLetterRule {
     const ACCEPTS_RECOVERED: bool = false;
     /// The default number of items in one transaction.
     const CHUNK_SIZE: u32 = DEFAULT_CHUNK_SIZE;
+
+    /// Whether the service may recover the dead letters after the change.
+    fn hands_over(&self) -> bool;
 
     fn overrides(&self) -> Vec<&'static str> {
         Vec::new()
@@ -103,6 +108,12 @@ impl<R: DeadLetterRule> Verb for R {
             find_unrecovered(tx, batch.ids).await?
         };
         DeadLetterRule::plan(self, tx, found).await
+    }
+
+    fn makes_runnable<'i>(&self, item: &'i PlannedItem<R::Facts>) -> Option<RunnableMessage<'i>> {
+        let source = MessageSource::DeadLetter(unrecovered_dead_letter_id(item)?);
+        self.hands_over()
+            .then(|| RunnableMessage::new(source, RerunRoute::Recovery))
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<R::Facts>], overrides: &[&'static str]) {

@@ -7,7 +7,7 @@ use uuid::Uuid;
 use super::rule::DeadLetterRule;
 use super::{NoteAuthor, dead_letter_id};
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
+use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::objection::{Objection, ObjectionCode};
@@ -25,7 +25,7 @@ pub struct SweepOptions {
 
 pub struct SweepVerb {
     pub options: SweepOptions,
-    pub handover: HandoverChecks,
+    pub handover: HandoverGuard,
     pub author: NoteAuthor,
 }
 
@@ -33,6 +33,10 @@ impl DeadLetterRule for SweepVerb {
     type Facts = ResolvedLetter;
 
     const ACTION: ChangeAction = ChangeAction::Sweep;
+
+    fn hands_over(&self) -> bool {
+        true
+    }
 
     fn overrides(&self) -> Vec<&'static str> {
         self.handover.override_flags()
@@ -71,14 +75,13 @@ impl DeadLetterRule for SweepVerb {
             item.effect = handover::describe_scan(step).into();
         }
 
-        self.handover
-            .check(
-                tx,
-                &mut planned,
-                RequeueTime::AtNextScan,
-                RecoveryAttempts::Kept,
-            )
-            .await?;
+        handover::check(
+            tx,
+            &mut planned,
+            RequeueTime::AtNextScan,
+            RecoveryAttempts::Kept,
+        )
+        .await?;
         handover::warn_about_consequences(
             tx.capabilities().recovery_rules(),
             &mut planned,

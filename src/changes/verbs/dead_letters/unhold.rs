@@ -6,7 +6,7 @@ use super::rule::DeadLetterRule;
 use super::{DispositionGuard, NoteAuthor};
 use crate::base::instant::Instant;
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
+use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::no_op::NoOp;
@@ -22,7 +22,7 @@ use crate::store::{AuditedTx, ReadTx};
 
 pub struct UnholdVerb {
     pub guard: DispositionGuard,
-    pub handover: HandoverChecks,
+    pub handover: HandoverGuard,
     pub author: NoteAuthor,
 }
 
@@ -36,6 +36,10 @@ impl DeadLetterRule for UnholdVerb {
     type Facts = HeldLetter;
 
     const ACTION: ChangeAction = ChangeAction::Unhold;
+
+    fn hands_over(&self) -> bool {
+        true
+    }
 
     fn overrides(&self) -> Vec<&'static str> {
         [self.guard.override_flags(), self.handover.override_flags()].concat()
@@ -83,14 +87,13 @@ impl DeadLetterRule for UnholdVerb {
             planned.push(item);
         }
 
-        self.handover
-            .check(
-                tx,
-                &mut planned,
-                RequeueTime::AtNextScan,
-                RecoveryAttempts::Kept,
-            )
-            .await?;
+        handover::check(
+            tx,
+            &mut planned,
+            RequeueTime::AtNextScan,
+            RecoveryAttempts::Kept,
+        )
+        .await?;
         handover::warn_about_consequences(
             tx.capabilities().recovery_rules(),
             &mut planned,

@@ -8,10 +8,8 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
 use uuid::Uuid;
 
-use super::closed_sagas::ClosedSagaGuard;
 use super::rerun::{self, MessageHistory};
 use crate::base::sentences::Sentences;
 use crate::changes::verbs::work_rows::BREAK_AT_MOST_ONCE;
@@ -31,11 +29,11 @@ use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::invocation::suggest::command;
-use crate::settings::Settings;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::{
     self, ResolvedLetter, RowInWork, UnreadableLetter, replay_owners,
 };
+use crate::store::service::messages::rerun::fetch_for_dead_letters;
 
 overrides! {
     // Flags of verbs after which the service may run a message again.
@@ -50,58 +48,32 @@ overrides! {
         /// Include messages that would run before an earlier dead letter of their stream, or after
         /// newer messages
         allow_out_of_order = "allow-out-of-order",
-        /// Include messages of sagas that have ended or are being undone
+        /// Include messages of sagas that have ended or were compensated
         include_closed_sagas = "include-closed-sagas",
     }
 }
 
-/// The checks before a handover, with the flags that override them.
-pub struct HandoverChecks {
-    guard: HandoverGuard,
-    sagas: ClosedSagaGuard,
-}
+/// Objects to the messages that would run out of order, and adds the objections of
+/// [`add_objections`].
+pub async fn check<F: AsRef<ResolvedLetter>>(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<F>],
+    requeue: RequeueTime,
+    attempts: RecoveryAttempts,
+) -> Result<()> {
+    let rules = tx.capabilities().recovery_rules();
+    let requeue = |item: &PlannedItem<F>| {
+        let letter = &item.facts.as_ref()?.as_ref().letter;
+        Some(match attempts.next_step(rules, letter) {
+            PolicyStep::Recover { .. } => requeue,
+            PolicyStep::End { .. } => RequeueTime::Never,
+        })
+    };
 
-impl HandoverChecks {
-    pub fn new(guard: HandoverGuard, settings: &Settings) -> Self {
-        Self {
-            guard,
-            sagas: ClosedSagaGuard::new(settings, guard.include_closed_sagas),
-        }
-    }
-
-    pub fn from_recorded(parameters: &Value, settings: &Settings) -> Self {
-        Self::new(HandoverGuard::from_recorded(parameters), settings)
-    }
-
-    pub fn override_flags(&self) -> Vec<&'static str> {
-        self.guard.override_flags()
-    }
-
-    /// Checks whether the messages may run again, adds the objections of [`add_objections`], and
-    /// objects to messages of closed sagas.
-    pub async fn check<F: AsRef<ResolvedLetter>>(
-        &self,
-        tx: &mut ReadTx<'_>,
-        planned: &mut [PlannedItem<F>],
-        requeue: RequeueTime,
-        attempts: RecoveryAttempts,
-    ) -> Result<()> {
-        let rules = tx.capabilities().recovery_rules();
-        let requeue = |item: &PlannedItem<F>| {
-            let letter = &item.facts.as_ref()?.as_ref().letter;
-            Some(match attempts.next_step(rules, letter) {
-                PolicyStep::Recover { .. } => requeue,
-                PolicyStep::End { .. } => RequeueTime::Never,
-            })
-        };
-
-        let route = RerunRoute::Recovery;
-        let history =
-            rerun::check_dead_letters(tx, planned, route, requeue, unrecovered_dead_letter_id)
-                .await?;
-        add_objections(tx, planned, history).await?;
-        self.sagas.check(tx, planned).await
-    }
+    let route = RerunRoute::Recovery;
+    let history =
+        rerun::check_order(tx, planned, route, requeue, unrecovered_dead_letter_id).await?;
+    add_objections(tx, planned, history).await
 }
 
 /// Objects to messages that may belong to another service, could run twice, or must run at most
@@ -109,9 +81,7 @@ impl HandoverChecks {
 pub async fn add_objections<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
-    MessageHistory {
-        evidence, letters, ..
-    }: MessageHistory,
+    MessageHistory { letters, .. }: MessageHistory,
 ) -> Result<()> {
     let has_several_services = tx.capabilities().services.len() > 1;
     let owners = by_dead_letter(letters.candidates);
@@ -120,6 +90,8 @@ pub async fn add_objections<F: AsRef<ResolvedLetter>>(
         .collect();
     let in_work_table = dead_letters::find_back_in_work(tx, &ids).await?;
     let still_queued = dead_letters::find_requeued_before(tx, &ids).await?;
+    let have_left_queue = still_queued.iter().filter(|(_, is_queued)| !**is_queued);
+    let evidence = fetch_for_dead_letters(tx, have_left_queue.map(|(id, _)| *id).collect()).await?;
 
     for item in planned {
         let Some(resolved) = item.facts.as_ref().map(AsRef::as_ref) else {
@@ -164,7 +136,7 @@ pub async fn add_objections<F: AsRef<ResolvedLetter>>(
     Ok(())
 }
 
-fn unrecovered_dead_letter_id<F: AsRef<ResolvedLetter>>(item: &PlannedItem<F>) -> Option<Uuid> {
+pub fn unrecovered_dead_letter_id<F: AsRef<ResolvedLetter>>(item: &PlannedItem<F>) -> Option<Uuid> {
     let letter = &item.facts.as_ref()?.as_ref().letter;
     is_unrecovered(letter).then_some(letter.dead_letter_id)
 }

@@ -1,6 +1,6 @@
-//! Safety checks that several verbs share.
+//! Checks that several verbs share, because they return a message in the same way. Those that apply
+//! to every verb are in [the engine](crate::changes::engine::guards).
 
-mod closed_sagas;
 pub mod handover;
 pub mod other_incarnations;
 pub mod rerun;

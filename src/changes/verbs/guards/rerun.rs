@@ -1,5 +1,4 @@
-//! Applies the rules of [`crate::domain::rerun`] to planned items. A replay applies them as part of
-//! its own plan.
+//! Checks whether a dead letter that is returned without a replay would run out of order.
 
 use std::collections::BTreeSet;
 
@@ -10,15 +9,13 @@ use crate::domain::change::PlannedItem;
 use crate::domain::replay::earlier::{RequeueBatch, RequeueTime, follower_objection};
 use crate::domain::replay::order::LaterRan;
 use crate::domain::rerun::{
-    RerunRoute, StreamPurge, objections, out_of_order_objection, purged_objection,
-    unknown_order_objection,
+    RerunRoute, StreamPurge, out_of_order_objection, purged_objection, unknown_order_objection,
 };
-use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::replay_owners::{self, ReplayCandidates};
-use crate::store::service::messages::rerun::{self, EvidenceById};
+use crate::store::service::messages::rerun;
 
 overrides! {
     // Flags of verbs that make a message runnable.
@@ -29,25 +26,25 @@ overrides! {
         /// Include messages that would run before an earlier dead letter of their stream, or after
         /// newer messages
         allow_out_of_order = "allow-out-of-order",
+        /// Include messages of sagas that have ended or were compensated
+        include_closed_sagas = "include-closed-sagas",
     }
 }
 
-/// What [`check_dead_letters`] has read, for the checks that follow it.
+/// What [`check_order`] has read, for the checks that follow it.
 #[derive(Default)]
 pub struct MessageHistory {
-    /// The evidence on whether the messages have run.
-    pub evidence: EvidenceById,
     /// All dead letters of the messages.
     pub letters: ReplayCandidates,
     /// The dead letters of unstored events that have later ones waiting in the inbox.
     pub followed_by_events: BTreeSet<Uuid>,
 }
 
-/// Objects to rerunning the dead letters that `dead_letter_id_of` picks from the items.
+/// Checks the order of the dead letters that `dead_letter_id_of` picks from the items.
 ///
 /// `requeue` gives the time at which an item's message returns. If that is `None`, an earlier dead
 /// letter of the same stream only causes a warning.
-pub async fn check_dead_letters<F>(
+pub async fn check_order<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
     route: RerunRoute,
@@ -68,16 +65,11 @@ pub async fn check_dead_letters<F>(
     let batch: RequeueBatch = planned.iter().filter_map(batch_entry).collect();
     let is_followed = |id: &Uuid| order.is_later_event_waiting(*id);
     let followed_by_events = ids.iter().copied().filter(is_followed).collect();
-    let evidence = rerun::fetch_for_dead_letters(tx, ids).await?;
 
     for item in planned {
         let Some(id) = dead_letter_id_of(item) else {
             continue;
         };
-        if let Some(evidence) = evidence.get(&id) {
-            item.objections.extend(objections(evidence, route));
-        }
-
         let Some((later, explanation)) = order.later_ran(id) else {
             continue;
         };
@@ -110,34 +102,9 @@ pub async fn check_dead_letters<F>(
     }
 
     Ok(MessageHistory {
-        evidence,
         letters,
         followed_by_events,
     })
-}
-
-/// Objects to rerunning the work rows that `row_of` picks from the items.
-///
-/// Callers pick only parked rows. Any other row runs automatically, so refusing to reschedule it
-/// would prevent nothing.
-pub async fn check_work_rows<F>(
-    tx: &mut ReadTx<'_>,
-    planned: &mut [PlannedItem<F>],
-    row_of: impl Fn(&F) -> Option<(WorkTable, Uuid)>,
-) -> Result<()> {
-    let row_of = |item: &PlannedItem<F>| item.facts.as_ref().and_then(&row_of);
-    let rows: Vec<(WorkTable, Uuid)> = planned.iter().filter_map(row_of).collect();
-    let evidence = rerun::fetch_for_work_rows(tx, &rows).await?;
-
-    for item in planned {
-        if let Some((_, id)) = row_of(item)
-            && let Some(evidence) = evidence.get(&id)
-        {
-            item.objections
-                .extend(objections(evidence, RerunRoute::InPlace));
-        }
-    }
-    Ok(())
 }
 
 /// Refuses the items of purged streams, for changes that would store a copy of their messages.

@@ -14,17 +14,16 @@ use uuid::Uuid;
 use self::file::ImportFile;
 use super::dead_letters::NoteAuthor;
 use super::guards::rerun::{self, RerunGuard};
-use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
+use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
-use crate::domain::rerun::{RerunRoute, objections};
+use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::tables::{SourceTable, short_table_name};
 use crate::error::{Error, Result};
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::service::dead_letters::copies::{self, ImportCandidate};
-use crate::store::service::messages::rerun::fetch_for_exported;
 use crate::store::service::writes::imports;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -109,39 +108,6 @@ pub struct ImportVerb {
 }
 
 impl ImportVerb {
-    /// Checks the dead letters that the service would recover automatically. Those of purged
-    /// streams are never imported.
-    async fn check_rerun(
-        &self,
-        tx: &mut ReadTx<'_>,
-        planned: &mut [PlannedItem<ImportCandidate>],
-    ) -> Result<()> {
-        rerun::refuse_purged(tx, planned).await?;
-        if !self.as_they_were {
-            return Ok(());
-        }
-
-        let ids: Vec<Uuid> = planned
-            .iter()
-            .filter(|item| item.objections.is_empty())
-            .filter(|item| item.facts.as_ref().is_some_and(|candidate| candidate.due))
-            .map(|item| item.requested_id)
-            .collect();
-        if ids.is_empty() {
-            return Ok(());
-        }
-
-        let evidence = fetch_for_exported(tx, self.file.read_lines(&ids)?).await?;
-        for item in planned {
-            if let Some(evidence) = evidence.get(&item.requested_id) {
-                item.objections
-                    .extend(objections(evidence, RerunRoute::Recovery));
-            }
-        }
-
-        Ok(())
-    }
-
     fn plan_item(
         &self,
         id: Uuid,
@@ -233,16 +199,35 @@ impl Verb for ImportVerb {
     ) -> Result<Vec<PlannedItem<ImportCandidate>>> {
         let mut planned = Vec::with_capacity(batch.ids.len());
         for part in self.file.batches(batch.ids) {
-            let candidates = copies::compare_imports(tx, &self.file.read_lines(part)?).await?;
-            let mut items: Vec<_> = part
-                .iter()
-                .zip(candidates)
-                .map(|(id, candidate)| self.plan_item(*id, candidate))
-                .collect();
-            self.check_rerun(tx, &mut items).await?;
-            planned.append(&mut items);
+            let lines = self.file.read_lines(part)?;
+            let candidates = copies::compare_imports(tx, &lines).await?;
+            for ((id, line), mut candidate) in part.iter().zip(lines).zip(candidates) {
+                if let Ok(candidate) = &mut candidate
+                    && self.as_they_were
+                    && candidate.may_run
+                    && !candidate.there
+                {
+                    candidate.line = Some(line);
+                }
+                planned.push(self.plan_item(*id, candidate));
+            }
         }
+
+        // A purged stream must not get its data back, even as a dead letter that is on hold.
+        rerun::refuse_purged(tx, &mut planned).await?;
         Ok(planned)
+    }
+
+    fn makes_runnable<'i>(
+        &self,
+        item: &'i PlannedItem<ImportCandidate>,
+    ) -> Option<RunnableMessage<'i>> {
+        let source = MessageSource::Exported {
+            id: item.requested_id,
+            line: item.facts.as_ref()?.line.as_deref()?,
+        };
+        let message = RunnableMessage::new(source, RerunRoute::Recovery);
+        (!item.has_objection(ObjectionCode::StreamPurged)).then_some(message)
     }
 
     /// There is no row to lock yet. One that is inserted concurrently is left alone.

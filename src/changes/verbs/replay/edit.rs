@@ -8,7 +8,7 @@ use super::plan::ReplayItem;
 use super::verb::{ReplayVerb, to_requeue_message};
 use crate::base::sentences::Sentences;
 use crate::changes::verbs::work_rows::append_woken;
-use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
+use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::audit_record::{EditRecord, ReplayRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
@@ -85,6 +85,14 @@ impl Verb for EditVerb {
         }
 
         Ok(planned)
+    }
+
+    fn makes_runnable<'i>(&self, item: &'i PlannedItem<ReplayItem>) -> Option<RunnableMessage<'i>> {
+        self.replay.makes_runnable(item)
+    }
+
+    fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], _: &[&'static str]) {
+        self.replay.name_holders(planned);
     }
 
     fn affects_followers(&self, _: &PlannedItem<ReplayItem>) -> bool {

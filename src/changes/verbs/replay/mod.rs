@@ -7,7 +7,6 @@ mod order;
 mod placer;
 mod plan;
 mod preview;
-mod sagas;
 mod unknown_ids;
 mod verb;
 

@@ -34,7 +34,7 @@ overrides! {
         /// Include messages that would run before an earlier dead letter of their stream, or after
         /// newer messages
         allow_out_of_order = "allow-out-of-order",
-        /// Include messages of sagas that have ended or are being compensated
+        /// Include messages of sagas that have ended or were compensated
         include_closed_sagas = "include-closed-sagas",
     }
 }

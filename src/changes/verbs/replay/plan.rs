@@ -31,12 +31,10 @@ use crate::domain::replay::order::LaterRan;
 use crate::domain::replay::placement::WaitingNeighbours;
 use crate::domain::replay::restore::{ColumnRestoration, plan_restoration};
 use crate::domain::replay::warnings::warnings;
-use crate::domain::saga::closed::MessageSagas;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::{WorkTable, short_table_name};
 use crate::error::{Error, Result};
 use crate::store::ReadTx;
-use crate::store::operator::closed_sagas::SagaLookup;
 use crate::store::service::dead_letters::replay_facts::IdenticalFailures;
 use crate::store::service::dead_letters::{
     UnreadableLetter, campaigns, replay_facts, replay_owners,
@@ -116,7 +114,6 @@ pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     options: &ReplayOptions,
-    sagas: SagaLookup<'_>,
     outage_judge: Option<&Judge>,
 ) -> Result<Vec<PlannedItem<ReplayItem>>> {
     let (candidates, choices) = resolve_ids(tx, ids, options).await?;
@@ -136,8 +133,7 @@ pub async fn plan(
             .collect());
     }
 
-    let mut planner =
-        ReplayPlanner::read(tx, options, sagas, &candidates, &letters, &chosen_ids).await?;
+    let mut planner = ReplayPlanner::read(tx, options, &candidates, &letters, &chosen_ids).await?;
     if let Some(judge) = outage_judge {
         planner.find_outage_failures(tx, judge).await?;
     }
@@ -219,7 +215,6 @@ struct ReplayPlanner<'a> {
     /// The dead letters whose repeated failures are due to an outage.
     failed_in_outage: BTreeSet<Uuid>,
     evidence: rerun::EvidenceById,
-    sagas: BTreeMap<Uuid, MessageSagas>,
 }
 
 impl<'a> ReplayPlanner<'a> {
@@ -227,7 +222,6 @@ impl<'a> ReplayPlanner<'a> {
     async fn read(
         tx: &mut ReadTx<'_>,
         options: &'a ReplayOptions,
-        sagas: SagaLookup<'_>,
         candidates: &replay_owners::ReplayCandidates,
         letters: &[&DeadLetter],
         ids: &[Uuid],
@@ -239,7 +233,6 @@ impl<'a> ReplayPlanner<'a> {
             replay_facts::count_identical_failures(tx, candidates, ids).await?;
         let evidence = rerun::fetch_for_dead_letters(tx, ids.to_vec()).await?;
         let inbox_retention = service_settings::fetch_inbox_retention(tx).await?;
-        let sagas = super::sagas::find_by_dead_letter(tx, sagas, letters.iter().copied()).await?;
 
         let follows_message = tx.capabilities().recovery_rules().follows_message;
         let has_inbox_letters = letters
@@ -269,7 +262,6 @@ impl<'a> ReplayPlanner<'a> {
             identical_failures,
             failed_in_outage: BTreeSet::new(),
             evidence,
-            sagas,
         })
     }
 
@@ -342,13 +334,9 @@ impl<'a> ReplayPlanner<'a> {
                 .iter()
                 .find(|other| other.source_id == letter.source_id)
                 .map(unreadable_rival_objection);
-            let sagas = self.sagas.get(&letter.dead_letter_id);
 
             let mut item = self.plan_item(requested_id, choice, duplicate_of)?;
             item.objections.extend(rival);
-            if let Some(sagas) = sagas {
-                sagas.add_to(&mut item);
-            }
             planned.push(item);
         }
         Ok(planned)

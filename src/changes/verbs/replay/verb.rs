@@ -8,30 +8,31 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::live_streams;
 use super::options::ReplayOptions;
 use super::plan::{ReplayItem, locate, plan};
-use super::{live_streams, sagas};
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
-use crate::changes::engine::bulk;
+use crate::changes::engine::{bulk, guards};
 use crate::changes::verbs::dead_letters::save_before_images;
 use crate::changes::verbs::work_rows::append_woken;
-use crate::changes::{HANDED_OVER, ItemBatch, Locks, OnLocked, Verb, done, moved};
+use crate::changes::{
+    HANDED_OVER, ItemBatch, Locks, OnLocked, RunnableMessage, SagaGuard, Verb, done, moved,
+};
 use crate::domain::audit_record::ReplayRecord;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::Judge;
 use crate::domain::no_op::NoOp;
-use crate::domain::objection::Warning;
+use crate::domain::objection::{ObjectionCode, Warning};
 use crate::domain::recovery_policy::{BUSY_SERVICE_NOTE, longest_wait};
 use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
-use crate::domain::saga::SagaDefinition;
+use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::settings::Settings;
 use crate::store::operator::bulk::MemberSelection;
-use crate::store::operator::closed_sagas::SagaLookup;
 use crate::store::operator::operations;
 use crate::store::service::dead_letters;
 use crate::store::service::schema::capabilities::Capabilities;
@@ -46,9 +47,8 @@ const RECORD_BATCH_SIZE: usize = 1_000;
 
 pub struct ReplayVerb {
     options: ReplayOptions,
-    /// Messages of closed sagas of these kinds are not replayed.
-    sagas: Vec<SagaDefinition>,
-    library_sagas: bool,
+    /// The kinds of saga that are checked, which a plan records.
+    saga_names: Vec<String>,
     /// Recognizes the failures of an outage, if the replay includes those.
     outage_judge: Option<Arc<Judge>>,
     /// The service's number of partitions, cached on first use.
@@ -60,8 +60,7 @@ pub struct ReplayVerb {
 /// Fails if the configuration has lost a saga definition that the plan used, because its closed
 /// sagas would go unnoticed.
 pub fn from_plan(parameters: &Value, settings: &Settings) -> Result<impl Verb + use<>> {
-    let options = ReplayOptions::from_recorded(parameters)?;
-    let sagas = sagas::definitions_to_check(settings, &options)?;
+    let verb = ReplayVerb::new(ReplayOptions::from_recorded(parameters)?, settings)?;
     let planned_names = parameters["sagas"]
         .as_array()
         .into_iter()
@@ -69,7 +68,7 @@ pub fn from_plan(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
         .filter_map(Value::as_str);
 
     for name in planned_names {
-        if !sagas.iter().any(|saga| saga.name == name) {
+        if !verb.saga_names.iter().any(|known| known == name) {
             let message = format!(
                 "the plan checked {name} sagas, but the current configuration doesn't define them"
             );
@@ -79,30 +78,42 @@ pub fn from_plan(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
         }
     }
 
-    ReplayVerb::new(options, settings)
+    Ok(verb)
 }
 
 impl ReplayVerb {
     /// Fails if the saga definitions cannot be read.
     pub fn new(options: ReplayOptions, settings: &Settings) -> Result<Self> {
-        let sagas = sagas::definitions_to_check(settings, &options)?
-            .iter()
-            .filter(|saga| saga.messages.is_some())
-            .cloned()
-            .collect();
+        let guard = SagaGuard::new(settings);
+        let sagas = guard.definitions(&options.overrides.override_flags())?;
 
         Ok(Self {
             options,
-            sagas,
+            saga_names: sagas.iter().map(|saga| saga.name.clone()).collect(),
             outage_judge: settings
                 .judge
                 .require("how to classify errors")
                 .ok()
                 .filter(|_| options.includes_outage)
                 .cloned(),
-            library_sagas: settings.library_sagas.value,
             partition_count: Cell::new(None),
         })
+    }
+
+    /// Says in an objection who holds the dead letter. A skipped item shows no warnings, and
+    /// whoever adds the suggested flag must know of a hold.
+    pub(super) fn name_holders(&self, planned: &mut [PlannedItem<ReplayItem>]) {
+        for item in planned {
+            let is_saga_closed = item.has_objection(ObjectionCode::SagaClosed);
+            if let Some(replay) = &item.facts
+                && let Some(holder) = &replay.message.details.holder
+                && !(holder.is_imported || holder.is_promoted || self.options.skip_held)
+                && !(holder.is_for_compensation && is_saga_closed)
+                && let Some(last) = item.objections.last_mut()
+            {
+                last.about_one.extend(holder.description.about_one.iter());
+            }
+        }
     }
 }
 
@@ -136,8 +147,8 @@ impl Verb for ReplayVerb {
     fn parameters(&self) -> Value {
         let mut parameters = json!(self.options);
         parameters["overrides"] = json!(self.overrides());
-        if !self.sagas.is_empty() {
-            parameters["sagas"] = self.sagas.iter().map(|saga| saga.name.as_str()).collect();
+        if !self.saga_names.is_empty() {
+            parameters["sagas"] = json!(self.saga_names);
         }
         parameters
     }
@@ -158,23 +169,21 @@ impl Verb for ReplayVerb {
         tx: &mut ReadTx<'_>,
         batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
-        let sagas = SagaLookup {
-            configured: &self.sagas,
-            include_library: self.library_sagas,
-            allow_unknown: self.options.overrides.include_closed_sagas,
-        };
-        plan(
-            tx,
-            batch.ids,
-            &self.options,
-            sagas,
-            self.outage_judge.as_deref(),
-        )
-        .await
+        plan(tx, batch.ids, &self.options, self.outage_judge.as_deref()).await
     }
 
-    /// Warns how long the service may take to pick up the messages that are handed to it.
+    fn makes_runnable<'i>(&self, item: &'i PlannedItem<ReplayItem>) -> Option<RunnableMessage<'i>> {
+        let replay = item.facts.as_ref()?;
+        let source = MessageSource::DeadLetter(dead_letter_id(replay));
+        let message = RunnableMessage::new(source, RerunRoute::Replay);
+        Some(message.with_evidence(&replay.message.evidence))
+    }
+
+    /// Names the holders of refused messages, and warns how long the service may take to pick up
+    /// the messages that are handed to it.
     fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], overrides: &[&'static str]) {
+        self.name_holders(planned);
+
         let handed_over = |item: &PlannedItem<ReplayItem>| {
             item.facts
                 .as_ref()
@@ -243,7 +252,7 @@ impl Verb for ReplayVerb {
     ) -> Result<Locks> {
         if live_streams::is_trial_through_service(tx) {
             // Check first, so that a trial that stops has locked no dead letters.
-            let planned = self.plan(tx, ItemBatch::from_ids(batch.ids)).await?;
+            let planned = guards::plan(tx, self, ItemBatch::from_ids(batch.ids), None).await?;
             live_streams::stop_trial_at_waiting_rows(tx, &planned, &self.overrides()).await?;
         }
 

@@ -16,7 +16,7 @@ use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
 use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::earlier::RequeueTime;
-use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, RerunRoute};
+use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, MessageSource, RerunRoute};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -40,6 +40,8 @@ pub struct UndoItem {
     pub letter_exists: bool,
     /// Whether the service will recover the dead letter automatically after the undo.
     pub is_due: bool,
+    /// Whether it is due, or a deploy or a campaign could release it.
+    may_be_recovered: bool,
     /// The `created_at` or `received_at` for a row that is requeued.
     pub placed_at: Option<Instant>,
 }
@@ -227,18 +229,43 @@ fn plan_restored_row(
     warn_about_restored_row(item, row, settings, retention, now);
 }
 
-/// Checks the messages that the undo would make runnable, and objects to items of purged streams.
+/// The message that runs again if an item is undone.
+pub fn revived_message(
+    facts: &UndoItem,
+    settings: UndoSettings,
+) -> Option<(MessageSource<'static>, RerunRoute)> {
+    let done = &facts.recorded;
+    let dead_letter = done.dead_letter_id.filter(|_| facts.letter_exists);
+    let dead_letter = dead_letter.map(MessageSource::DeadLetter);
+
+    match settings.action {
+        ChangeAction::Promote => Some((dead_letter?, RerunRoute::InPlace)),
+        ChangeAction::Hold | ChangeAction::GiveUp | ChangeAction::Edit
+            if facts.may_be_recovered =>
+        {
+            Some((dead_letter?, RerunRoute::Recovery))
+        }
+        _ if settings.method == UndoMethod::RestoreRow => {
+            let was_parked = done.scheduled_after == Some(Instant::Infinity);
+            let row = MessageSource::WorkRow(facts.table, done.row_id);
+            (was_parked && !done.row_before.as_ref()?.is_parked())
+                .then_some((row, RerunRoute::InPlace))
+        }
+        // A note changes nothing else, and after the other changes the message could run already.
+        _ => None,
+    }
+}
+
+/// Objects to the dead letters that would run out of order or twice, and to items of purged streams.
 async fn check_rerun(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<UndoItem>],
     settings: UndoSettings,
 ) -> Result<()> {
-    // Only these undos can make a message runnable. A note does not affect that, and the other
-    // changes to a dead letter already made it due.
-    let may_revive = matches!(
-        settings.action,
-        ChangeAction::Promote | ChangeAction::Hold | ChangeAction::GiveUp | ChangeAction::Edit
-    );
+    if settings.method.removes_work_row() {
+        rerun::refuse_purged(tx, planned).await?;
+    }
+
     let route = if settings.method == UndoMethod::ReinsertRow {
         RerunRoute::InPlace
     } else {
@@ -246,12 +273,11 @@ async fn check_rerun(
     };
     let runnable_dead_letter_id = |item: &PlannedItem<UndoItem>| {
         let facts = item.facts.as_ref()?;
-        let runs = may_revive && (route == RerunRoute::InPlace || facts.is_due);
-        if runs && facts.letter_exists && item.objections.is_empty() {
-            facts.recorded.dead_letter_id
-        } else {
-            None
-        }
+        let (MessageSource::DeadLetter(id), _) = revived_message(facts, settings)? else {
+            return None;
+        };
+        let runs_soon = route == RerunRoute::InPlace || facts.is_due;
+        (runs_soon && item.objections.is_empty()).then_some(id)
     };
     let runnable_ids: Vec<Option<Uuid>> = planned.iter().map(runnable_dead_letter_id).collect();
     let ids: Vec<Uuid> = runnable_ids.iter().copied().flatten().collect();
@@ -268,31 +294,13 @@ async fn check_rerun(
     let requeue = (route == RerunRoute::InPlace && settings.checks_earlier_letters)
         .then_some(RequeueTime::Now);
     let history =
-        rerun::check_dead_letters(tx, planned, route, |_| requeue, runnable_dead_letter_id).await?;
+        rerun::check_order(tx, planned, route, |_| requeue, runnable_dead_letter_id).await?;
     for (item, id) in planned.iter_mut().zip(&runnable_ids) {
         if let Some(id) = id.filter(|id| history.followed_by_events.contains(id)) {
             object_if_renewed(item, id);
         }
     }
-    object_to_second_run(tx, planned, &runnable_ids, history, settings.action).await?;
-
-    let unparked = |item: &UndoItem| {
-        let was_parked = item.recorded.scheduled_after == Some(Instant::Infinity);
-        let will_run = item
-            .recorded
-            .row_before
-            .as_ref()
-            .is_some_and(|row| !row.is_parked());
-        (settings.method == UndoMethod::RestoreRow && was_parked && will_run)
-            .then_some((item.table, item.recorded.row_id))
-    };
-    rerun::check_work_rows(tx, planned, unparked).await?;
-
-    if settings.method.removes_work_row() {
-        rerun::refuse_purged(tx, planned).await?;
-    }
-
-    Ok(())
+    object_to_second_run(tx, planned, &runnable_ids, history, settings.action).await
 }
 
 /// Objects if a received event gets a new arrival time, which puts it behind its followers.
@@ -474,6 +482,7 @@ impl RowDrift {
             effect: describe_effect(&done, table, letter_exists, is_due, settings),
             facts: Some(UndoItem {
                 is_due,
+                may_be_recovered: letter.is_some_and(|letter| letter.may_run),
                 recorded: done,
                 table,
                 row_exists: row.is_some_and(|row| row.here),

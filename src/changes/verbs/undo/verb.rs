@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::plan::{UndoItem, find, plan};
+use super::plan::{UndoItem, find, plan, revived_message};
 use super::{UndoMethod, UndoSettings};
 use crate::changes::verbs::work_rows::{append_woken, attempt_limit, is_due};
-use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done, moved};
+use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::audit_record::{RestoredRow, UndoRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::stream_hold::StreamHold;
@@ -337,6 +337,12 @@ impl Verb for UndoVerb {
         batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<UndoItem>>> {
         plan(tx, batch.ids, self.settings).await
+    }
+
+    fn makes_runnable<'i>(&self, item: &'i PlannedItem<UndoItem>) -> Option<RunnableMessage<'i>> {
+        let (source, route) = revived_message(item.facts.as_ref()?, self.settings)?;
+        let can_be_undone = item.objections.iter().all(|known| known.flag.is_some());
+        can_be_undone.then(|| RunnableMessage::new(source, route))
     }
 
     /// The undo of a replay races the workers, so it must keep up with the replay.

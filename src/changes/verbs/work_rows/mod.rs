@@ -22,7 +22,7 @@ use uuid::Uuid;
 use self::rule::PlannedRow;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
-use crate::changes::verbs::guards::rerun;
+use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::warnings::streamless_warning;
@@ -62,6 +62,9 @@ pub struct WorkRowGuardArgs {
     table: Option<WorkTable>,
     #[command(flatten)]
     flags: WorkRowOverrides,
+    /// The flags of the verbs that can make a parked row runnable
+    #[arg(skip)]
+    rerun: RerunGuard,
 }
 
 #[derive(Deserialize, Serialize)]
@@ -76,12 +79,18 @@ impl WorkRowGuardArgs {
         Self { table, ..self }
     }
 
+    #[must_use]
+    pub fn with_rerun(self, rerun: RerunGuard) -> Self {
+        Self { rerun, ..self }
+    }
+
     /// Rebuilds the guards from the parameters of a planned operation.
     pub fn from_recorded(parameters: &Value) -> Result<Self> {
         let GuardOptions { table } = recorded::parse_options(parameters)?;
         Ok(Self {
             table,
             flags: WorkRowOverrides::from_recorded(parameters),
+            rerun: RerunGuard::from_recorded(parameters),
         })
     }
 
@@ -90,7 +99,7 @@ impl WorkRowGuardArgs {
     }
 
     pub fn override_flags(&self) -> Vec<&'static str> {
-        self.flags.override_flags()
+        [self.flags.override_flags(), self.rerun.override_flags()].concat()
     }
 }
 
@@ -122,15 +131,6 @@ async fn warn_about_parked(
     }
 
     Ok(())
-}
-
-/// Objects to releasing parked rows that must not run again, and says who parked them.
-async fn check_parked(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<PlannedRow>]) -> Result<()> {
-    rerun::check_work_rows(tx, planned, |PlannedRow { row, .. }| {
-        row.is_parked().then_some((row.table, row.message_id))
-    })
-    .await?;
-    warn_about_parked(tx, planned).await
 }
 
 /// Objects to running an occurrence that must run at most once (facts §6.10).

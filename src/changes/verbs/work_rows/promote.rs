@@ -429,6 +429,10 @@ impl WorkRowRule for PromoteRule {
         Ok(())
     }
 
+    fn ends_park(&self, _: &PlannedRow) -> bool {
+        self.options.fate == PromotedFate::Service
+    }
+
     async fn secure_order(
         &self,
         tx: &mut AuditedTx<'_>,

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
 use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_values};
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
@@ -32,7 +31,6 @@ pub struct RetryRule {
     at: FutureTime,
     retention: RetentionFlag,
     attempt_limit: AttemptLimitArgs,
-    rerun: RerunGuard,
 }
 
 impl RetryVerb {
@@ -41,13 +39,11 @@ impl RetryVerb {
         attempt_limit: AttemptLimitArgs,
         retention: RetentionFlag,
         guards: work_rows::WorkRowGuardArgs,
-        rerun: RerunGuard,
     ) -> Self {
         let rule = RetryRule {
             at,
             retention,
             attempt_limit,
-            rerun,
         };
         Self { rule, guards }
     }
@@ -58,7 +54,6 @@ impl WorkRowRule for RetryRule {
 
     fn overrides(&self) -> Vec<&'static str> {
         [
-            self.rerun.override_flags(),
             self.retention.override_flags(),
             self.attempt_limit.override_flags(),
         ]
@@ -120,7 +115,7 @@ impl WorkRowRule for RetryRule {
             self.attempt_limit.check(item);
         }
 
-        work_rows::check_parked(tx, planned).await
+        work_rows::warn_about_parked(tx, planned).await
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {

@@ -7,8 +7,9 @@ use serde_json::{Value, json};
 use super::followers::StreamQueues;
 use super::{WorkRowGuardArgs, is_due, lookup, rows_in_table};
 use crate::base::instant::Instant;
-use crate::changes::{ItemBatch, Locks, OnLocked, Verb, done};
+use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -56,6 +57,11 @@ pub trait WorkRowRule {
         tx: &mut ReadTx<'_>,
         planned: &mut [PlannedItem<PlannedRow>],
     ) -> Result<()>;
+
+    /// Whether the message of a row that is parked indefinitely can run after the change.
+    fn ends_park(&self, facts: &PlannedRow) -> bool {
+        facts.new_schedule != Some(Instant::Infinity)
+    }
 
     async fn secure_order(
         &self,
@@ -149,6 +155,15 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         self.rule.adjust_selection(selected)
+    }
+
+    /// A row that is not parked indefinitely runs anyway, so refusing to change it would prevent
+    /// nothing.
+    fn makes_runnable<'i>(&self, item: &'i PlannedItem<PlannedRow>) -> Option<RunnableMessage<'i>> {
+        let facts = item.facts.as_ref()?;
+        let source = MessageSource::WorkRow(facts.row.table, facts.row.message_id);
+        (facts.row.is_parked() && self.rule.ends_park(facts))
+            .then(|| RunnableMessage::new(source, RerunRoute::InPlace))
     }
 
     fn affects_followers(&self, item: &PlannedItem<PlannedRow>) -> bool {

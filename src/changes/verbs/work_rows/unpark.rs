@@ -7,7 +7,6 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
-use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
 use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_values};
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
@@ -28,7 +27,6 @@ pub type UnparkVerb = WorkRowVerb<UnparkRule>;
 pub struct UnparkRule {
     attempt_limit: AttemptLimitArgs,
     retention: RetentionFlag,
-    rerun: RerunGuard,
 }
 
 /// The schedule that a parked row returns to.
@@ -89,12 +87,10 @@ impl UnparkVerb {
         attempt_limit: AttemptLimitArgs,
         retention: RetentionFlag,
         guards: work_rows::WorkRowGuardArgs,
-        rerun: RerunGuard,
     ) -> Self {
         let rule = UnparkRule {
             attempt_limit,
             retention,
-            rerun,
         };
         Self { rule, guards }
     }
@@ -105,7 +101,6 @@ impl WorkRowRule for UnparkRule {
 
     fn overrides(&self) -> Vec<&'static str> {
         [
-            self.rerun.override_flags(),
             self.attempt_limit.override_flags(),
             self.retention.override_flags(),
         ]
@@ -170,7 +165,7 @@ impl WorkRowRule for UnparkRule {
             self.attempt_limit.check(item);
         }
 
-        work_rows::check_parked(tx, planned).await
+        work_rows::warn_about_parked(tx, planned).await
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {

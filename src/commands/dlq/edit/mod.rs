@@ -13,8 +13,9 @@ use crate::base::ids::parse_uuid;
 use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
 use crate::base::text::{escape_terminal, truncate_width};
 use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::engine::guards;
 use crate::changes::verbs::replay::{EditVerb, ReplayOptions, ReplayVerb, object_to_uneditable};
-use crate::changes::{self, ItemBatch, SelectedItems, Verb};
+use crate::changes::{self, ItemBatch, SagaGuard, SelectedItems, Verb};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
@@ -103,9 +104,10 @@ impl DlqEditArgs {
             ..self.options
         };
         let replay = ReplayVerb::new(options, &context.settings)?;
+        let sagas = SagaGuard::new(&context.settings);
         let original = context
             .store
-            .read(async |tx| read_editable_body(tx, &replay, self.id).await)
+            .read(async |tx| read_editable_body(tx, &replay, &sagas, self.id).await)
             .await?;
         let message_id = Uuid::now_v7();
 
@@ -264,9 +266,10 @@ impl DlqEditArgs {
 async fn read_editable_body(
     tx: &mut ReadTx<'_>,
     replay: &ReplayVerb,
+    sagas: &SagaGuard,
     id: Uuid,
 ) -> Result<Option<OriginalBody>> {
-    let mut planned = replay.plan(tx, ItemBatch::from_ids(&[id])).await?;
+    let mut planned = guards::plan(tx, replay, ItemBatch::from_ids(&[id]), Some(sagas)).await?;
     object_to_uneditable(&mut planned, tx.capabilities().recovery_rules());
     let is_ready = planned.iter().any(|item| {
         item.decisive_objections(&replay.overrides())

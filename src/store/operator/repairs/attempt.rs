@@ -31,6 +31,12 @@ use crate::store::service::{configured, sagas};
 queries! {
     START = [include_str!("start.sql")];
 
+    // Adds to the messages of a repair. Those of an earlier try stay, because it may have paid.
+    RECORD_MESSAGES = ["
+        UPDATE whizbang_operator.repairs AS r
+        SET message_ids = ARRAY(SELECT DISTINCT unnest(r.message_ids || $message_ids::uuid[]))
+        WHERE r.repair_key = $key"];
+
     // Marks a repair's operation as running. Does nothing if it lacks its approval. An operation
     // of an earlier version may have no plan, and then can't get one.
     BEGIN_OPERATION = ["
@@ -136,12 +142,15 @@ pub struct RepairEnding<'e> {
 
 impl Store {
     /// Commits a try as started, unless the saga has changed since the decision or another session
-    /// was first. Fails with declined (exit code 5) if the operation lacks its approval.
+    /// was first. From then on, no change makes the saga's `message_ids` runnable.
+    ///
+    /// Fails with declined (exit code 5) if the operation lacks its approval.
     pub async fn start_repair(
         &mut self,
         spec: &OperationSpec,
         attribution: &Attribution,
         attempt: RepairAttempt<'_>,
+        message_ids: &[Uuid],
     ) -> Result<Option<RepairRefusal>> {
         let start = async |tx: &mut AuditedTx<'_>| {
             if let Some(refusal) = start(tx, attempt).await? {
@@ -149,6 +158,12 @@ impl Store {
                 return Ok(Some(refusal));
             }
 
+            if tx.capabilities().has_repaired_messages && !message_ids.is_empty() {
+                let record = statement(RECORD_MESSAGES)
+                    .param("key", attempt.key.id())
+                    .param("message_ids", message_ids);
+                tx.execute("record the saga's messages", record).await?;
+            }
             bulk::append_audit(tx, &attribution.with_field("begun", json!(true))).await?;
             Ok(None)
         };

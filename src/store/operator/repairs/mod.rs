@@ -14,6 +14,7 @@ use uuid::Uuid;
 pub use self::attempt::{RepairAttempt, RepairEnding, RepairUpdate};
 use crate::base::instant::Instant;
 use crate::domain::operation::Contributor;
+use crate::domain::saga::closed::RecordedCompensation;
 use crate::domain::saga::repair::{
     self, RecordedRepair, RepairRejection, RepairState, SagaPosition,
 };
@@ -23,6 +24,7 @@ use crate::store::postgres::statement::statement;
 
 queries! {
     LIST_FOR_SAGAS = [include_str!("of_sagas.sql")];
+    FIND_COMPENSATIONS = [include_str!("covering.sql")];
     LIST_REJECTIONS = [include_str!("rejections.sql")];
     LIST_HOLDS = [include_str!("held.sql")];
     LIST_OPEN_OPERATIONS = [include_str!("open_operations.sql")];
@@ -115,6 +117,35 @@ pub async fn fetch_for_sagas(
         .param("saga_ids", ids.map(<[String]>::to_vec));
     let rows: Vec<RepairRow> = tx.fetch_all("look up the repairs", query).await?;
     rows.into_iter().map(RepairRow::parse).collect()
+}
+
+columns!(RecordedCompensation {
+    saga,
+    saga_id,
+    message_ids,
+    is_confirmed,
+    may_have_effect,
+    started_at,
+    actor,
+});
+
+/// Finds the compensations that list one of these messages, or belong to one of these sagas.
+///
+/// It finds none if the audit log is hidden, because such a role can only preview a change.
+pub async fn find_compensations(
+    tx: &mut ReadTx<'_>,
+    message_ids: Vec<Uuid>,
+    saga_ids: Vec<String>,
+) -> Result<Vec<RecordedCompensation>> {
+    if !tx.capabilities().has_repairs || tx.capabilities().is_audit_log_hidden() {
+        return Ok(Vec::new());
+    }
+
+    let query = statement(FIND_COMPENSATIONS)
+        .param("service", tx.service())
+        .param("message_ids", message_ids)
+        .param("saga_ids", saga_ids);
+    tx.fetch_all("look for compensated sagas", query).await
 }
 
 /// Finds the sagas whose compensation by an operator has failed, whatever their own state says. It

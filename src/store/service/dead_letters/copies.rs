@@ -244,8 +244,11 @@ pub struct ImportCandidate {
     pub stream_id: Option<Uuid>,
     /// Whether it is neither recovered nor given up.
     pub open: bool,
-    /// Whether the service would recover it automatically.
-    pub due: bool,
+    /// Whether the service could recover it, perhaps only after a deploy or in a campaign.
+    pub may_run: bool,
+    /// Its line of the export, if a check needs more than these fields.
+    #[sqlx(skip)]
+    pub line: Option<String>,
     pub recovered: bool,
     pub collective_event: Option<Uuid>,
     /// Whether a dead letter with this id already exists.

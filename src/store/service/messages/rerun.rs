@@ -9,10 +9,11 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::rerun::{
-    RerunEvidence, StreamLifecycle, StreamPurge, StreamRestore, SupersedingEvent,
+    MessageSource, RerunEvidence, StreamLifecycle, StreamPurge, StreamRestore, SupersedingEvent,
 };
-use crate::domain::tables::{SourceTable, WorkTable};
+use crate::domain::tables::SourceTable;
 use crate::error::Result;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
@@ -63,30 +64,49 @@ pub fn dead_letters_query(ids: &[Uuid]) -> Statement {
     statement(OF_DEAD_LETTERS).param("ids", ids)
 }
 
-/// Reads the evidence for exported dead letters. Each line must be JSON that the table can store.
-pub async fn fetch_for_exported(tx: &mut ReadTx<'_>, lines: Vec<String>) -> Result<EvidenceById> {
-    read_evidence(tx, statement(OF_EXPORTED).param("lines", lines)).await
+pub async fn fetch_evidence(
+    tx: &mut ReadTx<'_>,
+    messages: &[MessageSource<'_>],
+) -> Result<EvidenceById> {
+    let mut evidence = EvidenceById::new();
+    for query in bind_sources(messages, [OF_DEAD_LETTERS, OF_WORK_ROWS, OF_EXPORTED]) {
+        evidence.extend(read_evidence(tx, query).await?);
+    }
+    Ok(evidence)
 }
 
-pub async fn fetch_for_work_rows(
-    tx: &mut ReadTx<'_>,
-    rows: &[(WorkTable, Uuid)],
-) -> Result<EvidenceById> {
-    if rows.is_empty() {
-        return Ok(EvidenceById::new());
+/// Builds a statement for each kind of source among `messages`. The three queries take `$ids`,
+/// `$tables` with `$ids`, and `$lines`.
+pub(in crate::store) fn bind_sources(
+    messages: &[MessageSource<'_>],
+    [of_dead_letters, of_work_rows, of_exported]: [Query; 3],
+) -> Vec<Statement> {
+    let mut dead_letter_ids = Vec::new();
+    let (mut tables, mut row_ids) = (Vec::new(), Vec::new());
+    let mut lines = Vec::new();
+    for message in messages {
+        match *message {
+            MessageSource::DeadLetter(id) => dead_letter_ids.push(id),
+            MessageSource::WorkRow(table, id) => {
+                tables.push(table.wh_name());
+                row_ids.push(id);
+            }
+            MessageSource::Exported { line, .. } => lines.push(line.to_owned()),
+        }
     }
 
-    let (tables, ids): (Vec<&str>, Vec<Uuid>) = rows
-        .iter()
-        .map(|(table, id)| (table.wh_name(), *id))
-        .unzip();
-    read_evidence(
-        tx,
-        statement(OF_WORK_ROWS)
-            .param("tables", tables)
-            .param("ids", ids),
-    )
-    .await
+    let mut statements = Vec::new();
+    if !dead_letter_ids.is_empty() {
+        statements.push(statement(of_dead_letters).param("ids", dead_letter_ids));
+    }
+    if !row_ids.is_empty() {
+        let query = statement(of_work_rows).param("tables", tables);
+        statements.push(query.param("ids", row_ids));
+    }
+    if !lines.is_empty() {
+        statements.push(statement(of_exported).param("lines", lines));
+    }
+    statements
 }
 
 /// Reads when each of these streams was purged, omitting those that were not.

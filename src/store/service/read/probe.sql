@@ -42,7 +42,7 @@ WHERE c.relname = ANY ('{
     wh_collective_apply_progress, wh_mixed_stream_allowances,
     wh_role_assignments, wh_published_partition_assignment, wh_perspective_registry, wh_unique_emission_claims,
     operations, items, approvals, findings, repairs, pruned, requests, notifications,
-    idx_outbox_stream_run, wh_dead_letters_source_lookup_idx
+    idx_outbox_stream_run, wh_dead_letters_source_lookup_idx, repairs_messages_idx
 }'::name[])
 UNION ALL
 -- The service functions that whizbang adapts to.

@@ -103,6 +103,10 @@ fn shape_definition(
             "whizbang_operator.runners".to_owned()
         }
         "registered_runners" => subquery(RUNNERS_WITHOUT_PROBLEMS),
+        "repairs_with_messages" if schema.has_repaired_messages => {
+            "whizbang_operator.repairs".to_owned()
+        }
+        "repairs_with_messages" => subquery(REPAIRS_WITHOUT_MESSAGES),
         "busy_operations" => subquery(include_str!("shapes/busy_operations.sql")),
         "dated_operations" => subquery(include_str!("shapes/dated_operations.sql")),
         "operation_resumers" => subquery(include_str!("shapes/operation_resumers.sql")),
@@ -139,6 +143,8 @@ const IS_UNSTORED: &str = include_str!("shapes/is_unstored.sql");
 const NO_WAITS: &str = "SELECT NULL::uuid AS operation_id, NULL::text AS wait WHERE false";
 const RUNNERS_WITHOUT_PROBLEMS: &str =
     "SELECT r.*, NULL::text AS problem FROM whizbang_operator.runners AS r";
+const REPAIRS_WITHOUT_MESSAGES: &str =
+    "SELECT r.*, '{}'::uuid[] AS message_ids FROM whizbang_operator.repairs AS r";
 const NO_ITEMS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id,
            NULL::text AS result, NULL::uuid AS message_id, NULL::uuid AS stream_id,

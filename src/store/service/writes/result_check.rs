@@ -36,6 +36,9 @@ pub struct RowDifference {
     /// Whether the service would recover the dead letter automatically once it is restored.
     #[sqlx(default)]
     pub due: bool,
+    /// Whether it is due, or a deploy or a campaign could release it.
+    #[sqlx(default)]
+    pub may_run: bool,
 }
 
 /// Items of an operation by their ordinal.

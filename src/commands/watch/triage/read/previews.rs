@@ -8,13 +8,13 @@ use uuid::Uuid;
 
 use crate::base::sentences::{Sentences, as_sentence};
 use crate::base::text::counted;
+use crate::changes::SagaGuard;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::preview::Preview;
 use crate::changes::verbs::dead_letters::give_up::GiveUpVerb;
 use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
-use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
-use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::guards::handover::HandoverGuard;
 use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb};
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
@@ -59,7 +59,6 @@ pub async fn for_messages(
         AttemptLimitArgs::default(),
         retention,
         guards(),
-        RerunGuard::default(),
     );
     let author = NoteAuthor::with_reason(context)?;
     let promote = PromoteVerb::new(author, PromoteOptions::default(), guards());
@@ -70,12 +69,7 @@ pub async fn for_messages(
         guards(),
     );
 
-    let unpark = UnparkVerb::new(
-        AttemptLimitArgs::default(),
-        retention,
-        guards(),
-        RerunGuard::default(),
-    );
+    let unpark = UnparkVerb::new(AttemptLimitArgs::default(), retention, guards());
     let pause: &dyn AnyVerb = if are_all_parked(messages) {
         &unpark
     } else {
@@ -104,7 +98,7 @@ pub async fn for_dead_letters(
             until_deploy: false,
         },
         guard: DispositionGuard::default(),
-        handover: HandoverChecks::new(HandoverGuard::default(), &context.settings),
+        handover: HandoverGuard::default(),
         author: NoteAuthor::with_reason(context)?,
     };
     let give_up = GiveUpVerb {
@@ -132,11 +126,12 @@ async fn preview_key(
 ) -> Result<KeyPreviews> {
     let ids: Vec<Uuid> = ids.take(MAX_PREVIEWED).collect();
 
+    let sagas = SagaGuard::new(&context.settings);
     let mut previews = KeyPreviews::new();
     for (key, verb) in verbs {
         let read = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
-            Preview::for_prompt(tx, verb, &ids).await
+            Preview::for_prompt(tx, verb, &ids, &sagas).await
         };
 
         let preview = match context.store.read(read).await {

@@ -2,7 +2,7 @@
 -- over time.
 SELECT r.dead_letter_id, r.source_table, r.source_id, r.stream_id,
        is_unsettled(r) AS open,
-       is_fetchable(r) AS due,
+       is_fetchable(r) OR is_in_cohort(r) AS may_run,
        r.recovered_at IS NOT NULL AS recovered,
        CASE WHEN is_collective(r) THEN (r.envelope ->> 'event_id')::uuid END AS collective_event,
        d.dead_letter_id IS NOT NULL AS there,
