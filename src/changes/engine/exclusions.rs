@@ -1,20 +1,23 @@
-//! Says what the exclusions of a change remove. A mistyped exclusion widens the change, and nothing
-//! else would show that.
+//! Checks the exclusions of a change, and says what they remove. A mistyped exclusion widens the
+//! change, and nothing else would show that.
 
 use crate::base::text::counted;
 use crate::domain::change::ChangeAction;
-use crate::domain::exclusion::{Exclusion, ExclusionKind, Exclusions};
-use crate::error::Result;
+use crate::domain::exclusion::{Exclusion, ExclusionKind, Exclusions, NearMiss};
+use crate::error::{Error, Result};
 use crate::invocation::suggest::quote;
 use crate::output::terminal::Console;
 use crate::store::ReadTx;
-use crate::store::operator::bulk::{MemberSelection, list_members};
+use crate::store::operator::bulk::{MemberList, MemberSelection, list_members};
+use crate::store::service::filters::names;
 use crate::store::service::filters::verdict_filter::AdmittedRows;
 
 /// How many of a change's matches its exclusions remove. A match can count toward several.
 #[derive(Debug, Default)]
 pub(super) struct ExclusionCounts {
     by_value: Vec<(Exclusion, u64)>,
+    /// The exclusions that remove nothing.
+    unmatched: Vec<Exclusion>,
     /// The matches whose type or tenant is unknown.
     unknown: Vec<(ExclusionKind, u64)>,
 }
@@ -40,37 +43,42 @@ impl ExclusionCounter {
     }
 
     /// Runs the change's own selection for each exclusion, so that the counts can't disagree with
-    /// it.
+    /// it. An exclusion that is empty or misspelled is a usage error.
     pub async fn count(&self, tx: &mut ReadTx<'_>) -> Result<ExclusionCounts> {
+        self.exclusions.values.iter().try_for_each(refuse_empty)?;
+
         let admitted = self.unrestricted.find_admitted(tx).await?;
-        let total = self
-            .count_with(tx, Exclusions::default(), &admitted)
-            .await?;
+        let all = self.list_with(tx, Exclusions::default(), &admitted).await?;
 
         let mut counts = ExclusionCounts::default();
         for value in &self.exclusions.values {
             let mut only = Exclusions::from_iter([value.clone()]);
-            let rest = self.count_with(tx, only.clone(), &admitted).await?;
-            let removed = total.saturating_sub(rest);
-            counts.by_value.push((value.clone(), removed));
+            let rest = self.list_with(tx, only.clone(), &admitted).await?.count();
+            match all.count().saturating_sub(rest) {
+                0 => {
+                    refuse_near_miss(tx, value, &all).await?;
+                    counts.unmatched.push(value.clone());
+                }
+                removed => counts.by_value.push((value.clone(), removed)),
+            }
 
             let kind = value.kind();
             let is_counted = counts.unknown.iter().any(|(counted, _)| *counted == kind);
             if kind != ExclusionKind::Group && !is_counted {
                 only.covers_unknown = true;
-                let known = self.count_with(tx, only, &admitted).await?;
+                let known = self.list_with(tx, only, &admitted).await?.count();
                 counts.unknown.push((kind, rest.saturating_sub(known)));
             }
         }
         Ok(counts)
     }
 
-    async fn count_with(
+    async fn list_with(
         &self,
         tx: &mut ReadTx<'_>,
         exclusions: Exclusions,
         admitted: &AdmittedRows,
-    ) -> Result<u64> {
+    ) -> Result<MemberList> {
         let excludes_group = exclusions.has(ExclusionKind::Group);
         let mut selection = self.unrestricted.clone();
         if let Some(slot) = selection.exclusions_mut() {
@@ -82,22 +90,80 @@ impl ExclusionCounter {
         } else {
             admitted
         };
-        let members = list_members(tx, &selection, admitted, self.action).await?;
-        Ok(members.count())
+        list_members(tx, &selection, admitted, self.action).await
+    }
+}
+
+fn format_flag(kind: ExclusionKind, value: &impl ToString) -> String {
+    format!("--except-{kind} {}", quote(&value.to_string()))
+}
+
+fn refuse_empty(exclusion: &Exclusion) -> Result<()> {
+    if !exclusion.to_string().trim().is_empty() {
+        return Ok(());
+    }
+
+    let kind = exclusion.kind();
+    Err(Error::usage(format!(
+        "`--except-{kind}` is empty, so it would leave out nothing"
+    ))
+    .hint("check the variable that supplies the name, or leave out the flag"))
+}
+
+/// Fails if an exclusion that matches none of the `members` was probably meant to.
+async fn refuse_near_miss(
+    tx: &mut ReadTx<'_>,
+    exclusion: &Exclusion,
+    members: &MemberList,
+) -> Result<()> {
+    let kind = exclusion.kind();
+    if kind == ExclusionKind::Group {
+        return Ok(());
+    }
+
+    let mut selected = Vec::new();
+    for claim in &members.claims {
+        selected.extend(names::list(tx, kind, claim.table, &claim.ids).await?);
+    }
+
+    let refusal = |spellings: &[String]| {
+        let flags = Vec::from_iter(spellings.iter().map(|name| format_flag(kind, name)));
+        Error::usage(format!(
+            "`{}` leaves out nothing, and seems to be misspelled; nothing was changed",
+            format_flag(kind, exclusion)
+        ))
+        .hint(format!("use `{}`", flags.join(" ")))
+    };
+
+    match (exclusion.find_near_miss(&selected), exclusion) {
+        (Some(NearMiss::Misread(spellings)), _) => Err(refusal(&spellings)),
+        (Some(NearMiss::Similar(spellings)), Exclusion::Type(name))
+            if !names::is_known_type(tx, name).await? =>
+        {
+            let pattern = format_flag(kind, &format!("{name}*"));
+            Err(refusal(&spellings).hint(format!(
+                "if you do mean a type that wasn't found in the service, use `{pattern}`"
+            )))
+        }
+        _ => Ok(()),
     }
 }
 
 impl ExclusionCounts {
-    pub fn print(&self, console: &mut Console) {
+    /// Warns about the exclusions that remove nothing, unless that was done already.
+    pub fn warn_about_unmatched(&mut self, console: &mut Console) {
+        for value in self.unmatched.drain(..) {
+            let flag = format_flag(value.kind(), &value);
+            console.warn(&format!("`{flag}` leaves out nothing; check its spelling"));
+        }
+    }
+
+    pub fn print(mut self, console: &mut Console) {
+        self.warn_about_unmatched(console);
         for (value, count) in &self.by_value {
-            let flag = format!("--except-{} {}", value.kind(), quote(&value.to_string()));
-            match *count {
-                0 => console.warn(&format!("`{flag}` leaves out nothing; check its spelling")),
-                count => {
-                    let matches = counted(count, "match", "matches");
-                    console.note(&format!("`{flag}` leaves out {matches}."));
-                }
-            }
+            let flag = format_flag(value.kind(), value);
+            let matches = counted(*count, "match", "matches");
+            console.note(&format!("`{flag}` leaves out {matches}."));
         }
 
         for &(kind, count) in &self.unknown {

@@ -159,6 +159,10 @@ pub async fn run(
 
     change.count_no_ops(context).await?;
     change.count_excluded(context).await?;
+    if flags.yes {
+        // A prompt shows this warning below its preview.
+        change.excluded.warn_about_unmatched(context.console);
+    }
 
     context.console.mark_change_start();
     let result = match mode {

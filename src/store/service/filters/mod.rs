@@ -4,6 +4,7 @@
 //! `passing_work_rows.sql`. Other statements begin with them, so lists, counts and changes see the
 //! same rows.
 
+pub mod names;
 pub mod row_verdicts;
 pub mod verdict_filter;
 

@@ -1,7 +1,10 @@
 //! The types, error groups and tenants that a filter leaves out.
 
+mod near_miss;
+
 use std::fmt;
 
+pub use self::near_miss::NearMiss;
 use super::signature::GroupSelector;
 use crate::base::glob::Glob;
 
