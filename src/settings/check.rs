@@ -327,7 +327,7 @@ fn check_webhooks(configuration: &Configuration) -> Vec<ConfigFinding> {
 fn collect_profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) -> ConfigProblems {
     let mut problems = ConfigProblems::default();
     if let Some(schema) = &profile.schema {
-        problems.ok_or_record(input::validate_name("schema", schema, &origin));
+        problems.ok_or_record(input::validate_schema(schema, &origin));
     }
 
     if let Some(timeout) = profile.statement_timeout {

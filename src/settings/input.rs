@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use super::connection_string::looks_like_connection_string;
 use super::origin::{Origin, Sourced};
 use crate::base::text::escape_terminal;
+use crate::domain::redact::passwords::find_passwords;
 use crate::error::{Error, Result};
 
 /// PostgreSQL stores timeouts as milliseconds in an `int4`.
@@ -50,6 +52,17 @@ pub(super) fn validate_name(setting: &str, name: &str, origin: &Origin) -> Resul
         return Err(invalid_value_error(origin, message));
     }
     Ok(())
+}
+
+/// Like [`validate_name`], but also rejects a connection string. Screens repeat a schema's name,
+/// and would show its password.
+pub(super) fn validate_schema(name: &str, origin: &Origin) -> Result<()> {
+    if looks_like_connection_string(name) || !find_passwords(name).is_empty() {
+        let message = format!("the schema from {origin} must be a name, not a connection string");
+        return Err(invalid_value_error(origin, message)
+            .hint("put connection strings in --database-url or WHIZBANG_DATABASE_URL"));
+    }
+    validate_name("schema", name, origin)
 }
 
 fn invalid_value_error(origin: &Origin, message: String) -> Error {

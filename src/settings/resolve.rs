@@ -420,7 +420,7 @@ impl SettingSources<'_> {
 
         let mut flag_schemas = Vec::new();
         for schema in &flags.schemas {
-            input::validate_name("schema", schema, &Origin::Flag("--schema"))?;
+            input::validate_schema(schema, &Origin::Flag("--schema"))?;
             if !flag_schemas.contains(schema) {
                 flag_schemas.push(schema.clone());
             }
@@ -441,7 +441,7 @@ impl SettingSources<'_> {
             return Ok(Sourced::default(ServiceScope::Only));
         };
 
-        input::validate_name("schema", &schema.value, &schema.origin)?;
+        input::validate_schema(&schema.value, &schema.origin)?;
         Ok(schema.map(ServiceScope::for_schema))
     }
 
