@@ -47,6 +47,17 @@ queries! {
         WHERE q.request_id = $request AND q.runner_id = $runner AND q.state = 'running'
         RETURNING q.request_id"];
 
+    // Every poll does this, because the schema may be migrated while the runner is running.
+    RECORD_VERSION = ["
+        UPDATE whizbang_operator.runners AS r SET version = $version
+        WHERE r.runner_id = $runner AND r.version IS NULL"];
+
+    // The hosts of the live runners that are too old to record their version.
+    OUTDATED_HOSTS = ["
+        SELECT DISTINCT r.host FROM whizbang_operator.runners AS r
+        WHERE r.service = $service AND r.expected_until > now() AND r.version IS NULL
+        ORDER BY r.host"];
+
     RETIRE = ["
         UPDATE whizbang_operator.runners AS r SET expected_until = now()
         WHERE r.runner_id = $runner
@@ -208,6 +219,18 @@ pub async fn fetch_runner_summary(tx: &mut ReadTx<'_>) -> Result<RunnerSummary> 
     Ok(runners.unwrap_or_default())
 }
 
+/// Lists the hosts of the live runners that are older than version 0.5.0. Returns `None` if our
+/// schema is too old to tell.
+pub async fn list_outdated_hosts(tx: &mut ReadTx<'_>) -> Result<Option<Vec<String>>> {
+    if !tx.capabilities().has_repaired_messages {
+        return Ok(None);
+    }
+
+    let query = statement(OUTDATED_HOSTS).param("service", tx.service());
+    let hosts: Vec<(String,)> = tx.fetch_all("read the runners' versions", query).await?;
+    Ok(Some(hosts.into_iter().map(|(host,)| host).collect()))
+}
+
 pub async fn fetch_status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<RequestStatus>> {
     if !tx.capabilities().requests_readable {
         return Ok(None);
@@ -292,7 +315,17 @@ impl Store {
             .param("capacity", i32::try_from(capacity).unwrap_or_default())
             .param("problem", runner.problem.clone());
 
-        self.write_unaudited("poll for requests", poll).await
+        let write = async |tx: &mut ReadTx<'_>| {
+            let claimed = tx.fetch_all("poll for requests", poll).await?;
+            if tx.capabilities().has_repaired_messages {
+                let record = statement(RECORD_VERSION)
+                    .param("runner", runner.id)
+                    .param("version", env!("CARGO_PKG_VERSION"));
+                tx.enqueue("record the runner's version", record).await?;
+            }
+            Ok(claimed)
+        };
+        self.transact_unaudited("poll for requests", write).await
     }
 
     pub async fn finish_request(
@@ -333,10 +366,19 @@ impl Store {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
+        let write = async |tx: &mut ReadTx<'_>| tx.fetch_all(error_context, statement).await;
+        self.transact_unaudited(error_context, write).await
+    }
+
+    async fn transact_unaudited<T>(
+        &mut self,
+        error_context: &str,
+        work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<Vec<T>>,
+    ) -> Result<Vec<T>> {
         let write = async {
             let mut tx = self.begin(None, TxAccess::Write).await?;
             tx.capabilities().require_operator_schema()?;
-            let rows = tx.fetch_all(error_context, statement).await?;
+            let rows = work(&mut tx).await?;
             tx.run_control(error_context, "COMMIT").await?;
             Ok(rows)
         };
