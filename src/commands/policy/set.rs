@@ -29,7 +29,8 @@ const ANY: &str = "any";
                        payloads."
 )]
 pub struct PolicySetArgs {
-    /// Action, such as `replay`; use `any` for all message changes, or `look` for payload views
+    /// Action, such as `replay`; use `any` for all message changes, `reconcile` for a job's repairs,
+    /// or `look` for payload views
     #[arg(value_name = "ACTION", value_parser = PossibleValuesParser::new(actions_with_rules()))]
     action: String,
     /// Require approval for changes to more than N items, or log views of more than N messages; 0
@@ -55,7 +56,10 @@ pub struct PolicySetArgs {
 fn actions_with_rules() -> impl Iterator<Item = &'static str> {
     ChangeAction::ALL
         .iter()
-        .filter(|action| action.can_be_planned() || **action == ChangeAction::Look)
+        .filter(|action| {
+            action.can_be_planned()
+                || matches!(action, ChangeAction::Look | ChangeAction::Reconcile)
+        })
         .map(|action| action.name())
         .chain([ANY])
 }
@@ -67,6 +71,13 @@ impl PolicySetArgs {
         AuditText::Environment.check_length(&self.environment)?;
 
         let action = self.action;
+        let is_repair = action.parse().is_ok_and(ChangeAction::is_repair);
+        if is_repair && self.over.is_some_and(|over| over > 0) {
+            context.console.warn(
+                "each repair is a change of one item, so only `--over 0` makes it need approval",
+            );
+        }
+
         let environment = environment_name(&self.environment);
         let message = match self.over {
             Some(over) if action == ChangeAction::Look.name() => {

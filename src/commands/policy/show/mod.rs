@@ -6,8 +6,10 @@ mod screen;
 use clap::Args;
 
 use self::replay_gap::ReplayGap;
+use crate::domain::change::ChangeAction;
 use crate::error::{ExitStatus, Result};
-use crate::invocation::suggest::command;
+use crate::invocation::shell::quote_argument;
+use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::store::operator::approvals::{self, ApprovalRule};
@@ -25,11 +27,16 @@ impl PolicyShowArgs {
             .read_without_service(async |tx| approvals::list_rules(tx).await)
             .await?;
         let gap = ReplayGap::find(&rules);
+        let job_gap = find_job_gap(&rules);
         let status = context.show_or_emit(&KIND, &rules, &Summary::new(), |_| {
-            screen::draw(&rules, gap.as_ref())
+            screen::draw(&rules, gap.as_ref(), job_gap)
         })?;
 
         context.suggest(&command!("operation list"), "see what is waiting");
+        if let Some(rule) = job_gap {
+            let command = rule_command(ChangeAction::Reconcile.name(), rule);
+            context.suggest(&command, "require approval for the job too");
+        }
         match gap.as_ref().and_then(ReplayGap::closing_command) {
             Some(command) => context.suggest(&command, "require approval as for replay"),
             None => context.suggest(&command!("policy set replay --over 1000"), "change a rule"),
@@ -38,13 +45,41 @@ impl PolicyShowArgs {
     }
 }
 
+/// Finds a rule for `saga compensate` that has no counterpart for the compensations of a job.
+fn find_job_gap(rules: &[ApprovalRule]) -> Option<&ApprovalRule> {
+    let always = |action: ChangeAction| {
+        let rules = rules.iter();
+        rules.filter(move |rule| rule.action == action.name() && rule.over_items == 0)
+    };
+    always(ChangeAction::Compensate).find(|manual| {
+        !always(ChangeAction::Reconcile)
+            .any(|job| job.environment == ANY || job.environment == manual.environment)
+    })
+}
+
+/// The command that gives `action` the same limit and environment as `model`.
+fn rule_command(action: &str, model: &ApprovalRule) -> SuggestedCommand {
+    let limit = model.over_items;
+    match model.environment.as_str() {
+        ANY => command!("policy set {action} --over {limit}"),
+        environment => command!(
+            "policy set {action} --over {limit} --environment {}",
+            quote_argument(environment)
+        ),
+    }
+}
+
 pub static KIND: ReportKind<ApprovalRule> = ReportKind {
     name: "policy",
     version: 1,
     doc: "One rule that requires approval for changes or logs payload views",
     columns: &[
-        Column::new("action", "the action; any means all message changes")
-            .with_cell(|rule| rule.action.as_str().into()),
+        Column::new(
+            "action",
+            "the action; any means all message changes, compensate means `saga compensate`, and \
+             reconcile means the repairs of `reconcile --apply`",
+        )
+        .with_cell(|rule| rule.action.as_str().into()),
         Column::new(
             "environment",
             "the profile's environment; any means all environments",

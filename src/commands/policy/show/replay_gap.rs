@@ -1,9 +1,8 @@
 //! Finds the changes that let dead letters run again without the approval that a replay needs.
 
-use super::ANY;
+use super::{ANY, rule_command};
 use crate::domain::change::ChangeAction;
-use crate::invocation::shell::quote_argument;
-use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::invocation::suggest::SuggestedCommand;
 use crate::store::operator::approvals::ApprovalRule;
 
 /// The actions that hand dead letters to the service's own recovery.
@@ -38,16 +37,7 @@ impl<'a> ReplayGap<'a> {
 
     /// The command that gives the first of the actions the same rule as `replay`.
     pub fn closing_command(&self) -> Option<SuggestedCommand> {
-        let action = self.actions.first()?;
-        let limit = self.replay_rule.over_items;
-
-        Some(match self.replay_rule.environment.as_str() {
-            ANY => command!("policy set {action} --over {limit}"),
-            environment => command!(
-                "policy set {action} --over {limit} --environment {}",
-                quote_argument(environment)
-            ),
-        })
+        Some(rule_command(self.actions.first()?, self.replay_rule))
     }
 }
 

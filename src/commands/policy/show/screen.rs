@@ -8,7 +8,11 @@ use crate::domain::change::ChangeAction;
 use crate::output::format::{Entry, Screen, Text};
 use crate::store::operator::approvals::ApprovalRule;
 
-pub(super) fn draw(rules: &[ApprovalRule], gap: Option<&ReplayGap<'_>>) -> Screen {
+pub(super) fn draw(
+    rules: &[ApprovalRule],
+    gap: Option<&ReplayGap<'_>>,
+    job_gap: Option<&ApprovalRule>,
+) -> Screen {
     let (view_rules, change_rules): (Vec<_>, Vec<_>) = rules
         .iter()
         .partition(|rule| rule.action == ChangeAction::Look.name());
@@ -32,6 +36,11 @@ pub(super) fn draw(rules: &[ApprovalRule], gap: Option<&ReplayGap<'_>>) -> Scree
             list_in_prose(&gap.actions)
         ));
     }
+    if job_gap.is_some() {
+        screen.line(
+            "The rule for `saga compensate` doesn't cover the refunds that `reconcile --apply` makes.",
+        );
+    }
     if view_rules.is_empty() {
         screen.line("Views of payloads are not recorded in the audit log.");
     }
@@ -40,12 +49,19 @@ pub(super) fn draw(rules: &[ApprovalRule], gap: Option<&ReplayGap<'_>>) -> Scree
 }
 
 fn change_entry(rule: &ApprovalRule) -> Entry {
-    let change = match rule.action.as_str() {
-        ANY => "any change to messages",
-        action => action,
+    let action = rule.action.parse().ok();
+    let change = match action {
+        Some(ChangeAction::Compensate) => "saga compensate",
+        Some(ChangeAction::Complete) => "saga complete",
+        Some(ChangeAction::Reconcile) => "reconcile --apply",
+        _ if rule.action == ANY => "any change to messages",
+        _ => &rule.action,
     };
     let size = match rule.over_items {
         0 => "always".to_owned(),
+        _ if action.is_some_and(ChangeAction::is_repair) => {
+            "never, because a repair is one item".to_owned()
+        }
         limit => format!("more than {}", counted(limit, "item", "items")),
     };
     Entry::new(Text::data(change)).cell(Text::data(size + &scope(rule)))
