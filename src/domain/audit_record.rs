@@ -142,6 +142,8 @@ pub struct RepairRecord {
     pub state: Option<String>,
     /// The saga's version afterwards.
     pub version: Option<String>,
+    /// The sum that the probes reported before the effect.
+    pub captured: Option<String>,
     /// Each probe's answer.
     pub probes: AroundEffect<BTreeMap<String, String>>,
     /// The answers with their details.

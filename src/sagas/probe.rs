@@ -82,7 +82,7 @@ impl Prober {
             answers.push(ParticipantAnswer {
                 probe: probe.name.clone(),
                 answer: reply.answer,
-                details: ProbeDetail::list(&output),
+                details: ProbeDetail::list(&output, &probe.ignored),
             });
         }
         Ok(answers)

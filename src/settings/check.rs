@@ -13,6 +13,9 @@ use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
 use super::resolve::{Settings, resolve_collecting_problems, resolve_connect_timeout};
 use super::{input, target};
+use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::call::{SagaCallee, SagaProbe};
+use crate::domain::saga::repair::CAPTURED;
 use crate::error::Error;
 use crate::input::limits::{MAX_SETTINGS_BYTES, read_file};
 use crate::platform::environment::PASSWORD_FILE;
@@ -127,7 +130,34 @@ fn describe_settings(settings: &Settings) -> Vec<ConfigFinding> {
             names.join(", ")
         )));
     }
+
+    let sagas = &settings.sagas.or_default().value;
+    findings.extend(sagas.iter().filter_map(check_sum_is_reported));
     findings
+}
+
+/// Warns if no probe can return the sum that a compensation pays. Only running a command would show
+/// what it returns.
+fn check_sum_is_reported(saga: &SagaDefinition) -> Option<ConfigFinding> {
+    let may_report_sum = |probe: &SagaProbe| match &probe.call.callee {
+        SagaCallee::Sql(sql) => {
+            let sql = sql.to_lowercase();
+            sql.contains(CAPTURED) || sql.contains("select *") || sql.contains(".*")
+        }
+        SagaCallee::Command(_) => true,
+    };
+    let is_about_money = saga.query.to_lowercase().contains("amount");
+    if saga.compensate.is_none() || !is_about_money || saga.probes.iter().any(may_report_sum) {
+        return None;
+    }
+
+    let message = format!(
+        "no probe of saga.{} returns `{CAPTURED}`, so an approval may not bind the sum that is paid",
+        saga.name
+    );
+    let remedy =
+        format!("return the sum from the payment's probe, as in `sum(amount) AS {CAPTURED}`");
+    Some(ConfigFinding::warning(message).with_remedy(remedy))
 }
 
 fn describe_target(settings: &Settings) -> String {

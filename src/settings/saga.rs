@@ -13,6 +13,7 @@ use super::file::{
     ConfigFault, deserialize_duration, deserialize_from_str, validate_key, validate_keys,
     wrong_type_fault,
 };
+use crate::base::glob::Glob;
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::call::{REPAIR_KEY, SAGA_ID, SagaCall, SagaCallee, SagaProbe};
 use crate::domain::saga::{SagaDefinition, SagaMessageMatch};
@@ -66,6 +67,9 @@ struct CallFile {
     command: Option<Vec<String>>,
     #[serde(default, deserialize_with = "deserialize_duration")]
     timeout: Option<Duration>,
+    /// Only for probes.
+    #[serde(default)]
+    ignore: Vec<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -82,8 +86,13 @@ impl SagaFile {
             .probes
             .into_iter()
             .filter_map(|(name, file)| {
+                let ignored = file.ignore.iter().flat_map(|name| name.parse()).collect();
                 let call = file.into_call()?;
-                Some(SagaProbe { name, call })
+                Some(SagaProbe {
+                    name,
+                    call,
+                    ignored,
+                })
             })
             .collect();
 
@@ -134,6 +143,17 @@ impl CallFile {
 
     /// Describes what is wrong with the call, if anything.
     fn find_problem(&self, purpose: CallPurpose) -> Option<String> {
+        if purpose == CallPurpose::Repair && !self.ignore.is_empty() {
+            return Some("has `ignore`, which only a probe can have".to_owned());
+        }
+        if let Some(error) = self
+            .ignore
+            .iter()
+            .find_map(|name| name.parse::<Glob>().err())
+        {
+            return Some(format!("has an invalid name in `ignore`: {error}"));
+        }
+
         let problem = match (&self.sql, &self.command) {
             (Some(_), Some(_)) => "has both sql and command; only one is allowed",
             (None, None) => "has neither sql nor command",

@@ -342,8 +342,10 @@ impl OneStepChange {
         if is_revised || change.is_some() {
             let named = self.spec.requested_ids.join(", ");
             let message = format!("{named} has changed since the preview; nothing was changed");
+            let advice = facts.and_then(|(confirmed, current)| confirmed.advise_on_change(current));
             let error = change
                 .into_iter()
+                .chain(advice.as_deref().map(as_clause))
                 .fold(Error::conflict(message), Error::hint);
             return Err(error.hint("run the command again to see its current state"));
         }

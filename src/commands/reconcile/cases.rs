@@ -17,16 +17,17 @@ use crate::domain::invariant::{InvariantSeverity, RepairPolicy, Violation};
 use crate::domain::saga::ledger::{self, LedgerDifference, ProviderLedger};
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
-    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairProposal, RepairRejection, StepAnswer,
-    StepFacts, has_taken_effect,
+    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairFacts, RepairProposal,
+    RepairRejection, StepAnswer, StepFacts, has_taken_effect,
 };
 use crate::domain::saga::stuck::elapsed_suffix;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{Error, ExitStatus, Result};
 use crate::sagas::findings::{self, FindingScope};
 use crate::sagas::probe::Prober;
-use crate::sagas::repair::{PAST_DEADLINE, RepairReport};
+use crate::sagas::repair::{PAST_DEADLINE, RepairHistory, RepairReport};
 use crate::session::context::Context;
+use crate::store::ReadTx;
 use crate::store::operator::repairs;
 use crate::store::service::sagas;
 
@@ -75,6 +76,7 @@ pub struct SagaCase {
     rejections: Vec<RepairRejection>,
     /// The participants' answers to the probes.
     pub answers: Vec<ParticipantAnswer>,
+    pub probed_at: Option<Instant>,
     /// The proposed action, or `None` until the saga has been probed.
     pub proposal: Option<RepairProposal>,
     /// The outcome of the repair, if this run attempted one.
@@ -101,6 +103,10 @@ impl SagaCase {
         self.deciding_problem()
             .and_then(|problem| problem.policy)
             .unwrap_or(RepairPolicy::Human)
+    }
+
+    pub fn facts(&self) -> Option<RepairFacts> {
+        Some(RepairFacts::new(self.saga.as_ref()?, &self.answers))
     }
 
     /// Whether a new repair is proposed.
@@ -265,6 +271,38 @@ impl SagaCase {
         }
         proposal
     }
+}
+
+/// Says why the saga is left to a person, if someone has planned a repair that needs an approver.
+async fn find_pending_decision(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    saga_id: &str,
+) -> Result<Option<String>> {
+    // An older schema has no plans of repairs, and the proposals are still worth showing.
+    let has_repairs = async |tx: &mut ReadTx<'_>| Ok(tx.capabilities().has_repairs);
+    if !context.store.read(has_repairs).await? {
+        return Ok(None);
+    }
+
+    let history = RepairHistory::fetch(context, definition, saga_id).await?;
+    Ok(history.describe_pending_decision())
+}
+
+/// The money of some cases as it follows a noun, with the sum that the probes report if that
+/// differs: ` worth 710 EUR (1220 EUR captured)`.
+pub(super) fn describe_worth(cases: &[&SagaCase]) -> String {
+    let worth = sum_amounts(cases).worth_or_unknown();
+    let facts = || cases.iter().filter_map(|case| case.facts());
+    if facts().all(|facts| facts.deviating_sum().is_none()) {
+        return worth;
+    }
+
+    let mut captured = MoneyTotals::default();
+    for facts in facts().filter(|facts| facts.captured().is_some()) {
+        captured.add(facts.captured(), facts.currency.as_deref());
+    }
+    format!("{worth} ({captured} captured)")
 }
 
 /// Sums the amounts of the cases' sagas.
@@ -705,12 +743,19 @@ impl Reconciliation {
             }
 
             if case.saga.is_some() {
+                case.probed_at = context.store.server_now();
                 case.answers = prober.probe_all(context, definition, &case.saga_id).await?;
                 remaining_probes -= probes_per_saga;
                 progress.advance(probes_per_saga);
             }
 
-            case.proposal = Some(case.propose(definition));
+            let mut proposal = case.propose(definition);
+            if matches!(proposal, RepairProposal::Make(_))
+                && let Some(why) = find_pending_decision(context, definition, &case.saga_id).await?
+            {
+                proposal = RepairProposal::Human(why);
+            }
+            case.proposal = Some(proposal);
         }
 
         Ok(())

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::cases::{SagaCase, sum_amounts};
+use super::cases::{SagaCase, describe_worth, sum_amounts};
 use crate::base::sentences::{as_clause, as_sentence};
 use crate::base::text::counted;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion};
@@ -73,7 +73,7 @@ impl RepairPreview<'_> {
     fn headline(&self) -> String {
         let count = self.due.len();
         let noun = if count == 1 { "saga" } else { "sagas" };
-        let worth = sum_amounts(&self.due).worth_or_unknown();
+        let worth = describe_worth(&self.due);
         format!("Repair {count} {} {noun}{worth}", self.kind)
     }
 

@@ -69,6 +69,15 @@ pub(super) async fn preview<'c>(
             }
         }
     }
+
+    // This is about the configuration, so it is said once.
+    let compensation = Some(RepairProposal::Make(SagaRepair::Compensate));
+    let unbound = preview
+        .due
+        .iter()
+        .filter(|case| case.proposal == compensation)
+        .find_map(|case| case.facts()?.warn_about_unbound_sum());
+    preview.warnings.extend(unbound.map(str::to_owned));
     Ok(preview)
 }
 
@@ -98,7 +107,15 @@ pub(super) async fn apply(
             continue;
         };
 
-        let spec = repair::plan_for_job(context, &task, &case.answers, reason, prober).await?;
+        let spec = repair::plan_for_job(
+            context,
+            &task,
+            &case.answers,
+            case.probed_at,
+            reason,
+            prober,
+        )
+        .await?;
         let repaired = repair::run(context, &task, &spec, prober).await?;
         case.repair_report = Some(repaired);
     }

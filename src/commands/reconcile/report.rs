@@ -259,6 +259,10 @@ fn amount(case: &SagaCase) -> Option<String> {
     Some(case.saga.as_ref()?.amount?.to_string())
 }
 
+fn captured(case: &SagaCase) -> Option<String> {
+    Some(case.facts()?.captured()?.to_string())
+}
+
 fn currency(case: &SagaCase) -> Option<String> {
     case.saga.as_ref()?.currency.clone()
 }
@@ -344,6 +348,13 @@ pub static KIND: ReportKind<SagaCase> = ReportKind {
         )
         .no_truncate()
         .with_cell(|case| describe_case(case).into()),
+        Column::new(
+            "captured",
+            "the sum that the probes reported before any repair, as an exact decimal string",
+        )
+        .wide_only()
+        .align_right()
+        .with_cell(|case| captured(case).into()),
     ],
     id: "saga_id",
     shape: ReportShape::List,

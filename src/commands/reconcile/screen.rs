@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::RepairIntent;
-use super::cases::{SagaCase, sum_amounts};
+use super::cases::{SagaCase, describe_worth};
 use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::base::text::counted;
 use crate::domain::change::ItemResult;
@@ -67,7 +67,7 @@ impl CaseStanding {
     }
 
     fn title(self, cases: &[&SagaCase]) -> String {
-        let worth = sum_amounts(cases).worth_or_unknown();
+        let worth = describe_worth(cases);
         let sagas = counted(cases.len(), "saga", "sagas") + &worth;
         match self {
             Self::RepairFailed => format!("Failed to repair {sagas}"),
@@ -212,7 +212,7 @@ fn headline(kind: &str, cases: &[SagaCase], intent: RepairIntent, is_complete: b
         }
         RepairIntent::Apply => {
             let noun = if repaired.len() == 1 { "saga" } else { "sagas" };
-            let worth = sum_amounts(&repaired).worth_or_unknown();
+            let worth = describe_worth(&repaired);
             let done = format!("Repaired {} {kind} {noun}{worth}.", repaired.len());
             match cases.len() - repaired.len() {
                 0 => done,

@@ -8,6 +8,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::repair::StepAnswer;
+use crate::base::glob::Glob;
 
 /// The placeholder for the saga's id in a command's arguments.
 pub const SAGA_ID: &str = "{saga_id}";
@@ -38,6 +39,8 @@ pub struct SagaProbe {
     /// The probe's name, unique within the saga.
     pub name: String,
     pub call: SagaCall,
+    /// The names of the values that a repair doesn't depend on.
+    pub ignored: Vec<Glob>,
 }
 
 /// The reason why a saga's id cannot be passed to a command.

@@ -165,9 +165,10 @@ impl RepairSession<'_> {
             hold::check_nothing_escaped(context, task, &pending).await?;
         }
 
-        // The probes and holds take time, in which an approver may have rejected another plan.
+        // The probes and holds take time, in which an approver may have rejected another plan, or a
+        // person may have made one.
         let latest = RepairHistory::fetch(context, task.definition, &self.key.saga_id).await?;
-        latest.check_not_rejected_since(task, self.operation)?;
+        latest.check_other_plans(task, self.operation)?;
 
         let effect = effect::apply(context, attempt, call, self.spec).await?;
         result.parked_ids = pending.parked_ids;

@@ -10,7 +10,7 @@ impl RepairSession<'_> {
     /// Checks the plan and the saga's other repairs for a reason to refuse.
     pub(super) fn check_records(&self, history: &RepairHistory) -> Result<(), RepairRefusal> {
         history.check_effect(self.task)?;
-        history.check_not_rejected_since(self.task, self.operation)?;
+        history.check_other_plans(self.task, self.operation)?;
 
         if let Some(earlier) = history.repair_to_verify(self.task) {
             let resume = command!("operation resume {}", earlier.operation_id);
@@ -43,13 +43,18 @@ impl RepairSession<'_> {
     pub(super) fn check_answers(&self, answers: &[ParticipantAnswer]) -> Result<(), RepairRefusal> {
         self.task.check_answers(answers)?;
 
-        match self.describe_change(answers) {
-            Some(change) => {
-                let why = format!("{change} since the repair was planned");
-                Err(RepairRefusal::new("moved", why))
-            }
-            None => Ok(()),
+        let Some(change) = self.describe_change(answers) else {
+            return Ok(());
+        };
+
+        let mut why = format!("{change} since the repair was planned");
+        if let Some(planned) = &self.operation.options.facts
+            && let Some(advice) =
+                planned.advise_on_change(&RepairFacts::new(self.task.saga, answers))
+        {
+            why = format!("{why}. {advice}");
         }
+        Err(RepairRefusal::new("moved", why))
     }
 
     fn describe_change(&self, answers: &[ParticipantAnswer]) -> Option<String> {

@@ -44,6 +44,8 @@ impl RepairSession<'_> {
         let mut result = AttemptResult::default();
         if earlier.operation_id == self.operation.id {
             result.held = hold::load_held(context, earlier.operation_id).await?;
+            let facts = self.operation.options.facts.clone();
+            result.planned = facts.unwrap_or_default().steps;
         } else {
             result.made_by = Some((earlier.actor.clone(), earlier.operation_id));
         }

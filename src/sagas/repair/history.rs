@@ -21,7 +21,7 @@ pub struct RepairHistory {
     pub repairs: Vec<RecordedRepair>,
     pub(super) open_operations: Vec<RepairOperation>,
     rejections: Vec<RepairRejection>,
-    read_at: Instant,
+    pub(super) read_at: Instant,
 }
 
 /// An open operation that repairs the saga.
@@ -130,8 +130,39 @@ impl RepairHistory {
         Some(self.rejection(task)?.describe(task.repair))
     }
 
+    /// Says why a job has to leave the saga alone, if someone else has a plan for it that needs an
+    /// approver or has one.
+    pub fn describe_pending_decision(&self) -> Option<String> {
+        let plan = self.open_operations.iter().find(|plan| {
+            let is_own_job = plan.is_own && plan.action == ChangeAction::Reconcile;
+            plan.has_approver && !plan.has_begun && !is_own_job
+        })?;
+
+        let (id, repair) = (plan.id, &plan.options.repair);
+        Some(if plan.awaits {
+            format!("a plan to {repair} it is waiting for approval (operation {id})")
+        } else {
+            format!("a plan to {repair} it was approved, but not applied yet (operation {id})")
+        })
+    }
+
+    /// Checks what people have decided, or are about to decide, in the saga's other plans.
+    pub(super) fn check_other_plans(
+        &self,
+        task: &RepairTask<'_>,
+        plan: &RepairOperation,
+    ) -> Result<(), RepairRefusal> {
+        if plan.action == ChangeAction::Reconcile
+            && !plan.has_approver
+            && let Some(why) = self.describe_pending_decision()
+        {
+            return Err(RepairRefusal::new("other-repair", why));
+        }
+        self.check_not_rejected_since(task, plan)
+    }
+
     /// Refuses a plan that is older than a rejection, because nobody who agreed to it knew of that.
-    pub(super) fn check_not_rejected_since(
+    fn check_not_rejected_since(
         &self,
         task: &RepairTask<'_>,
         plan: &RepairOperation,

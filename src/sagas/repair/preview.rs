@@ -3,19 +3,19 @@
 use std::time::Duration;
 
 use serde_json::json;
-use uuid::Uuid;
 
 use super::history::RepairHistory;
-use super::hold;
+use super::hold::{self, PendingSagaMessages};
 use super::stop::RepairStop;
 use super::task::{RepairInitiator, RepairTask};
-use crate::base::sentences::{as_sentence, capitalize};
+use crate::base::instant::Instant;
+use crate::base::sentences::{as_sentence, capitalize, list_in_prose};
 use crate::base::text::counted;
 use crate::changes::new_operation_spec;
 use crate::domain::saga::SagaStatus;
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairFacts, RepairPreview, SagaRepair,
-    first_unproved_answer, has_taken_effect, steps_done, steps_duplicated,
+    StepFacts, first_unproved_answer, has_taken_effect, steps_done, steps_duplicated,
 };
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
@@ -82,17 +82,21 @@ pub async fn preview(
     Ok(preview)
 }
 
-/// Builds the operation for a job's repair, whose participants have just given `answers`. It is
-/// the open one that the job continues, if there is one.
+/// Builds the operation for a job's repair, whose participants gave `answers` at `probed_at`. It
+/// is the open one that the job continues, if there is one.
 pub async fn plan_for_job(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
     answers: &[ParticipantAnswer],
+    probed_at: Option<Instant>,
     reason: &ActionReason,
     prober: &mut Prober,
 ) -> Result<OperationSpec> {
     let history = RepairHistory::fetch(context, task.definition, &task.saga.saga_id).await?;
-    let preview = preview_from_answers(context, task, &history, answers, prober).await?;
+    let mut preview = preview_from_answers(context, task, &history, answers, prober).await?;
+    if let Some(facts) = &mut preview.facts {
+        facts.probed_at = probed_at.or(facts.probed_at);
+    }
     let mut spec = new_operation_spec(context, task.action(), reason)?;
     spec.requested_ids = vec![task.saga.saga_id.clone()];
 
@@ -131,10 +135,11 @@ async fn preview_from_answers(
     }
 
     let mut facts = RepairFacts::new(task.saga, answers);
+    facts.probed_at = Some(history.read_at);
     match find_holds(context, task, history, answers).await {
         Ok(holds) => {
-            preview.description = describe_effect(task, history, holds.len(), answers);
-            preview.holds = holds;
+            preview.description = describe_effect(task, history, &holds, answers);
+            preview.holds = holds.message_ids;
             if task.repair == SagaRepair::Compensate {
                 let steps = steps_done(answers).into_iter();
                 preview.undoes = Some(steps.map(str::to_owned).collect());
@@ -148,6 +153,10 @@ async fn preview_from_answers(
                 facts.unbind_changed_details(&first, &task.probe(context, prober).await?);
             }
             facts.warnings = find_warnings(task, history, answers);
+            if task.repair == SagaRepair::Compensate {
+                let unbound = facts.warn_about_unbound_sum();
+                facts.warnings.extend(unbound.map(str::to_owned));
+            }
             preview.warnings.clone_from(&facts.warnings);
         }
         Err(RepairStop::Error(error)) => return Err(error),
@@ -167,12 +176,12 @@ async fn find_holds(
     task: &RepairTask<'_>,
     history: &RepairHistory,
     answers: &[ParticipantAnswer],
-) -> Result<Vec<Uuid>, RepairStop> {
+) -> Result<PendingSagaMessages, RepairStop> {
     task.call()?;
     history.check_effect(task)?;
     task.check_answers(answers)?;
 
-    Ok(hold::find_pending(context, task).await?.message_ids)
+    hold::find_pending(context, task).await
 }
 
 /// Whether a compensation would cancel a running saga that its own messages could still finish.
@@ -228,8 +237,11 @@ pub fn find_warnings(
     for step in steps_duplicated(answers) {
         warnings.push(format!("The step {step} took effect more than once."));
     }
+
+    let facts = RepairFacts::new(task.saga, answers);
+    warnings.extend(facts.warn_about_deviating_sum());
     warnings.extend(history.describe_rejection(task).as_deref().map(as_sentence));
-    warnings.extend(history.warn_about_other_plans(task, &RepairFacts::new(task.saga, answers)));
+    warnings.extend(history.warn_about_other_plans(task, &facts));
     warnings
 }
 
@@ -237,19 +249,19 @@ fn describe_verification(task: &RepairTask<'_>, earlier: &RecordedRepair) -> Str
     format!(
         "Ask the participants whether the earlier {} of {} took effect. It is not run again.",
         earlier.repair.noun(),
-        task.describe_saga()
+        task.describe_saga(&[])
     )
 }
 
 fn describe_effect(
     task: &RepairTask<'_>,
     history: &RepairHistory,
-    messages_to_hold: usize,
+    holds: &PendingSagaMessages,
     answers: &[ParticipantAnswer],
 ) -> String {
     let verb = capitalize(task.repair.name());
     let mut sentences = vec![
-        format!("{verb} {}.", task.describe_saga()),
+        format!("{verb} {}.", task.describe_saga(&StepFacts::list(answers))),
         task.repair.describe_effect(answers),
     ];
     if let Some(earlier) = history.earlier_try(task)
@@ -261,13 +273,14 @@ fn describe_effect(
             earlier.result().state.predicate()
         ));
     }
-    if messages_to_hold > 0 {
+    if !holds.message_ids.is_empty() {
         let messages = counted(
-            messages_to_hold,
+            holds.message_ids.len(),
             "message of the saga is",
             "messages of the saga are",
         );
-        sentences.push(format!("{messages} put on hold first."));
+        let types = list_in_prose(&Vec::from_iter(holds.types.iter().cloned()));
+        sentences.push(format!("{messages} put on hold first ({types})."));
         if task.definition.status(task.saga) == SagaStatus::Running {
             sentences.push(
                 "If the failure was transient, a replay could still finish the saga instead."

@@ -182,7 +182,7 @@ fn build_outcome(task: &RepairTask<'_>, key: &RepairKey, attempted: &AttemptResu
     };
     let mut message = match (&attempted.refusal, &attempted.judgement) {
         (Some(refusal), _) => refusal.reason.clone(),
-        (None, Some(judged)) => describe_result(task, judged),
+        (None, Some(judged)) => describe_result(task, &attempted.steps_before_effect(), judged),
         (None, None) => String::new(),
     };
     if let Some((actor, operation)) = &attempted.made_by {
@@ -200,11 +200,11 @@ fn build_outcome(task: &RepairTask<'_>, key: &RepairKey, attempted: &AttemptResu
         message,
         objections: Vec::new(),
         warnings: attempted.warnings(),
-        after: json!(build_record(key, attempted)),
+        after: json!(build_record(task, key, attempted)),
     }
 }
 
-fn build_record(key: &RepairKey, attempted: &AttemptResult) -> RepairRecord {
+fn build_record(task: &RepairTask<'_>, key: &RepairKey, attempted: &AttemptResult) -> RepairRecord {
     let by_probe = |answers: &[ParticipantAnswer]| {
         let answers = answers.iter();
         answers
@@ -212,6 +212,7 @@ fn build_record(key: &RepairKey, attempted: &AttemptResult) -> RepairRecord {
             .collect()
     };
     let judgement = attempted.judgement.as_ref();
+    let captured = task.facts(&attempted.steps_before_effect()).captured();
 
     RepairRecord {
         saga: key.saga.clone(),
@@ -220,6 +221,7 @@ fn build_record(key: &RepairKey, attempted: &AttemptResult) -> RepairRecord {
         repair_key: key.id(),
         state: attempted.state().map(|state| state.name().to_owned()),
         version: attempted.version.clone(),
+        captured: captured.map(|sum| sum.to_string()),
         probes: AroundEffect {
             before: by_probe(&attempted.before),
             after: by_probe(&attempted.after),
@@ -234,8 +236,8 @@ fn build_record(key: &RepairKey, attempted: &AttemptResult) -> RepairRecord {
     }
 }
 
-fn describe_result(task: &RepairTask<'_>, judged: &RepairResult) -> String {
-    let saga = task.describe_saga();
+fn describe_result(task: &RepairTask<'_>, before: &[StepFacts], judged: &RepairResult) -> String {
+    let saga = task.describe_saga(before);
     let confirmed = list_in_prose(&judged.confirmed_probes);
     if judged.state == RepairState::Done {
         return match task.repair {

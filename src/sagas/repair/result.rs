@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::hold::HeldSagaMessages;
-use crate::domain::saga::repair::{ParticipantAnswer, RepairResult, RepairState};
+use crate::domain::saga::repair::{ParticipantAnswer, RepairResult, RepairState, StepFacts};
 use crate::store::operator::repairs::RepairRefusal;
 
 /// The state at the end of an attempt.
@@ -19,6 +19,8 @@ pub(super) struct AttemptResult {
     pub is_out_of_time: bool,
     /// The participants' answers before the effect.
     pub before: Vec<ParticipantAnswer>,
+    /// The answers that the effect was planned on, if an earlier attempt has run it.
+    pub planned: Vec<StepFacts>,
     /// The participants' answers after the effect.
     pub after: Vec<ParticipantAnswer>,
     /// The saga's version afterwards. A command may be slow, and others may write to the saga in
@@ -41,6 +43,15 @@ impl AttemptResult {
         Self {
             judgement,
             ..Self::default()
+        }
+    }
+
+    /// What the participants said last before the effect.
+    pub fn steps_before_effect(&self) -> Vec<StepFacts> {
+        if self.before.is_empty() {
+            self.planned.clone()
+        } else {
+            StepFacts::list(&self.before)
         }
     }
 

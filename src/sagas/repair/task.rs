@@ -11,8 +11,8 @@ use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::call::{ProbeAnswer, SagaCall, SagaCallee};
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
-    NOTHING_LEFT, NextRepairStep, ParticipantAnswer, RecordedRepair, RepairKey, RepairProposal,
-    RepairState, SagaRepair, steps_done,
+    NOTHING_LEFT, NextRepairStep, ParticipantAnswer, RecordedRepair, RepairFacts, RepairKey,
+    RepairProposal, RepairState, SagaRepair, StepFacts, steps_done,
 };
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::sagas::probe::Prober;
@@ -68,10 +68,23 @@ impl RepairTask<'_> {
         }
     }
 
-    /// Names the saga with its amount: `the checkout saga worth 12.50 EUR`.
-    pub fn describe_saga(&self) -> String {
+    /// The saga's facts with these answers of its participants.
+    pub(super) fn facts(&self, steps: &[StepFacts]) -> RepairFacts {
+        RepairFacts {
+            steps: steps.to_vec(),
+            ..RepairFacts::new(self.saga, &[])
+        }
+    }
+
+    /// Names the saga with its amount, and with the sum of `steps` if that differs:
+    /// `the checkout saga worth 12.50 EUR (25.00 EUR captured)`.
+    pub fn describe_saga(&self, steps: &[StepFacts]) -> String {
         let worth = MoneyTotals::of_sagas([Some(self.saga)]).worth_or_unknown();
-        format!("the {} saga{worth}", self.definition.name)
+        let saga = format!("the {} saga{worth}", self.definition.name);
+        match self.facts(steps).deviating_sum() {
+            Some(captured) => format!("{saga} ({captured} captured)"),
+            None => saga,
+        }
     }
 
     /// Asks all participants about the saga.

@@ -1,62 +1,23 @@
 //! The values that a probe returns besides its answer, and which of them a repair depends on.
 //!
-//! Nobody can list the names under which a provider reports a refund or a dispute. So every value
-//! is binding, unless it evidently changes by itself. A wrong guess then refuses a repair instead
-//! of paying it.
+//! Nobody can list the names under which a provider reports a refund or a dispute. So a name never
+//! excuses a value. Every value is binding, unless it is a time, was seen to change by itself, or is
+//! named in the probe's configuration. The words here only make a value stricter.
 
 use std::fmt;
 
-use chrono::{DateTime, NaiveDate};
+use chrono::{DateTime, NaiveDate, NaiveTime};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 use crate::base::amount::Amount;
+use crate::base::glob::Glob;
 use crate::base::text::split_words;
 
 /// Details stay in the audit log indefinitely, so anything beyond these limits becomes a digest.
 const MAX_DETAILS: usize = 200;
 const MAX_VALUE_LENGTH: usize = 100;
-
-/// Words in the name of a time or a duration.
-const TIME_WORDS: &[&str] = &[
-    "age",
-    "ago",
-    "at",
-    "days",
-    "duration",
-    "elapsed",
-    "expires",
-    "hours",
-    "latency",
-    "millis",
-    "minutes",
-    "ms",
-    "seconds",
-    "secs",
-    "since",
-    "time",
-    "timestamp",
-    "ts",
-    "ttl",
-    "uptime",
-];
-
-/// Words in the name of a value that is about the call itself.
-const CALL_WORDS: &[&str] = &[
-    "attempt",
-    "attempts",
-    "correlation",
-    "cursor",
-    "limit",
-    "quota",
-    "ratelimit",
-    "request",
-    "requests",
-    "retries",
-    "retry",
-    "trace",
-];
 
 /// The beginnings of words in the name of a sum of money or a number of payments.
 const MONEY_STEMS: &[&str] = &[
@@ -80,17 +41,25 @@ pub struct ProbeDetail {
     /// Whether `value` is only a digest, which can be compared but not shown.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_digest: bool,
+    /// Whether the probe's configuration names it, so that it may even appear or disappear.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_ignored: bool,
 }
 
 impl ProbeDetail {
     /// Lists the details of a probe's row or output, the most important first. The answer itself
-    /// and nulls are left out.
-    pub fn list(output: &Value) -> Vec<Self> {
+    /// and nulls are left out, and the names that match `ignored` don't bind.
+    pub fn list(output: &Value, ignored: &[Glob]) -> Vec<Self> {
         let mut details = Vec::new();
         for (name, value) in output.as_object().into_iter().flatten() {
             if name != "durable" && name != "unique" {
                 Self::flatten(name, value, &mut details);
             }
+        }
+
+        for detail in &mut details {
+            detail.is_ignored = ignored.iter().any(|name| name.matches(&detail.name));
+            detail.is_binding &= !detail.is_ignored;
         }
 
         details.sort_by_cached_key(|detail| {
@@ -114,6 +83,7 @@ impl ProbeDetail {
                 value: digest(&rest),
                 is_binding: true,
                 is_digest: true,
+                is_ignored: false,
             });
         }
         details
@@ -154,8 +124,9 @@ impl ProbeDetail {
             } else {
                 value.to_owned()
             },
-            is_binding: !is_time && !key.is_transient(),
+            is_binding: !is_time,
             is_digest,
+            is_ignored: false,
         }
     }
 
@@ -169,9 +140,11 @@ impl ProbeDetail {
             && (is_number || key.has("currency"))
     }
 
-    /// Whether it is a point in time. One that appears, such as `refunded_at`, reports an event.
-    pub(super) fn is_time(&self) -> bool {
-        is_time(&DetailKey::of(&self.name), &self.value)
+    /// Whether it matters if the value appears or disappears. A time that appears, such as
+    /// `refunded_at`, reports an event.
+    pub(super) fn binds_by_presence(&self) -> bool {
+        let is_time = is_time(&DetailKey::of(&self.name), &self.value);
+        self.is_binding || (is_time && !self.is_ignored)
     }
 
     /// Whether only further readings can tell if it changes by itself, as a random number does.
@@ -222,26 +195,17 @@ impl DetailKey {
     fn is_status(&self) -> bool {
         self.ends_in(STATUS_WORDS)
     }
-
-    /// `captured_at` and `retry_count` are transient, but `amount_at_risk` and `refund_attempts`
-    /// are not.
-    fn is_transient(&self) -> bool {
-        if self.is_about_money() || self.is_status() {
-            self.ends_in(TIME_WORDS)
-        } else {
-            TIME_WORDS
-                .iter()
-                .chain(CALL_WORDS)
-                .any(|word| self.has(word))
-        }
-    }
 }
 
+/// A large sum in cents can look like a Unix time, so a number about money is never taken for one.
 fn is_time(key: &DetailKey, value: &str) -> bool {
-    let may_be_amount = key.is_about_money() && !key.ends_in(TIME_WORDS);
-    NaiveDate::parse_and_remainder(value, "%Y-%m-%d").is_ok()
+    let is_date = |(_, rest): (NaiveDate, &str)| match rest.strip_prefix(['T', ' ']) {
+        Some(time) => NaiveTime::parse_and_remainder(time, "%H:%M").is_ok(),
+        None => rest.is_empty(),
+    };
+    NaiveDate::parse_and_remainder(value, "%Y-%m-%d").is_ok_and(is_date)
         || DateTime::parse_from_rfc2822(value).is_ok()
-        || (is_unix_time(value) && !may_be_amount)
+        || (is_unix_time(value) && !key.is_about_money())
 }
 
 /// Whether a number is a time between 2017 and 2096 in seconds, milliseconds or microseconds.
@@ -279,32 +243,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_is_binding_but_times_and_what_describes_the_call() {
+    fn everything_is_binding_but_times_and_what_the_configuration_names() {
         let binding = json!({
             "captured": "62.24",
-            "amount_at_risk": 3,
-            "refunded_to_date": 0,
             "total": 1_798_552_800,
-            "dispute": "dp_1",
-            "refund_attempts": 0,
-            "resultCode": "Authorised",
+            "cancellation_requests": 0,
+            "days_overdue": 3,
+            "retry_count": 35,
+            "reversal": "2026-12-29-r7",
             "amount": {"currency_code": "EUR", "value": 2_000_000_000},
         });
         let others = json!({
-            "capturedAt": 1_798_552_800,
             "updated": 1_798_552_800_123_u64,
             "checked": "2026-12-29T14:00:00Z",
-            "headers": {"date": "Tue, 29 Dec 2026 14:53:29 GMT"},
-            "elapsed_ms": 12,
-            "request_id": "req_1",
+            "captured_at": "2026-12-29 14:00:00+00",
+            "due": "2026-12-29",
+            "date": "Tue, 29 Dec 2026 14:53:29 GMT",
             "rate_limit_remaining": 99,
-            "retry_count": 35,
-            "cursor": "77",
+            "headers": {"etag": "7", "age": 3},
         });
+        let ignored = ["rate_limit_remaining", "headers.*"].map(|name| name.parse().unwrap());
 
         for (output, is_binding) in [(binding, true), (others, false)] {
-            let details = ProbeDetail::list(&output);
-            assert_eq!(details.len(), 9);
+            let details = ProbeDetail::list(&output, &ignored);
+            assert_eq!(details.len(), 8);
             for detail in details {
                 assert_eq!(detail.is_binding, is_binding, "{detail:?}");
             }
@@ -315,7 +277,7 @@ mod tests {
     fn nested_text_is_kept_only_as_a_digest() {
         let output = json!({"durable": true, "refunded": null, "billing": {"name": "Ann"}});
 
-        let [name] = &ProbeDetail::list(&output)[..] else {
+        let [name] = &ProbeDetail::list(&output, &[])[..] else {
             panic!("only the name is a detail");
         };
         assert!(name.is_digest && name.is_binding && !name.value.contains("Ann"));
@@ -325,7 +287,7 @@ mod tests {
     fn a_value_beyond_the_limit_still_makes_a_difference() {
         let list = |last: usize| {
             let amounts: Vec<usize> = (0..MAX_DETAILS * 2).chain([last]).collect();
-            ProbeDetail::list(&json!({"amounts": amounts}))
+            ProbeDetail::list(&json!({"amounts": amounts}), &[])
         };
 
         assert_eq!(list(1).len(), MAX_DETAILS + 1);

@@ -21,6 +21,9 @@ pub struct RepairFacts {
     pub amount: Option<String>,
     pub currency: Option<String>,
     pub steps: Vec<StepFacts>,
+    /// When the probes were asked. Earlier versions didn't record that.
+    #[serde(default)]
+    pub probed_at: Option<Instant>,
     /// Whole sentences, each of which may change the decision.
     pub warnings: Vec<String>,
 }
@@ -75,7 +78,7 @@ impl StepFacts {
         answers.iter().map(step).collect()
     }
 
-    fn detail(&self, name: &str) -> Option<&ProbeDetail> {
+    pub(super) fn detail(&self, name: &str) -> Option<&ProbeDetail> {
         self.details.iter().find(|detail| detail.name == name)
     }
 
@@ -90,19 +93,7 @@ impl StepFacts {
             return Some(describe_change(&format!("the step {probe}"), then, now));
         }
 
-        let added = now.details.iter();
-        let added = added.filter(|detail| self.detail(&detail.name).is_none());
-        let has_changed =
-            |detail: &&ProbeDetail| match (self.value(&detail.name), now.value(&detail.name)) {
-                // The two readings may have been redacted with different settings.
-                (Some(then), Some(now)) if then.contains(REDACTED) || now.contains(REDACTED) => {
-                    false
-                }
-                (then @ Some(_), now @ Some(_)) => detail.is_binding && !is_same_value(then, now),
-                _ => detail.is_binding || detail.is_time(),
-            };
-
-        let changed = self.details.iter().chain(added).find(has_changed)?;
+        let changed = self.find_changed_detail(now)?;
         let subject = format!("the value `{}` of the step {probe}", changed.name);
         Some(if changed.is_digest {
             format!("{subject} has changed")
@@ -113,6 +104,22 @@ impl StepFacts {
                 now.value(&changed.name),
             )
         })
+    }
+
+    fn find_changed_detail<'s>(&'s self, now: &'s Self) -> Option<&'s ProbeDetail> {
+        let added = now.details.iter();
+        let added = added.filter(|detail| self.detail(&detail.name).is_none());
+        let has_changed =
+            |detail: &&ProbeDetail| match (self.value(&detail.name), now.value(&detail.name)) {
+                // The two readings may have been redacted with different settings.
+                (Some(then), Some(now)) if then.contains(REDACTED) || now.contains(REDACTED) => {
+                    false
+                }
+                (then @ Some(_), now @ Some(_)) => detail.is_binding && !is_same_value(then, now),
+                _ => detail.binds_by_presence(),
+            };
+
+        self.details.iter().chain(added).find(has_changed)
     }
 
     /// Lists the sums of money, and then other details up to `max_count` in all.
@@ -126,7 +133,13 @@ impl StepFacts {
             .then(|| format!("and {}", counted(others.len(), "more value", "more values")));
         shown
             .iter()
-            .map(|(_, detail)| detail.to_string())
+            .map(|(_, detail)| {
+                if detail.is_binding {
+                    detail.to_string()
+                } else {
+                    format!("{detail} (may change)")
+                }
+            })
             .chain(more)
             .collect()
     }
@@ -140,6 +153,7 @@ impl RepairFacts {
             amount: saga.amount.map(|amount| amount.to_string()),
             currency: saga.currency.clone(),
             steps: StepFacts::list(answers),
+            probed_at: None,
             warnings: Vec::new(),
         }
     }
@@ -208,6 +222,21 @@ impl RepairFacts {
         let mut steps = self.steps.iter().zip(&now.steps);
         steps.find_map(|(then, now)| then.describe_change(now))
     }
+
+    /// Says how to ignore the value that has changed, if it is of a kind that could drift.
+    pub fn advise_on_change(&self, now: &Self) -> Option<String> {
+        let mut steps = self.steps.iter().zip(&now.steps);
+        let (then, now) = steps.find(|(then, now)| then.describe_change(now).is_some())?;
+        let changed = then.find_changed_detail(now)?;
+
+        (then.answer == now.answer && changed.may_change_by_itself()).then(|| {
+            format!(
+                "If that value can never affect the decision, add `ignore = [\"{}\"]` to the probe \
+                 {} in the configuration.",
+                changed.name, then.probe
+            )
+        })
+    }
 }
 
 fn describe_change(subject: &str, then: Option<&str>, now: Option<&str>) -> String {
@@ -225,7 +254,7 @@ mod tests {
         [ParticipantAnswer {
             probe: "charge".to_owned(),
             answer: ProbeAnswer::from_json(&output.to_string()).0,
-            details: ProbeDetail::list(output),
+            details: ProbeDetail::list(output, &[]),
         }]
     }
 
@@ -240,13 +269,13 @@ mod tests {
 
     #[test]
     fn only_what_matters_is_a_change() {
-        let captured = json!({"durable": true, "captured": "10", "at": 1});
+        let captured = json!({"durable": true, "captured": "10", "at": 1_798_552_800});
         let planned = facts("10", &captured);
 
         for (amount, output, expected) in [
             (
                 "10.00",
-                json!({"durable": true, "captured": 10.0, "at": 2}),
+                json!({"durable": true, "captured": 10.0, "at": 1_798_552_900}),
                 None,
             ),
             (
@@ -261,12 +290,12 @@ mod tests {
             ),
             (
                 "10",
-                json!({"durable": true, "captured": "10", "refunded": "4"}),
+                json!({"durable": true, "captured": "10", "at": 1_798_552_800, "refunded": "4"}),
                 Some("the value `refunded` of the step charge has changed from nothing to 4"),
             ),
             (
                 "10",
-                json!({"durable": true, "captured": "10", "disputed_at": "2026-12-29"}),
+                json!({"durable": true, "captured": "10", "at": 1_798_552_800, "disputed_at": "2026-12-29"}),
                 Some(
                     "the value `disputed_at` of the step charge has changed from nothing to \
                      2026-12-29",

@@ -6,6 +6,7 @@
 mod details;
 mod facts;
 mod rejection;
+mod sum;
 
 use std::fmt;
 use std::time::Duration;
@@ -17,6 +18,7 @@ use uuid::Uuid;
 pub use self::details::ProbeDetail;
 pub use self::facts::{RepairFacts, StepAnswer, StepFacts};
 pub use self::rejection::{RepairRejection, SagaPosition};
+pub use self::sum::CAPTURED;
 use super::call::ProbeAnswer;
 use super::stuck::StuckCriterion;
 use super::{Saga, SagaDefinition, SagaStatus};
@@ -439,6 +441,9 @@ impl SagaDefinition {
     ) -> RepairProposal {
         if status.is_terminal() == Some(true) && is_nothing_left(answers) {
             needs_human(NOTHING_LEFT)
+        } else if let [step, ..] = steps_duplicated(answers)[..] {
+            // Part of the money may be due back in any case, or belong to something else.
+            needs_human(&format!("the step {step} took effect more than once"))
         } else if self.compensate.is_some() {
             RepairProposal::Make(SagaRepair::Compensate)
         } else {

@@ -3,15 +3,19 @@
 use serde::{Deserialize, Serialize};
 
 use super::SagaRepair;
+use super::details::is_same_value;
 use crate::base::instant::Instant;
 use crate::domain::operation::Contributor;
 use crate::domain::saga::Saga;
 
-/// How far a saga has got. A new update time alone is no progress, because any retry sets it.
+/// How far a saga has got.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 pub struct SagaPosition {
     pub state: Option<String>,
     pub version: Option<String>,
+    /// Earlier versions didn't record this with a rejection.
+    #[serde(default)]
+    pub amount: Option<String>,
 }
 
 impl SagaPosition {
@@ -19,13 +23,20 @@ impl SagaPosition {
         Self {
             state: saga.state.clone(),
             version: saga.version.clone(),
+            amount: saga.amount.map(|amount| amount.to_string()),
         }
     }
 
-    /// Whether the saga is known to have moved on from here.
+    /// Whether the saga is known to have moved on from here, so that an approver would face another
+    /// question. A new version or update time alone is no progress, because any retry sets them.
     fn is_left_by(&self, saga: &Saga) -> bool {
-        let differs = |then: &Option<String>, now: &Option<String>| then.is_some() && then != now;
-        differs(&self.state, &saga.state) || differs(&self.version, &saga.version)
+        let now = Self::of(saga);
+        let differs = |then: &Option<String>, now: &Option<String>| {
+            then.is_some() && !is_same_value(then.as_deref(), now.as_deref())
+        };
+
+        differs(&self.state, &now.state)
+            || (differs(&self.version, &now.version) && differs(&self.amount, &now.amount))
     }
 }
 

@@ -169,6 +169,7 @@ struct RejectionRow {
     repair: String,
     state: Option<String>,
     version: Option<String>,
+    amount: Option<String>,
     #[sqlx(json(nullable))]
     when_rejected: Option<Value>,
     decided_at: Instant,
@@ -185,6 +186,7 @@ impl From<RejectionRow> for RepairRejection {
             when_planned: SagaPosition {
                 state: row.state,
                 version: row.version,
+                amount: row.amount,
             },
             // An approver can record anything here.
             when_rejected: row

@@ -1,6 +1,7 @@
 -- The rejections of repairs, newest first. A person who has made the same repair since, or may have, has overruled one.
 SELECT o.parameters ->> 'saga_id' AS saga_id, o.parameters ->> 'repair' AS repair,
        o.parameters #>> '{facts,state}' AS state, o.parameters ->> 'version' AS version,
+       o.parameters #>> '{facts,amount}' AS amount,
        (SELECT record.body::jsonb #> '{by,saga}' FROM whizbang_operator.audit AS record
         WHERE record.operation_id = o.operation_id ORDER BY record.sequence DESC LIMIT 1) AS when_rejected,
        a.decided_at, coalesce(a.actor, a.database_role) AS actor, a.database_role, a.reason

@@ -1,0 +1,104 @@
+//! The sum that the probes report. A compensation pays that, whatever the saga's own amount says.
+
+use super::{RepairFacts, StepAnswer, StepFacts};
+use crate::base::amount::Amount;
+use crate::domain::saga::money::format_money;
+
+/// The name under which a probe returns the sum that a compensation would pay.
+pub const CAPTURED: &str = "captured";
+
+impl RepairFacts {
+    /// The sum of the steps that are done, or `None` if no probe reports one.
+    ///
+    /// Two probes may see the same payment, so equal sums count once unless they add up to the
+    /// saga's amount.
+    pub fn captured(&self) -> Option<Amount> {
+        let sum_of = |step: &StepFacts| step.detail(CAPTURED)?.value.parse::<Amount>().ok();
+        let sums: Vec<Amount> = self.steps_done().filter_map(sum_of).collect();
+        let first = *sums.first()?;
+        let total = sums
+            .iter()
+            .copied()
+            .try_fold(Amount::ZERO, Amount::checked_add)?;
+
+        let are_equal = sums.iter().all(|sum| sum.eq_by_value(first));
+        Some(if are_equal && !self.is_amount(total) {
+            first
+        } else {
+            total
+        })
+    }
+
+    /// The reported sum with its currency, unless it is the saga's amount.
+    pub fn deviating_sum(&self) -> Option<String> {
+        let captured = self.captured().filter(|sum| !self.is_amount(*sum))?;
+        Some(format_money(captured, self.currency.as_deref()))
+    }
+
+    /// Points out a reported sum that differs from the saga's amount.
+    pub fn warn_about_deviating_sum(&self) -> Option<String> {
+        let (captured, amount) = (self.deviating_sum()?, self.money()?);
+        Some(format!(
+            "The probes report {captured} as captured, but the saga's amount is {amount}."
+        ))
+    }
+
+    /// Warns if a compensation could pay any sum without being refused.
+    pub fn warn_about_unbound_sum(&self) -> Option<&'static str> {
+        let has_bound_sum =
+            |step: &StepFacts| step.detail(CAPTURED).is_some_and(|sum| sum.is_binding);
+        if self.steps_done().next().is_none() || self.steps_done().any(has_bound_sum) {
+            return None;
+        }
+
+        let mut details = self.steps_done().flat_map(|step| &step.details);
+        Some(if details.any(|detail| detail.is_money()) {
+            "No probe returns a sum as `captured`, so the sum to be paid may not be bound."
+        } else {
+            "No probe returns a sum as `captured`, so the sum to be paid is not bound."
+        })
+    }
+
+    fn steps_done(&self) -> impl Iterator<Item = &StepFacts> {
+        let steps = self.steps.iter();
+        steps.filter(|step| matches!(step.answer, StepAnswer::Durable | StepAnswer::Repeated))
+    }
+
+    fn is_amount(&self, sum: Amount) -> bool {
+        let amount = self.amount.as_ref().and_then(|text| text.parse().ok());
+        amount.is_some_and(|amount| sum.eq_by_value(amount))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::domain::saga::repair::ProbeDetail;
+
+    #[test]
+    fn a_payment_that_two_probes_see_counts_once() {
+        for (amount, sums, expected) in [
+            ("10", &[][..], None),
+            ("10", &["520"], Some("520")),
+            ("10", &["520", "520.00"], Some("520")),
+            ("10", &["5", "5"], Some("10")),
+            ("10", &["10", "4"], Some("14")),
+        ] {
+            let step = |sum: &&str| StepFacts {
+                probe: "charge".to_owned(),
+                answer: StepAnswer::Durable,
+                details: ProbeDetail::list(&json!({"captured": sum}), &[]),
+            };
+            let facts = RepairFacts {
+                amount: Some(amount.to_owned()),
+                steps: sums.iter().map(step).collect(),
+                ..RepairFacts::default()
+            };
+
+            let captured = facts.captured().map(|sum| sum.to_string());
+            assert_eq!(captured.as_deref(), expected, "{sums:?}");
+        }
+    }
+}
