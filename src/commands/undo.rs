@@ -40,6 +40,9 @@ pub struct UndoArgs {
         value_parser = at_least(1_i32)
     )]
     max_attempts: i32,
+    /// Include dead letters of scheduled messages that must run only once; they may run twice
+    #[arg(long, help_heading = "Guards")]
+    break_at_most_once: bool,
     #[command(flatten)]
     rerun: RerunGuard,
     #[command(flatten)]
@@ -60,9 +63,6 @@ struct ObsoleteUndoArgs {
     /// No effect
     #[arg(long, hide = true)]
     accept_deletion: bool,
-    /// No effect
-    #[arg(long, hide = true)]
-    break_at_most_once: bool,
 }
 
 impl UndoArgs {
@@ -95,6 +95,7 @@ impl UndoArgs {
             method,
             reset_attempts: self.reset_attempts,
             max_attempts: self.max_attempts,
+            break_at_most_once: self.break_at_most_once,
             rerun: self.rerun,
             checks_earlier_letters: true,
         });

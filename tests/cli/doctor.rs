@@ -417,3 +417,18 @@ async fn changes_that_the_schema_does_not_support_are_not_listed_as_allowed(db: 
 
     snapshot_finding(&mut screens, &db, "privileges");
 }
+
+#[test]
+fn a_connection_string_given_as_the_schema_is_not_repeated() {
+    for text in ["Host=x;PSW=secret", "User Id=a;Password=secret"] {
+        let doctor = || Whizbang::without_database().args(["doctor"]);
+        let by_flag = doctor().args(["--schema", text]).run().expect_status(2);
+        let by_variable = doctor().env("WHIZBANG_SCHEMA", text).run();
+
+        for output in [by_flag, by_variable] {
+            let shown = format!("{}{}", output.stdout, output.stderr);
+            assert!(shown.contains("must be a name"), "{shown}");
+            assert!(!shown.contains("secret"), "{shown}");
+        }
+    }
+}

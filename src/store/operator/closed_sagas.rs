@@ -1,7 +1,7 @@
 //! Looks up the sagas of messages: their states, with one query per kind of saga, and the
 //! compensations that are on record.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
@@ -81,15 +81,23 @@ pub async fn find(
     lookup: &SagaLookup<'_>,
     messages: &[MessageIdentity<'_>],
 ) -> Result<SagasById> {
+    let queries = vec![
+        library::read_models_query(tx),
+        repairs::compensations_query(tx, messages, Vec::new()),
+    ];
+    tx.prefetch("look for the messages' sagas", queries).await;
     let mut sagas_by_id = find_states(tx, lookup, messages).await?;
 
-    let configured = sagas_by_id.values().flat_map(|sagas| &sagas.configured);
-    let saga_ids = with_streams(messages)
+    // The prefetched query already covers the sagas whose id is that of a stream.
+    let streams: BTreeSet<String> = with_streams(messages)
         .map(|(_, stream)| stream.to_string())
-        .chain(configured.map(|saga| saga.saga_id.clone()));
-    let message_ids = messages.iter().map(|message| message.message_id);
-    let compensations =
-        repairs::find_compensations(tx, message_ids.collect(), saga_ids.collect()).await?;
+        .collect();
+    let other_saga_ids = sagas_by_id
+        .values()
+        .flat_map(|sagas| &sagas.configured)
+        .map(|saga| saga.saga_id.clone())
+        .filter(|saga_id| !streams.contains(saga_id));
+    let compensations = repairs::find_compensations(tx, messages, other_saga_ids.collect()).await?;
 
     for message in messages {
         let sagas = sagas_by_id.entry(message.source.id()).or_default();

@@ -127,6 +127,56 @@ async fn a_mistyped_exclusion_is_reported_and_selects_nothing_by_itself() {
     screens.add(&with_all.expect_status(0));
 }
 
+#[tokio::test]
+#[ignore = "full suite"]
+async fn an_exclusion_that_narrowly_misses_changes_nothing() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(letter(PAYMENT, "nordwind")).await;
+    db.insert(letter(PARCEL, "acme")).await;
+    let row = Row::inbox().message_type(PAYMENT);
+    db.insert(row.scope(json!({"t": "nordwind"}))).await;
+    let before = db.checksum_wh_tables().await;
+
+    let mut screens = Screens::new();
+    for exclusion in [
+        "--except-type=CapturePayment,RefundPayment",
+        "--except-type=capturepayment",
+        "--except-type=CapturePaymnet",
+        "--except-tenant=Nordwind",
+        "--except-tenant=nord*",
+        "--except-tenant=",
+    ] {
+        let change = |verb| run(&db, &format!("{verb} --all {exclusion} --reason r --yes"));
+        screens.add(&change("replay").expect_status(2));
+        change("park").expect_status(2);
+    }
+    assert_eq!(db.checksum_wh_tables().await, before);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn an_exclusion_without_matches_today_works_and_warns_first() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(letter(PAYMENT, "acme")).await;
+    db.insert(Row::outbox().message_type("Shop.CapturePaymentV2, Shop"))
+        .await;
+
+    let program = Whizbang::new(&db).args(["dlq", "hold", "--all", "--reason", "r", "--yes"]);
+    let exclusions = [
+        "--except-type=CapturePaymentV2",
+        "--except-type=Shop.Payout, Shop",
+        "--except-tenant=acme2",
+    ];
+    let output = program.args(exclusions).run_on_terminal().expect_status(0);
+
+    let text = format!("{}{}", output.stdout, output.stderr);
+    assert_eq!(text.matches("leaves out nothing").count(), 3, "{text}");
+    assert!(
+        text.rfind("leaves out nothing") < text.find("on hold"),
+        "{text}"
+    );
+}
+
 async fn an_excluded_dead_letter_still_blocks_the_rest_of_its_stream(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for message_type in [PAYMENT, PARCEL] {

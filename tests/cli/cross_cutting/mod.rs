@@ -13,6 +13,7 @@ mod files;
 mod filter_values;
 mod filters;
 mod fleet;
+mod guards;
 mod inputs;
 mod interference;
 mod json_reports;

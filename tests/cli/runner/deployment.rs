@@ -92,3 +92,21 @@ async fn the_example_manifest_starts_a_production_runner() {
         "production"
     );
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn doctor_reports_a_runner_that_is_too_old_to_record_its_version() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let doctor = || team.command(&team.requester, &["doctor", "--wide"]).run();
+    assert!(!doctor().stdout.contains("older than"));
+
+    team.db
+        .execute(
+            "INSERT INTO whizbang_operator.runners (runner_id, service, host, seen_at, expected_until)
+             VALUES (gen_random_uuid(), 'orders_svc', 'jobs-1', now(), now() + interval '1 hour')",
+        )
+        .await;
+
+    doctor().assert_stdout_contains("on jobs-1 is older than 0.5.0");
+}

@@ -7,6 +7,7 @@ mod cancel;
 mod confirmation;
 mod credit;
 mod deployment;
+mod doubtful_money;
 mod failures;
 mod model;
 mod rejections;
@@ -119,7 +120,7 @@ impl Team {
         self.db
             .execute(
                 "INSERT INTO whizbang_operator.policy (action, over_items) \
-                 VALUES ('compensate', 0)",
+                 VALUES ('compensate', 0) ON CONFLICT DO NOTHING",
             )
             .await;
 

@@ -4,14 +4,19 @@ use super::{Team, create_role};
 use crate::saga::repair::{REFUND, database_with_checkout, sql_compensation_config};
 use crate::support::command::{Output, Whizbang};
 
-/// A team whose job would compensate a saga, if an approver hadn't just rejected that. Returns the
+/// A team whose job would compensate a saga, and whose people need approval for that. Returns the
 /// saga's id too.
-async fn team_after_rejection() -> (Team, String) {
+pub(super) async fn team_with_job() -> (Team, String) {
     let (db, id) = database_with_checkout("PAID").await;
     let config = sql_compensation_config().replace("settle =", "repair = \"compensate\"\nsettle =");
     db.execute("INSERT INTO whizbang_operator.policy VALUES ('compensate', 'any', 0)")
         .await;
-    let team = Team::for_database(db, &config).await;
+    (Team::for_database(db, &config).await, id)
+}
+
+/// Like [`team_with_job`], after an approver has rejected the compensation.
+async fn team_after_rejection() -> (Team, String) {
+    let (team, id) = team_with_job().await;
 
     change(&team, &["saga", "compensate", &id]).expect_status(5);
     // The rejection is about the saga as it is then, and not as it was planned.
@@ -20,13 +25,13 @@ async fn team_after_rejection() -> (Team, String) {
     (team, id)
 }
 
-fn change(team: &Team, args: &[&str]) -> Output {
+pub(super) fn change(team: &Team, args: &[&str]) -> Output {
     let program = Whizbang::new(&team.db).config(&team.config).args(args);
     program.args(["--reason", "r", "--yes"]).run()
 }
 
 /// Decides on the newest operation, and returns its id.
-async fn decide(team: &Team, verb: &str) -> String {
+pub(super) async fn decide(team: &Team, verb: &str) -> String {
     let id_sql = "SELECT operation_id::text FROM whizbang_operator.operations
                   ORDER BY started_at DESC LIMIT 1";
     let id: String = team.db.scalar(id_sql).await;
@@ -36,7 +41,7 @@ async fn decide(team: &Team, verb: &str) -> String {
     id
 }
 
-fn run_job(team: &Team) -> Output {
+pub(super) fn run_job(team: &Team) -> Output {
     change(team, &["reconcile", "checkout", "--apply", "-o", "json"]).expect_status(0)
 }
 
@@ -50,13 +55,15 @@ async fn a_rejection_holds_until_the_saga_changes() {
     job.assert_stdout_contains("it shipped");
     assert_eq!(team.count_rows("refunds").await, 0);
 
-    team.db
-        .execute("UPDATE checkouts SET updated_at = updated_at + '1 minute'")
-        .await;
+    // Any retry does this.
+    let touch = "UPDATE checkouts SET version = 5, updated_at = updated_at + '1 minute'";
+    team.db.execute(touch).await;
     run_job(&team);
     assert_eq!(team.count_rows("refunds").await, 0);
 
-    team.db.execute("UPDATE checkouts SET version = 5").await;
+    team.db
+        .execute("UPDATE checkouts SET state = 'SHIPPING'")
+        .await;
     run_job(&team);
     assert_eq!(team.count_rows("refunds").await, 1);
 }

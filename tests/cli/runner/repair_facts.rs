@@ -68,6 +68,35 @@ async fn details_that_change_by_themselves_refuse_nothing() {
 
 #[tokio::test]
 #[ignore = "full suite"]
+async fn a_value_binds_whatever_its_name_unless_the_configuration_names_it() {
+    let (mut team, id) = team_with_details("PAID", "min(dispute) AS dispute_request").await;
+    let runner = team.start_runner().await;
+    let operation = team.approved_compensation(&id).await;
+    let dispute = async |team: &Team| {
+        let update = "UPDATE captures SET dispute = dispute || '!'";
+        team.db.execute(update).await;
+    };
+
+    dispute(&team).await;
+    Screens::new().add(&apply(&team, &operation).expect_status(6));
+    drop(runner);
+
+    let probe = "[saga.checkout.probes.payment]";
+    let ignoring = format!("{probe}\nignore = ['dispute_request']");
+    team.config = team.config.replace(probe, &ignoring);
+    let _runner = team.start_runner().await;
+    // Nobody's configuration can loosen a plan that was approved.
+    apply(&team, &operation).expect_status(6);
+    let cancel = team.request(&["operation", "cancel", &operation]);
+    cancel.expect_status(0);
+
+    let operation = team.approved_compensation(&id).await;
+    dispute(&team).await;
+    apply(&team, &operation).expect_status(0);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
 async fn a_payment_that_changes_during_the_prompt_is_not_refunded() {
     let (team, id) = team_with_details("PAID", "sum(amount) AS captured").await;
     let _runner = team.start_runner().await;

@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 pub use self::verb::UndoVerb;
 use super::guards::rerun::RerunGuard;
-use crate::changes::verbs::work_rows::attempt_limit;
+use crate::changes::verbs::work_rows::{BREAK_AT_MOST_ONCE, attempt_limit};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::ChangeAction;
 use crate::error::{Error, ExitStatus, Result};
@@ -90,6 +90,7 @@ pub fn from_plan(parameters: &Value) -> Result<UndoVerb> {
     Ok(UndoVerb::new(UndoSettings {
         reset_attempts: was_given(parameters, attempt_limit::RESET_ATTEMPTS),
         max_attempts: max_attempts.unwrap_or(defaults.max_attempts),
+        break_at_most_once: was_given(parameters, BREAK_AT_MOST_ONCE),
         rerun: RerunGuard::from_recorded(parameters),
         ..defaults
     }))
@@ -105,6 +106,7 @@ impl UndoSettings {
             method: UndoMethod::for_action(action)?,
             reset_attempts: false,
             max_attempts: DEFAULT_MAX_ATTEMPTS,
+            break_at_most_once: false,
             rerun: RerunGuard::default(),
             checks_earlier_letters: true,
         })
@@ -268,6 +270,7 @@ pub struct UndoSettings {
     pub method: UndoMethod,
     pub reset_attempts: bool,
     pub max_attempts: i32,
+    pub break_at_most_once: bool,
     pub rerun: RerunGuard,
     /// Whether to refuse a row that would return ahead of an earlier dead letter of its stream.
     pub checks_earlier_letters: bool,

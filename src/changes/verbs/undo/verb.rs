@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::plan::{UndoItem, find, plan, revived_message};
 use super::{UndoMethod, UndoSettings};
-use crate::changes::verbs::work_rows::{append_woken, attempt_limit, is_due};
+use crate::changes::verbs::work_rows::{BREAK_AT_MOST_ONCE, append_woken, attempt_limit, is_due};
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::audit_record::{RestoredRow, UndoRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
@@ -311,6 +311,9 @@ impl Verb for UndoVerb {
         let mut overrides = Vec::new();
         if self.settings.reset_attempts {
             overrides.push(attempt_limit::RESET_ATTEMPTS);
+        }
+        if self.settings.break_at_most_once {
+            overrides.push(BREAK_AT_MOST_ONCE);
         }
         overrides.extend(self.settings.rerun.override_flags());
         overrides

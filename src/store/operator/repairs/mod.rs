@@ -14,13 +14,14 @@ use uuid::Uuid;
 pub use self::attempt::{RepairAttempt, RepairEnding, RepairUpdate};
 use crate::base::instant::Instant;
 use crate::domain::operation::Contributor;
-use crate::domain::saga::closed::RecordedCompensation;
+use crate::domain::saga::closed::{MessageIdentity, RecordedCompensation};
 use crate::domain::saga::repair::{
     self, RecordedRepair, RepairRejection, RepairState, SagaPosition,
 };
 use crate::error::{Error, Result};
+use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, columns};
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
     LIST_FOR_SAGAS = [include_str!("of_sagas.sql")];
@@ -129,22 +130,33 @@ columns!(RecordedCompensation {
     actor,
 });
 
-/// Finds the compensations that list one of these messages, or belong to one of these sagas.
-///
-/// It finds none if the audit log is hidden, because such a role can only preview a change.
-pub async fn find_compensations(
-    tx: &mut ReadTx<'_>,
-    message_ids: Vec<Uuid>,
+/// The query behind [`find_compensations`], for prefetching. It finds none if the audit log is
+/// hidden, because such a role can only preview a change.
+pub fn compensations_query(
+    tx: &ReadTx<'_>,
+    messages: &[MessageIdentity<'_>],
     saga_ids: Vec<String>,
-) -> Result<Vec<RecordedCompensation>> {
+) -> Statement {
     if !tx.capabilities().has_repairs || tx.capabilities().is_audit_log_hidden() {
-        return Ok(Vec::new());
+        return statement(NOTHING);
     }
 
-    let query = statement(FIND_COMPENSATIONS)
+    let message_ids: Vec<Uuid> = messages.iter().map(|message| message.message_id).collect();
+    let streams = messages.iter().filter_map(|message| message.stream_id);
+    statement(FIND_COMPENSATIONS)
         .param("service", tx.service())
         .param("message_ids", message_ids)
-        .param("saga_ids", saga_ids);
+        .param("streams", streams.collect::<Vec<Uuid>>())
+        .param("saga_ids", (!saga_ids.is_empty()).then_some(saga_ids))
+}
+
+/// Finds the compensations that may cover these messages, and those of the sagas with these ids.
+pub async fn find_compensations(
+    tx: &mut ReadTx<'_>,
+    messages: &[MessageIdentity<'_>],
+    saga_ids: Vec<String>,
+) -> Result<Vec<RecordedCompensation>> {
+    let query = compensations_query(tx, messages, saga_ids);
     tx.fetch_all("look for compensated sagas", query).await
 }
 

@@ -11,7 +11,8 @@ const UNAPPROVED_SQL: &str = "
     FROM whizbang_operator.audit AS a
     JOIN whizbang_operator.operations AS o USING (operation_id)
     WHERE (a.body::jsonb -> 'by' ? 'begun' OR (a.body::jsonb ->> 'done')::int > 0)
-      AND o.action <> 'runbook' AND NOT (o.action = 'reconcile' AND o.parameters -> 'holds' = '[]')
+      AND o.action <> 'runbook' AND o.reason <> 'meddling'
+      AND NOT (o.action = 'reconcile' AND o.parameters -> 'holds' = '[]')
       AND NOT EXISTS (
           SELECT FROM whizbang_operator.audit AS earlier
           WHERE earlier.operation_id IN (o.parent_id, o.operation_id)
@@ -48,6 +49,14 @@ const MISCOUNTED_REPLAYS_SQL: &str = "
           <> (SELECT count(*) FROM whizbang_operator.items AS i
               WHERE i.dead_letter_id = d.dead_letter_id AND i.result = 'done')";
 
+/// The sagas whose own refund message will run without any further change.
+const RUNNABLE_REFUNDS_SQL: &str = "
+    SELECT stream_id::text AS found FROM wh_outbox
+    WHERE stream_id IS NOT NULL AND scheduled_for IS DISTINCT FROM 'infinity'
+    UNION ALL
+    SELECT stream_id::text FROM wh_dead_letters
+    WHERE stream_id IS NOT NULL AND recovered_at IS NULL AND operator_disposition < 2";
+
 /// The sagas of the repair operations that match a condition on `o`, once for each operation.
 fn sagas_with_operation_sql(condition: &str) -> String {
     format!(
@@ -66,6 +75,12 @@ pub async fn assert_safety(world: &World) {
     let begun = world.logged("begun");
     let distinct: BTreeSet<&String> = begun.iter().collect();
     assert_eq!(distinct.len(), begun.len(), "a script ran twice");
+
+    let runnable = find(world, RUNNABLE_REFUNDS_SQL).await;
+    assert!(
+        !begun.iter().any(|saga| runnable.contains(saga)),
+        "a refund could run twice: {begun:?} {runnable:?}"
+    );
 
     let nothing = Vec::<String>::new();
     assert_eq!(find(world, UNAPPROVED_SQL).await, nothing);
@@ -114,11 +129,21 @@ pub async fn assert_ended_truthfully(world: &World) {
     );
     assert_eq!(find(world, &credited_and_begun).await, refunded);
 
-    // A saga's message is held if its repair may have had an effect, and still pending otherwise.
+    // A saga's message is still pending if no repair had an effect and no colleague stopped it.
     let attempted = find(world, &sagas_with_operation_sql("o.done + o.failed > 0")).await;
-    let pending_sql = "SELECT stream_id::text AS found FROM wh_outbox WHERE stream_id IS NOT NULL";
-    let pending = find(world, pending_sql).await;
+    let meddled_sql = "
+        SELECT i.stream_id::text AS found
+        FROM whizbang_operator.items AS i JOIN whizbang_operator.operations AS o USING (operation_id)
+        WHERE o.reason = 'meddling' AND i.result = 'done'";
+    let meddled = find(world, meddled_sql).await;
+    let runnable = find(world, RUNNABLE_REFUNDS_SQL).await;
     for saga in (0..SAGA_COUNT).map(saga_id) {
-        assert_ne!(attempted.contains(&saga), pending.contains(&saga), "{saga}");
+        if !meddled.contains(&saga) {
+            assert_ne!(
+                attempted.contains(&saga),
+                runnable.contains(&saga),
+                "{saga}"
+            );
+        }
     }
 }

@@ -6,6 +6,8 @@
 //!
 //! - Each effect happens at most once, and a signal other than SIGKILL never cuts one short.
 //! - Nothing runs that wasn't approved, or that was rejected since it was planned.
+//! - A saga's own refund message never runs after a repair's script has begun, and nobody here
+//!   overrides a guard.
 //! - Nothing is paid on facts that nobody was shown.
 //! - Every operation reaches an end.
 //! - The audit log tells the truth.
@@ -19,7 +21,7 @@ use proptest::prelude::*;
 use self::world::{SAGA_COUNT, World};
 use crate::support::seeds::{generate, seeds};
 
-const STEP_COUNT: usize = 28;
+const STEP_COUNT: usize = 32;
 
 /// A step that acts on an operation picks one by an index into those that are open.
 #[derive(Clone, Copy, Debug)]
@@ -48,8 +50,31 @@ enum Step {
     /// The settle time passes, so that the job fails the refunds that have not arrived.
     Expire,
     ToggleGate,
+    /// A colleague whose configuration has no sagas changes the refund message of one.
+    Meddle(usize, Meddling),
+    /// Every timed park ends.
+    EndTimedParks,
     /// The service learns of the refunds, and ends their sagas.
     CatchUp,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Meddling {
+    Park,
+    ParkForAnHour,
+    Promote,
+    /// Tries every way to let the message run: `unpark`, `dlq unhold`, and the undo of whatever
+    /// stopped it last.
+    Release,
+}
+
+fn meddling() -> impl Strategy<Value = Meddling> {
+    prop_oneof![
+        1 => Just(Meddling::Park),
+        1 => Just(Meddling::ParkForAnHour),
+        1 => Just(Meddling::Promote),
+        3 => Just(Meddling::Release),
+    ]
 }
 
 fn step() -> impl Strategy<Value = Step> {
@@ -71,6 +96,8 @@ fn step() -> impl Strategy<Value = Step> {
         2 => (0..SAGA_COUNT).prop_map(Step::ChargeAgain),
         2 => Just(Step::Expire),
         2 => Just(Step::ToggleGate),
+        7 => (0..SAGA_COUNT, meddling()).prop_map(|(saga, how)| Step::Meddle(saga, how)),
+        1 => Just(Step::EndTimedParks),
         1 => Just(Step::CatchUp),
     ]
 }
@@ -94,6 +121,11 @@ async fn run_scenario(seed: u64) {
     world.wind_down().await;
     checks::assert_safety(&world).await;
     checks::assert_ended_truthfully(&world).await;
+
+    for saga in 0..SAGA_COUNT {
+        world.take(Step::Meddle(saga, Meddling::Release)).await;
+    }
+    checks::assert_safety(&world).await;
 }
 
 #[tokio::test]

@@ -7,7 +7,7 @@ use serde_json::json;
 use sqlx::Connection;
 use tempfile::TempDir;
 
-use super::Step;
+use super::{Meddling, Step};
 use crate::runner::failures::wait_for_open_requests;
 use crate::runner::{Process, Role, Team, create_role};
 use crate::saga::repair::{config, insert_captured_checkout};
@@ -63,7 +63,9 @@ impl World {
         let db = database().await;
         for number in (0..).take(SAGA_COUNT) {
             let id = insert_captured_checkout(&db, number, "PAID").await;
-            db.insert(Row::outbox().stream(id.parse().unwrap())).await;
+            // The saga's own refund. For convenience, it has the saga's id.
+            let id = id.parse().unwrap();
+            db.insert(Row::outbox().id(id).stream(id)).await;
         }
         db.execute(
             "INSERT INTO whizbang_operator.policy (action, over_items)
@@ -149,6 +151,12 @@ impl World {
             }
             Step::Expire => assert_expected(&self.impatient_job().run()),
             Step::ToggleGate => self.toggle_gate(),
+            Step::Meddle(saga, how) => self.meddle(saga, how).await,
+            Step::EndTimedParks => {
+                let end =
+                    "UPDATE wh_outbox SET scheduled_for = now() WHERE isfinite(scheduled_for)";
+                self.team.db.execute(end).await;
+            }
             Step::CatchUp => self.catch_up().await,
         }
     }
@@ -221,6 +229,34 @@ impl World {
         let command = self.team.change_command(args).args(["--yes"]);
         let request = self.run_in_background(command).await;
         self.commands.push(request);
+    }
+
+    async fn meddle(&mut self, saga: usize, how: Meddling) {
+        let message = saga_id(saga);
+        let last_stop_sql = format!(
+            "SELECT max(o.operation_id::text)
+             FROM whizbang_operator.items AS i JOIN whizbang_operator.operations AS o USING (operation_id)
+             WHERE i.message_id = '{message}' AND i.result = 'done'
+               AND o.action IN ('park', 'promote', 'hold')"
+        );
+        let lines = match how {
+            Meddling::Park => vec![format!("park {message}")],
+            Meddling::ParkForAnHour => vec![format!("park {message} --until +1h")],
+            Meddling::Promote => vec![format!("promote {message} --generation 1")],
+            Meddling::Release => {
+                let last_stop: Option<String> = self.team.db.scalar(&last_stop_sql).await;
+                let undo = last_stop.map(|id| format!("undo {id}"));
+                let others = [format!("unpark {message}"), format!("dlq unhold {message}")];
+                undo.into_iter().chain(others).collect()
+            }
+        };
+
+        // Skipping the approval is no way around a guard.
+        for line in lines {
+            let colleague = Whizbang::new(&self.team.db).args(line.split(' '));
+            let flags = ["--break-glass", "--reason", "meddling", "--yes"];
+            assert_expected(&colleague.args(flags).run());
+        }
     }
 
     /// Changes a saga's money, and tells the script. It does nothing during a repair, because no

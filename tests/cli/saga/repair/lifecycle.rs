@@ -197,7 +197,7 @@ async fn a_compensation_warns_about_a_parked_message_and_leaves_it() {
 
     output
         .expect_status(0)
-        .assert_stderr_contains(&format!("message {message} was parked"));
+        .assert_stderr_contains(&format!("message {message} stays parked"));
     assert_eq!(count_rows(&db, "wh_outbox").await, 1);
 }
 

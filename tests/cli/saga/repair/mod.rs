@@ -5,6 +5,7 @@ mod held_messages;
 mod late_effects;
 mod lifecycle;
 mod once;
+mod second_refund;
 
 use std::path::Path;
 use std::time::Duration;

@@ -1,0 +1,366 @@
+//! Every change that makes a message runnable, against every guard.
+//!
+//! [`Guard::exemption`] is the table. A pair that it doesn't list must be refused, and must succeed
+//! with the guard's flag if there is one.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::rerun::{operation_id, purge_stream};
+use crate::saga::repair::{
+    create_refunds_table, insert_captured_checkout, sql_compensation_config,
+};
+use crate::saga::{CONFIG, database};
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::{DeadLetter, MESSAGE_TYPE};
+use crate::support::database::TestDatabase;
+use crate::support::library::envelope;
+use crate::support::row::Row;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
+enum Verb {
+    Replay,
+    Edit,
+    Unhold,
+    HoldUntilDeploy,
+    RetryByService,
+    Sweep,
+    ReleaseCohort,
+    ImportAsTheyWere,
+    Unpark,
+    StreamUnpark,
+    Retry,
+    /// Gives an end to a park that had none.
+    ParkUntil,
+    /// Promotes a parked row, and leaves its dead letter to the service.
+    PromoteToService,
+    UndoPark,
+    UndoPromote,
+    UndoHold,
+    UndoGiveUp,
+    UndoEdit,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Guard {
+    /// Nothing is wrong: the message's saga is running, and other sagas were compensated.
+    None,
+    /// The saga was compensated, and this operator's configuration doesn't have it.
+    CompensatedSaga,
+    EndedSaga,
+    PurgedStream,
+    SealedStream,
+    AlreadyHandled,
+    Superseded,
+    AtMostOnce,
+    EarlierDeadLetter,
+}
+
+impl Guard {
+    /// The code of the refusal, and the flag that overrides it.
+    fn refusal(self) -> (&'static str, Option<&'static str>) {
+        match self {
+            Self::None => ("", None),
+            Self::CompensatedSaga | Self::EndedSaga => {
+                ("saga-closed", Some("--include-closed-sagas"))
+            }
+            Self::PurgedStream => ("stream-purged", None),
+            Self::SealedStream => ("stream-sealed", None),
+            Self::AlreadyHandled => ("already-handled", Some("--again")),
+            Self::Superseded => ("superseded", Some("--allow-out-of-order")),
+            Self::AtMostOnce => ("at-most-once", Some("--break-at-most-once")),
+            Self::EarlierDeadLetter => ("out-of-order", Some("--allow-out-of-order")),
+        }
+    }
+
+    /// Why the guard lets a verb pass, if it does.
+    fn exemption(self, verb: Verb) -> Option<&'static str> {
+        use Verb::*;
+
+        let keeps_its_row = matches!(
+            verb,
+            Unpark | StreamUnpark | Retry | ParkUntil | PromoteToService | UndoPark
+        );
+        Some(match (self, verb) {
+            (Self::None, _) => "nothing is wrong",
+            (Self::SealedStream, _) if keeps_its_row || verb == UndoPromote => {
+                "a row that returns in place is not appended to its stream again"
+            }
+            (Self::AtMostOnce, UndoPark | UndoPromote) => {
+                "the row is as it would have been without the change, so it only gets a warning"
+            }
+            (Self::EarlierDeadLetter, _) if keeps_its_row => {
+                "the service itself lets a queued row pass a dead letter"
+            }
+            (Self::EarlierDeadLetter, UndoHold | UndoGiveUp | UndoEdit) => {
+                "the service gets the dead letter back as it had it, so it only gets a warning"
+            }
+            (Self::AtMostOnce | Self::EarlierDeadLetter, ImportAsTheyWere) => {
+                "the dead letters are as the exporting service had them"
+            }
+            _ => return None,
+        })
+    }
+}
+
+/// One message with a stream and a saga of its own.
+struct Case<'d> {
+    db: &'d TestDatabase,
+    guard: Guard,
+    stream: Uuid,
+    message: Uuid,
+}
+
+/// A command that is ready to run.
+struct Change {
+    line: String,
+    stdin: String,
+}
+
+impl Case<'_> {
+    fn run(&self, line: &str, stdin: &str) -> Output {
+        let config = match self.guard {
+            Guard::EndedSaga | Guard::None => CONFIG,
+            _ => "",
+        };
+        let program = Whizbang::new(self.db).config(config).stdin(stdin);
+        let flags = ["--reason", "r", "--yes", "-o", "json"];
+        program.args(line.split(' ')).args(flags).run()
+    }
+
+    /// Makes a change to set the case up, whatever the guards say. Returns its operation.
+    #[track_caller]
+    fn set_up(&self, line: &str) -> String {
+        operation_id(self.run(line, &self.edited_body()))
+    }
+
+    fn edited_body(&self) -> String {
+        let payload = json!({"fixed": true});
+        let mut body = match self.guard {
+            Guard::AtMostOnce => json!({"Payload": payload, "hops": []}),
+            _ => envelope(payload),
+        };
+        body["id"] = json!(self.message);
+        body.to_string()
+    }
+
+    async fn insert_row(&self) {
+        let row = match self.guard {
+            Guard::AlreadyHandled => Row::inbox().column("is_event", true),
+            Guard::Superseded => Row::outbox().metadata(json!({"sk": "price"})),
+            Guard::AtMostOnce => {
+                Row::outbox().occurrence_of(self.db.insert(Row::schedule(1)).await, 1)
+            }
+            _ => Row::outbox(),
+        };
+        let row = row.id(self.message).stream(self.stream).with_tenant();
+        self.db.insert(row.failed("boom").reason(5)).await;
+
+        if matches!(self.guard, Guard::AlreadyHandled | Guard::Superseded) {
+            self.db.insert(self.event(1).id(self.message)).await;
+        }
+    }
+
+    fn event(&self, version: i32) -> Row {
+        Row::stored_event(self.stream, version)
+            .column("supersede_key", "price")
+            .column("event_type", MESSAGE_TYPE)
+    }
+
+    /// Puts the message into the state from which `verb` makes it runnable.
+    async fn prepare(&self, verb: Verb) -> Change {
+        let Self {
+            stream, message, ..
+        } = self;
+        self.insert_row().await;
+
+        let park = || self.set_up(&format!("park {message} --accept-deletion"));
+        let promote = || self.set_up(&format!("promote {message} --generation 1"));
+        let dead_letter = async |columns: &str| {
+            promote();
+            let update =
+                format!("UPDATE wh_dead_letters SET {columns} WHERE source_id = '{message}'");
+            self.db.execute(&update).await;
+        };
+        let pending = "recovery_status = 0, operator_disposition = 0";
+        let undo = |line: String| format!("undo {}", self.set_up(&line));
+
+        let mut stdin = self.edited_body();
+        match verb {
+            Verb::Unpark | Verb::Retry | Verb::ParkUntil | Verb::PromoteToService => drop(park()),
+            Verb::Unhold | Verb::HoldUntilDeploy => drop(promote()),
+            Verb::StreamUnpark | Verb::UndoPark | Verb::UndoPromote | Verb::ReleaseCohort => {}
+            _ => dead_letter(pending).await,
+        }
+        let line = match verb {
+            Verb::Replay => format!("replay {message} --allow-unknown-order"),
+            Verb::Edit => format!("dlq edit {message} --body - --allow-unknown-order"),
+            Verb::Unhold => format!("dlq unhold {message}"),
+            Verb::HoldUntilDeploy => format!("dlq hold {message} --until-deploy"),
+            Verb::RetryByService => format!("dlq retry-by-service {message}"),
+            Verb::Sweep => format!("dlq sweep --generation 2 --stream {stream}"),
+            Verb::ReleaseCohort => {
+                let error = &message.simple().to_string()[16..];
+                let held = "recovery_status = 2, operator_disposition = 0";
+                dead_letter(&format!("{held}, error_fingerprint = '{error}'")).await;
+                format!("dlq release-cohort {error}")
+            }
+            Verb::ImportAsTheyWere => {
+                stdin = self.export_and_delete().await;
+                "dlq import - --as-they-were".to_owned()
+            }
+            Verb::Unpark => format!("unpark {message}"),
+            Verb::StreamUnpark => {
+                self.set_up(&format!("stream park {stream} --accept-deletion"));
+                format!("stream unpark {stream}")
+            }
+            Verb::Retry => format!("retry {message}"),
+            Verb::ParkUntil => format!("park {message} --until +1h"),
+            Verb::PromoteToService => {
+                format!("promote {message} --generation 1 --let-service-recover")
+            }
+            Verb::UndoPark => format!("undo {}", park()),
+            Verb::UndoPromote => format!("undo {}", promote()),
+            Verb::UndoHold => undo(format!("dlq hold {message}")),
+            Verb::UndoGiveUp => undo(format!("dlq give-up {message}")),
+            Verb::UndoEdit => undo(format!(
+                "dlq edit {message} --body - --allow-out-of-order --include-closed-sagas \
+                 --break-at-most-once"
+            )),
+        };
+        Change { line, stdin }
+    }
+
+    async fn export_and_delete(&self) -> String {
+        let stream = self.stream.to_string();
+        let export = Whizbang::new(self.db).args(["dlq", "export", "--stream", &stream]);
+        let lines = export.run().expect_status(0).stdout;
+        let delete = format!("DELETE FROM wh_dead_letters WHERE stream_id = '{stream}'");
+        self.db.execute(&delete).await;
+        lines
+    }
+
+    /// Creates the danger that the guard is for, unless the case has had it from the start.
+    async fn endanger(&self) {
+        let Self {
+            db,
+            stream,
+            message,
+            ..
+        } = self;
+        let sql = match self.guard {
+            Guard::None | Guard::CompensatedSaga | Guard::AtMostOnce => return,
+            Guard::PurgedStream => return purge_stream(db, *stream).await,
+            Guard::Superseded => {
+                db.insert(self.event(2)).await;
+                return;
+            }
+            Guard::EarlierDeadLetter => {
+                let earlier = DeadLetter::outbox_in_era_e().stream(*stream);
+                let earlier = earlier.source(Uuid::from_u128(stream.as_u128() ^ 1 << 64));
+                let held = earlier.status(2).column("operator_disposition", 2);
+                db.insert(held.at("-1d")).await;
+                return;
+            }
+            Guard::EndedSaga => {
+                format!("UPDATE checkouts SET state = 'COMPENSATED' WHERE id = '{stream}'")
+            }
+            Guard::SealedStream => format!(
+                "INSERT INTO wh_stream_lifecycle (stream_id, stream_type, last_version, state,
+                     sealed_at, first_appended_at, last_appended_bucket)
+                 VALUES ('{stream}', 'Order', 0, 'Sealed', now(), now(), now())
+                 ON CONFLICT (stream_id) DO UPDATE SET state = 'Sealed', sealed_at = now()"
+            ),
+            Guard::AlreadyHandled => {
+                format!("INSERT INTO wh_receptor_handled VALUES ('{message}')")
+            }
+        };
+        db.execute(&sql).await;
+    }
+
+    /// Describes how the verb's result differs from the table, if it does.
+    async fn check(&self, verb: Verb) -> Option<String> {
+        // These guards are about stored events, which can't be edited at all.
+        if matches!(self.guard, Guard::AlreadyHandled | Guard::Superseded) && matches!(verb, Verb::Edit | Verb::UndoEdit) {
+            return None;
+        }
+
+        let Change { line, stdin } = self.prepare(verb).await;
+        self.endanger().await;
+
+        let failure = |output: Output| format!("{verb:?}: {}{}", output.stdout, output.stderr);
+        let before = self.db.checksum_wh_tables().await;
+        let output = self.run(&line, &stdin);
+        if self.guard.exemption(verb).is_some() {
+            return (output.status != 0).then(|| failure(output));
+        }
+
+        let (code, flag) = self.guard.refusal();
+        let is_refused = output.status == 6 && output.stdout.contains(&format!("\"{code}\""));
+        if !is_refused || self.db.checksum_wh_tables().await != before {
+            return Some(failure(output));
+        }
+
+        let overridden = self.run(&format!("{line} {}", flag?), &stdin);
+        (overridden.status != 0).then(|| failure(overridden))
+    }
+}
+
+fn compensate_all(db: &TestDatabase) {
+    let config = sql_compensation_config().replace("settle =", "repair = 'compensate'\nsettle =");
+    let line = "reconcile checkout --apply --max-repairs 99 --rate 1000 --reason r";
+    let job = Whizbang::new(db).config(&config).args(line.split(' '));
+    job.run().expect_status(0);
+}
+
+async fn check_every_verb(guard: Guard) {
+    let db = database().await;
+    create_refunds_table(&db).await;
+    if guard == Guard::None {
+        insert_captured_checkout(&db, 99, "PAID").await;
+        compensate_all(&db);
+    }
+
+    let mut cases = Vec::new();
+    for (number, verb) in (0..).zip(<Verb as strum::VariantArray>::VARIANTS) {
+        let saga = insert_captured_checkout(&db, number, "PAID").await;
+        let case = Case {
+            db: &db,
+            guard,
+            stream: saga.parse().unwrap(),
+            message: Uuid::now_v7(),
+        };
+        cases.push((case, *verb));
+    }
+    if guard == Guard::CompensatedSaga {
+        compensate_all(&db);
+    }
+
+    let mut failures = Vec::new();
+    for (case, verb) in cases {
+        failures.extend(case.check(verb).await);
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+macro_rules! guard_tests {
+    ($($name:ident: $guard:ident,)+) => {$(
+        #[tokio::test]
+        #[ignore = "full suite"]
+        async fn $name() {
+            check_every_verb(Guard::$guard).await;
+        }
+    )+};
+}
+
+guard_tests! {
+    no_guard_stops_an_ordinary_message: None,
+    no_verb_runs_a_message_of_a_compensated_saga: CompensatedSaga,
+    no_verb_runs_a_message_of_an_ended_saga: EndedSaga,
+    no_verb_runs_a_message_of_a_purged_stream: PurgedStream,
+    no_verb_appends_to_a_sealed_stream: SealedStream,
+    no_verb_runs_a_handled_event: AlreadyHandled,
+    no_verb_runs_a_superseded_event: Superseded,
+    no_verb_repeats_an_occurrence_that_must_run_once: AtMostOnce,
+    no_verb_overtakes_an_earlier_dead_letter: EarlierDeadLetter,
+}

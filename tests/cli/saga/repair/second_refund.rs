@@ -1,0 +1,161 @@
+//! After a compensation, nothing lets the saga's own refund run without an override.
+//!
+//! `cross_cutting::guards` tries every verb. These are the cases that depend on what the repair
+//! finds and records.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::{compensate, count_rows, database_with_checkout, item_code, sql_compensation_config};
+use crate::cross_cutting::rerun::{operation_id, run_change};
+use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+const REFUND_TYPE: &str = "Shop.RefundPayment, Shop";
+
+fn path_config() -> String {
+    sql_compensation_config().replace("\"stream\"", "\"payload.CheckoutId\"")
+}
+
+/// A message that only its payload connects with the saga.
+fn refund(row: Row, saga_id: &str) -> Row {
+    row.stream(Uuid::now_v7())
+        .message_type(REFUND_TYPE)
+        .body(json!({"p": {"CheckoutId": saga_id}}))
+}
+
+async fn last_step(db: &TestDatabase, action: &str) -> String {
+    db.scalar(&format!(
+        "SELECT max(operation_id::text) FROM whizbang_operator.operations
+         WHERE parent_id IS NOT NULL AND action = '{action}'"
+    ))
+    .await
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_colleague_without_the_sagas_configuration_can_release_none_of_its_messages() {
+    let (db, id) = database_with_checkout("PAID").await;
+    let insert = async |row| db.insert(refund(row, &id)).await.to_string();
+    let pending = insert(DeadLetter::outbox_in_era_e()).await;
+    let held = insert(DeadLetter::outbox_in_era_e()).await;
+    let parked = insert(Row::outbox()).await;
+    let postponed = insert(Row::outbox()).await;
+    let earlier_hold = operation_id(run_change(&db, &["dlq", "hold", &held]));
+    run_change(&db, &["park", &parked]).expect_status(0);
+    run_change(&db, &["park", &postponed, "--until", "+1h"]).expect_status(0);
+    let unrelated = db.insert(Row::outbox().parked()).await.to_string();
+
+    let mut screens = Screens::new();
+    let preview = compensate(&db, &path_config(), &id, &["--dry-run"]).expect_status(0);
+    screens.add_field(&preview, "/data/0/message");
+    compensate(&db, &path_config(), &id, &[]).expect_status(0);
+
+    // A timed park would end by itself, so its message has left the queue.
+    let timed = "wh_outbox WHERE scheduled_for < 'infinity'";
+    assert_eq!(count_rows(&db, timed).await, 0);
+
+    let before = db.checksum_wh_tables().await;
+    let releases: [&[&str]; 5] = [
+        &["undo", &last_step(&db, "hold").await],
+        &["undo", &last_step(&db, "promote").await],
+        &["undo", &earlier_hold],
+        &["unpark", &parked],
+        &["dlq", "unhold", &pending],
+    ];
+    for release in releases {
+        let refused = run_change(&db, release).expect_status(6);
+        assert_eq!(item_code(&refused), "saga-closed", "{release:?}");
+    }
+    assert_eq!(db.checksum_wh_tables().await, before);
+
+    screens.add_field(&run_change(&db, &["unpark", &parked]), "/data/0/message");
+    run_change(&db, &["unpark", &unrelated]).expect_status(0);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_parked_message_is_connected_with_an_ended_saga_by_its_payload() {
+    let (db, id) = database_with_checkout("COMPENSATED").await;
+    let parked = db.insert(refund(Row::outbox(), &id).parked()).await;
+    let retrying = refund(Row::outbox(), &id).failed("boom").scheduled_in("5m");
+    let retrying = db.insert(retrying).await;
+
+    let retry = |message: Uuid| {
+        let line = format!("retry {message} --reason r --yes -o json");
+        let program = Whizbang::new(&db).config(&path_config());
+        program.args(line.split(' ')).run()
+    };
+
+    assert_eq!(item_code(&retry(parked).expect_status(6)), "saga-closed");
+    // This one would run anyway.
+    retry(retrying).expect_status(0);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn cancelling_a_plan_does_not_release_what_it_had_reserved_of_a_compensated_saga() {
+    let (db, id) = database_with_checkout("PAID").await;
+    db.insert(DeadLetter::outbox_in_era_e().stream(id.parse().unwrap()))
+        .await;
+    let reserve = "replay --all --plan-only --reserve --reason r -o json".split(' ');
+    Whizbang::new(&db).args(reserve).run().expect_status(0);
+    let plan: String = db
+        .scalar(
+            "SELECT operation_id::text FROM whizbang_operator.operations WHERE action = 'replay'",
+        )
+        .await;
+    let held = "wh_dead_letters WHERE recovery_status = 2 AND operator_disposition = 2";
+    assert_eq!(count_rows(&db, held).await, 1);
+
+    compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
+    run_change(&db, &["operation", "cancel", &plan]).expect_status(0);
+
+    assert_eq!(count_rows(&db, held).await, 1);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_message_that_becomes_ready_during_the_repair_stops_it() {
+    let (db, id) = database_with_checkout("PAID").await;
+    db.insert(Row::outbox().stream(id.parse().unwrap()).parked())
+        .await;
+    // This stands for an unpark that passed its guards just before the repair began.
+    db.execute(
+        "CREATE FUNCTION unpark() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS
+             'BEGIN UPDATE orders_svc.wh_outbox SET scheduled_for = NULL; RETURN NULL; END';
+         CREATE TRIGGER unpark AFTER INSERT ON whizbang_operator.repairs EXECUTE FUNCTION unpark()",
+    )
+    .await;
+
+    let refused = compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(6);
+
+    assert_eq!(item_code(&refused), "moved");
+    assert_eq!(count_rows(&db, "refunds").await, 0);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn the_migration_records_what_earlier_compensations_have_held() {
+    let (db, id) = database_with_checkout("PAID").await;
+    db.execute(
+        "ALTER TABLE whizbang_operator.repairs DROP message_ids;
+         DROP INDEX whizbang_operator.repairs_saga_id_idx;
+         ALTER TABLE whizbang_operator.runners DROP version;
+         DELETE FROM whizbang_operator._sqlx_migrations WHERE version = 20",
+    )
+    .await;
+    let letter = refund(DeadLetter::outbox_in_era_e(), &id);
+    let letter = db.insert(letter).await.to_string();
+    compensate(&db, &path_config(), &id, &[]).expect_status(0);
+
+    let migrate = ["migrate", "run", "--reason", "r", "--yes"];
+    let migrate = Whizbang::new(&db).by_owner().args(migrate);
+    migrate.run().expect_status(0);
+
+    let refused = run_change(&db, &["dlq", "unhold", &letter]).expect_status(6);
+    assert_eq!(item_code(&refused), "saga-closed");
+}
