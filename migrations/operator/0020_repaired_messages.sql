@@ -21,5 +21,6 @@ ALTER TABLE repairs ENABLE TRIGGER repairs_are_done_once;
 CREATE INDEX repairs_messages_idx ON repairs USING gin (message_ids);
 CREATE INDEX repairs_saga_id_idx ON repairs (saga_id);
 
-ALTER TABLE runners ADD COLUMN version text;
+ALTER TABLE runners ADD COLUMN version text, ADD COLUMN version_expected_from timestamptz NOT NULL DEFAULT now();
+COMMENT ON COLUMN runners.version_expected_from IS 'A runner that was last seen before this had no way to record its version.';
 COMMENT ON COLUMN runners.version IS 'Its version of whizbang. Versions before 0.5.0 leave this null.';

@@ -68,7 +68,7 @@ impl<'a> MessageType<'a> {
             .then(|| Self::new(inner))
     }
 
-    fn without_assemblies(self) -> String {
+    pub fn without_assemblies(self) -> String {
         // Only a further type argument starts with a bracket.
         self.without_parts(|part| !part.starts_with('['))
     }

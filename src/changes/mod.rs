@@ -16,6 +16,7 @@ use uuid::Uuid;
 
 pub use self::batch::ItemBatch;
 pub use self::consent::requirements::{check_expected, warn_about_unused_flags};
+pub use self::engine::exclusions::check_exclusions_of_list;
 pub use self::engine::guards::{RunnableMessage, SagaGuard};
 pub use self::engine::locks::{Locks, OnLocked};
 pub use self::engine::one_step::{OneStepChange, PromptPolicy};

@@ -141,7 +141,8 @@ fn describe_settings(settings: &Settings) -> Vec<ConfigFinding> {
 fn check_sum_is_reported(saga: &SagaDefinition) -> Option<ConfigFinding> {
     let may_report_sum = |probe: &SagaProbe| match &probe.call.callee {
         SagaCallee::Sql(sql) => {
-            let sql = sql.to_lowercase();
+            // A status in quotes is no column.
+            let sql = sql.to_lowercase().replace("'captured'", "");
             sql.contains(CAPTURED) || sql.contains("select *") || sql.contains(".*")
         }
         SagaCallee::Command(_) => true,

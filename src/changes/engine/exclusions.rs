@@ -1,12 +1,15 @@
 //! Checks the exclusions of a change, and says what they remove. A mistyped exclusion widens the
 //! change, and nothing else would show that.
 
+use crate::base::message_type::MessageType;
 use crate::base::text::counted;
 use crate::domain::change::ChangeAction;
 use crate::domain::exclusion::{Exclusion, ExclusionKind, Exclusions, NearMiss};
 use crate::error::{Error, Result};
 use crate::invocation::suggest::quote;
+use crate::output::format::Format;
 use crate::output::terminal::Console;
+use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::bulk::{MemberList, MemberSelection, list_members};
 use crate::store::service::filters::names;
@@ -94,6 +97,25 @@ impl ExclusionCounter {
     }
 }
 
+/// Checks the exclusions of a list of ids, because a change that reads the list can't.
+pub async fn check_exclusions_of_list(
+    context: &mut Context<'_>,
+    selection: &MemberSelection,
+) -> Result<()> {
+    if context.console.layout().format != Format::Ids {
+        return Ok(());
+    }
+    // The action only decides the order of the members.
+    let Some(counter) = ExclusionCounter::new(selection, ChangeAction::Note) else {
+        return Ok(());
+    };
+
+    let count = async |tx: &mut ReadTx<'_>| counter.count(tx).await;
+    let mut counts = context.store.read(count).await?;
+    counts.warn_about_unmatched(context.console);
+    Ok(())
+}
+
 fn format_flag(kind: ExclusionKind, value: &impl ToString) -> String {
     format!("--except-{kind} {}", quote(&value.to_string()))
 }
@@ -129,7 +151,7 @@ async fn refuse_near_miss(
     let refusal = |spellings: &[String]| {
         let flags = Vec::from_iter(spellings.iter().map(|name| format_flag(kind, name)));
         Error::usage(format!(
-            "`{}` leaves out nothing, and seems to be misspelled; nothing was changed",
+            "`{}` leaves out nothing, which seems to be a mistake",
             format_flag(kind, exclusion)
         ))
         .hint(format!("use `{}`", flags.join(" ")))
@@ -140,9 +162,11 @@ async fn refuse_near_miss(
         (Some(NearMiss::Similar(spellings)), Exclusion::Type(name))
             if !names::is_known_type(tx, name).await? =>
         {
+            let name = MessageType::new(&name.to_string()).without_assemblies();
             let pattern = format_flag(kind, &format!("{name}*"));
             Err(refusal(&spellings).hint(format!(
-                "if you do mean a type that wasn't found in the service, use `{pattern}`"
+                "the service shows no trace of that type. If the name is right, a wildcard skips \
+                 this check: `{pattern}`"
             )))
         }
         _ => Ok(()),

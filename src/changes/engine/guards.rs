@@ -1,8 +1,8 @@
 //! The guards that every change passes if it makes a message runnable.
 //!
-//! A verb only says [which message it makes runnable](crate::changes::Verb::makes_runnable), so no
-//! verb can forget a guard. Whether a message keeps its place in its stream depends on how it
-//! returns, so each verb checks that itself.
+//! A verb only says [which message it makes runnable](crate::changes::Verb::makes_runnable). The
+//! engine then checks the state of its stream, whether it was handled or superseded, and its sagas.
+//! Whether it would run twice or out of order depends on how it returns, so verbs check that.
 
 use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::PlannedItem;
@@ -83,7 +83,8 @@ impl SagaGuard {
 
 /// Plans a batch, and objects to the messages that must not run.
 ///
-/// `sagas` is `None` only for the steps of a repair, which put back what that repair has held.
+/// Without `sagas`, these aren't checked. That is for a repair that releases what it has held, and
+/// for a plan that is only made to learn something else.
 pub async fn plan<V: Verb>(
     tx: &mut ReadTx<'_>,
     verb: &V,
@@ -116,10 +117,11 @@ async fn check_evidence<V: Verb>(
         if let Some(message) = verb.makes_runnable(item)
             && let Some(evidence) = message.evidence.or(fetched.get(&message.source.id()))
         {
-            // An item is reported under the code of its first objection.
-            let position = match evidence.stream.purge {
-                Some(_) => 0,
-                None => item.objections.iter().take_while(is_about_row).count(),
+            // An item is reported under the code of its first objection, and scripts read that.
+            let position = match message.source {
+                _ if evidence.stream.purge.is_some() => 0,
+                MessageSource::WorkRow(..) => item.objections.len(),
+                _ => item.objections.iter().take_while(is_about_state).count(),
             };
             let objections = rerun::objections(evidence, message.route);
             item.objections.splice(position..position, objections);
@@ -128,15 +130,27 @@ async fn check_evidence<V: Verb>(
     Ok(())
 }
 
-/// Whether the row itself rules out the change, which explains a refusal better than any guard.
-fn is_about_row(objection: &&Objection) -> bool {
-    use ObjectionCode::{GivenUp, Held, OlderIncarnations, Recovered};
+/// Whether the dead letter's own state rules out the change, which explains a refusal best.
+fn is_about_state(objection: &&Objection) -> bool {
+    use ObjectionCode as Code;
 
-    objection.flag.is_none()
-        || matches!(
-            objection.code,
-            GivenUp | Held | OlderIncarnations | Recovered
-        )
+    matches!(
+        objection.code,
+        Code::AlreadyHandedOver
+            | Code::Duplicate
+            | Code::GivenUp
+            | Code::Held
+            | Code::InQueue
+            | Code::NeverRecovered
+            | Code::NewerIncarnation
+            | Code::NotHeld
+            | Code::OlderIncarnations
+            | Code::Recovered
+            | Code::Recovering
+            | Code::Swept
+            | Code::Twice
+            | Code::UnknownStatus
+    )
 }
 
 async fn check_sagas<V: Verb>(

@@ -24,7 +24,7 @@ pub mod bulk;
 mod confirmation;
 mod direct;
 mod dry_run;
-mod exclusions;
+pub(super) mod exclusions;
 mod followers;
 pub mod guards;
 pub mod interference;

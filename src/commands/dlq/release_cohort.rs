@@ -78,13 +78,12 @@ impl DlqReleaseCohortArgs {
         let held_ids = cohort.iter().map(|member| member.dead_letter_id).collect();
         let selection = json!({"fingerprint": fingerprint});
         let stagger_seconds = i32::try_from(stagger.as_secs()).unwrap_or(i32::MAX);
-        let handover = self.handover;
         let verb = ReleaseCohortVerb {
             options: CohortOptions {
                 fingerprint,
                 stagger_seconds,
             },
-            handover,
+            handover: self.handover,
             loss: self.loss,
             author,
         };

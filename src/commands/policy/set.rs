@@ -86,6 +86,7 @@ impl PolicySetArgs {
                     counted(over, "message", "messages")
                 )
             }
+            Some(0) => "every such change needs approval".to_owned(),
             Some(over) => format!(
                 "changes to more than {} need approval",
                 counted(over, "item", "items")

@@ -299,7 +299,7 @@ pub(super) fn describe_worth(cases: &[&SagaCase]) -> String {
     }
 
     let mut captured = MoneyTotals::default();
-    for facts in facts().filter(|facts| facts.captured().is_some()) {
+    for facts in facts().filter(RepairFacts::has_step_done) {
         captured.add(facts.captured(), facts.currency.as_deref());
     }
     format!("{worth} ({captured} captured)")

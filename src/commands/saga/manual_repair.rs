@@ -238,10 +238,13 @@ fn describe_change(
     };
 
     let options = task.to_options(preview);
-    if preview.facts.is_some()
-        && let Some(screen) = repair_screen::draw_plan(&options, layout)
-    {
-        change = change.screen(screen);
+    let mut shown = options.clone();
+    if let Some(facts) = &mut shown.facts {
+        // The probes have only just been asked.
+        facts.probed_at = None;
+        if let Some(screen) = repair_screen::draw_plan(&shown, layout) {
+            change = change.screen(screen);
+        }
     }
 
     change

@@ -7,7 +7,6 @@ use serde_json::Value;
 use crate::base::sentences::{Sentences, capitalize};
 use crate::changes::report::preview_screen::draw_warnings;
 use crate::domain::audit_record::RepairRecord;
-use crate::domain::saga::money::format_money;
 use crate::domain::saga::repair::{RepairFacts, StepAnswer, StepFacts};
 use crate::flags::recorded;
 use crate::output::format::{Entry, Layout, Screen, Text, Tone};
@@ -73,9 +72,9 @@ fn draw_facts(facts: &RepairFacts, layout: &Layout) -> Screen {
     let amount = facts
         .money()
         .map_or_else(|| Text::from("unknown"), Text::data);
-    let captured = facts.captured().map(|sum| {
+    let captured = facts.describe_captured().map(|sum| {
         let tone = facts.warn_about_deviating_sum().map(|_| Tone::Urgent);
-        Text::data(format_money(sum, facts.currency.as_deref())).toned(tone)
+        Text::data(sum).toned(tone)
     });
     let probed = facts.probed_at.map(|at| Text::data(layout.format_past(at)));
     let fields = [

@@ -8,115 +8,197 @@ use std::collections::BTreeSet;
 use super::Exclusion;
 use crate::base::glob::Glob;
 use crate::base::message_type::MessageType;
+use crate::base::text::split_words;
 
 /// Names that are shorter than this may differ by only one letter, or they would all be alike.
 const LONG_NAME_LENGTH: usize = 6;
+const WILDCARDS: [char; 3] = ['*', '?', '%'];
+/// Quotes that reach the program were meant for a shell.
+const QUOTES: [char; 2] = ['"', '\''];
 
 /// What an exclusion was probably meant to be.
 #[derive(Debug, PartialEq, Eq)]
 pub enum NearMiss {
-    /// It would match if it were split at commas, read without case or read as a wildcard.
+    /// It would match if it were read as a list, without case and punctuation, or as a wildcard.
     Misread(Vec<String>),
     /// It resembles selected types. That is a mistake unless the service has a type of its name.
     Similar(Vec<String>),
 }
 
+type Spellings = BTreeSet<String>;
+
 impl Exclusion {
     /// Compares an exclusion that matches nothing with the types or tenants that are `selected`.
     pub fn find_near_miss(&self, selected: &[String]) -> Option<NearMiss> {
         let value = self.to_string();
+        let value = value.trim().trim_matches(QUOTES);
         match self {
             Self::Type(_) => {
-                let types = |part: &str| find_matching_types(part, selected);
-                let similar = |part: &str| find_similar_types(part, selected);
-                let parts = split_types(&value, selected);
+                let parts = split_types(value, selected);
+                let spellings = respell(&parts, |part| {
+                    let exact = respell_type(part, selected);
+                    if exact.is_empty() {
+                        find_similar_types(part, selected)
+                    } else {
+                        exact
+                    }
+                })?;
 
-                respell(&parts, types)
-                    .map(NearMiss::Misread)
-                    .or_else(|| respell(&parts, similar).map(NearMiss::Similar))
+                let is_misread = |part: &&str| !respell_type(part, selected).is_empty();
+                Some(if parts.iter().any(is_misread) {
+                    NearMiss::Misread(spellings)
+                } else {
+                    NearMiss::Similar(spellings)
+                })
             }
             Self::Tenant(_) => {
-                let tenants = |part: &str| find_matching_tenants(part, selected);
-                respell(&split_list(&value), tenants).map(NearMiss::Misread)
+                let tenants = |part: &str| respell_tenant(part, selected);
+                respell(&[value], tenants)
+                    .or_else(|| respell(&split_list(value), tenants))
+                    .map(NearMiss::Misread)
             }
             Self::Group(_) => None,
         }
     }
 }
 
-/// Replaces each part with the names that `find` gives for it. Returns `None` if it gives none.
-fn respell(parts: &[&str], find: impl Fn(&str) -> BTreeSet<String>) -> Option<Vec<String>> {
+/// Replaces each part with the spellings that `find` gives for it. Returns `None` if it gives none.
+fn respell(parts: &[&str], find: impl Fn(&str) -> Spellings) -> Option<Vec<String>> {
     let mut spellings = Vec::new();
     let mut found_any = false;
     for part in parts {
-        let names = find(part);
-        if names.is_empty() {
+        let found = find(part);
+        if found.is_empty() {
             spellings.push((*part).to_owned());
         }
-        found_any |= !names.is_empty();
-        spellings.extend(names);
+        found_any |= !found.is_empty();
+        spellings.extend(found);
     }
     found_any.then_some(spellings)
 }
 
+/// Splits at the usual separators, but not within the arguments of a generic type.
 fn split_list(value: &str) -> Vec<&str> {
-    let parts = value.split([',', ';', '|']).map(str::trim);
+    let mut depth = 0;
+    let is_separator = |c: char| {
+        match c {
+            '<' | '[' => depth += 1,
+            '>' | ']' => depth -= 1,
+            _ => {}
+        }
+        depth == 0 && (c.is_whitespace() || ",;|".contains(c))
+    };
+
+    let parts = value.split(is_separator);
     parts.filter(|part| !part.is_empty()).collect()
 }
 
-/// Splits a list of types. The commas of a generic or assembly-qualified name don't make it one.
+/// Splits a list of types. The commas of an assembly-qualified name don't make it one.
 fn split_types<'v>(value: &'v str, selected: &[String]) -> Vec<&'v str> {
-    let is_type =
-        |name: &str| name.contains('.') && !find_matching_types(name, selected).is_empty();
-    let has_assembly = value.split_once(", ").is_some_and(|(name, assembly)| {
-        name.contains('.') && !assembly.contains(',') && !is_type(assembly)
-    });
-
-    if has_assembly || value.contains(['=', '[', '<']) {
-        vec![value.trim()]
-    } else {
-        split_list(value)
+    let is_type = |name: &str| name.contains('.') && !respell_type(name, selected).is_empty();
+    match split_list(value)[..] {
+        _ if value.contains('=') => vec![value],
+        [name, assembly] if name.contains('.') && value.contains(", ") && !is_type(assembly) => {
+            vec![value]
+        }
+        ref parts => parts.to_vec(),
     }
 }
 
-/// Reads a value as a pattern for lowercase names, which also takes SQL's wildcard.
-fn lenient_pattern(value: &str) -> Option<Glob> {
-    value.to_lowercase().replace('%', "*").parse().ok()
+/// Removes the differences between the spellings of a name. C# writes a nested type with a dot.
+fn normalize(name: &str) -> String {
+    let name = name.to_lowercase().replace('+', ".");
+    name.replace([' ', '-', '_'], "")
 }
 
-fn find_matching_tenants(value: &str, selected: &[String]) -> BTreeSet<String> {
+/// Reads a value as a pattern for normalized names, which also takes SQL's wildcard.
+fn lenient_pattern(value: &str) -> Option<Glob> {
+    normalize(value).replace('%', "*").parse().ok()
+}
+
+fn respell_tenant(value: &str, selected: &[String]) -> Spellings {
     let pattern = lenient_pattern(value);
     let matches = |tenant: &&String| {
-        let tenant = tenant.to_lowercase();
+        let tenant = normalize(tenant);
         pattern.iter().any(|pattern| pattern.matches(&tenant))
     };
     selected.iter().filter(matches).cloned().collect()
 }
 
-fn find_matching_types(value: &str, selected: &[String]) -> BTreeSet<String> {
+/// Finds the spellings under which a value matches types. A pattern stays one, because it must also
+/// cover the types that have no messages today.
+fn respell_type(value: &str, selected: &[String]) -> Spellings {
     let patterns = lenient_pattern(value).map_or_else(Vec::new, |it| it.with_qualified_variants());
     let matches = |name: &&String| {
-        let name = name.to_lowercase();
-        let name = MessageType::new(&name);
-        patterns.iter().any(|pattern| name.matches(pattern))
+        let name = MessageType::new(name);
+        let forms = [
+            name.short(),
+            name.without_assemblies(),
+            name.without_version(),
+        ];
+        let forms = forms.map(|form| normalize(&form));
+        patterns
+            .iter()
+            .any(|pattern| forms.iter().any(|form| pattern.matches(form)))
     };
-    let names = selected.iter().filter(matches);
-    names.map(|name| MessageType::new(name).short()).collect()
+
+    let spelling = |name: &String| {
+        if value.contains(WILDCARDS) {
+            copy_case(&value.replace('%', "*"), name)
+        } else {
+            MessageType::new(name).short()
+        }
+    };
+    selected.iter().filter(matches).map(spelling).collect()
 }
 
-/// Finds the types whose short name is at most two letters away. That includes the same name in
-/// another namespace or assembly.
-fn find_similar_types(value: &str, selected: &[String]) -> BTreeSet<String> {
-    if value.contains(['*', '?']) {
-        return BTreeSet::new();
+/// Gives each literal piece of a pattern the case that it has in `name`.
+fn copy_case(pattern: &str, name: &str) -> String {
+    let lowercase_name = name.to_ascii_lowercase();
+    let respell_piece = |piece: &str| {
+        let literal = piece.trim_end_matches(WILDCARDS);
+        match lowercase_name.rfind(&literal.to_ascii_lowercase()) {
+            Some(start) if !name.contains(literal) => {
+                name[start..start + literal.len()].to_owned() + &piece[literal.len()..]
+            }
+            _ => piece.to_owned(),
+        }
+    };
+    pattern
+        .split_inclusive(WILDCARDS)
+        .map(respell_piece)
+        .collect()
+}
+
+/// Finds the types whose short name is at most two letters away, which includes the same name in
+/// another namespace or assembly. If there are none, the value may be some words of a name.
+fn find_similar_types(value: &str, selected: &[String]) -> Spellings {
+    if value.contains(WILDCARDS) {
+        return Spellings::new();
     }
 
     let typed = MessageType::new(value).short().to_lowercase();
     let max_distance = if typed.len() < LONG_NAME_LENGTH { 1 } else { 2 };
     let names = selected.iter().map(|name| MessageType::new(name).short());
-    names
+    let similar: Spellings = names
         .filter(|name| strsim::osa_distance(&typed, &name.to_lowercase()) <= max_distance)
-        .collect()
+        .collect();
+    if !similar.is_empty() {
+        return similar;
+    }
+
+    let words = split_words(value);
+    let has_words = |name: &String| {
+        let name = MessageType::new(name).without_assemblies();
+        name.to_lowercase().contains(&value.to_lowercase())
+            && !words.is_empty()
+            && split_words(&name)
+                .windows(words.len())
+                .any(|run| run == words)
+    };
+    let pattern = format!("*{value}*");
+    let names = selected.iter().filter(|name| has_words(name));
+    names.map(|name| copy_case(&pattern, name)).collect()
 }
 
 #[cfg(test)]
@@ -132,6 +214,8 @@ mod tests {
         let selected = names(&[
             "Shop.ChargeCard, Shop",
             "Shop.Pay.RefundPayment, Shop",
+            "Shop.Payouts+Sent, Shop",
+            "Shop.Pair`2[[Shop.Parcel, Shop],[Shop.Label, Shop]], Shop",
             "Orders",
         ]);
         let misread = |spellings: &[&str]| Some(NearMiss::Misread(names(spellings)));
@@ -140,8 +224,19 @@ mod tests {
         for (value, expected) in [
             ("chargecard", misread(&["ChargeCard"])),
             ("ChargeCard ", misread(&["ChargeCard"])),
-            ("Charge%", misread(&["ChargeCard"])),
-            ("*payment*", misread(&["RefundPayment"])),
+            ("Charge%", misread(&["Charge*"])),
+            ("'*Charge*'", misread(&["*Charge*"])),
+            ("*Charge*,*Void*", misread(&["*Charge*", "*Void*"])),
+            ("ChargeCard Void", misread(&["ChargeCard", "Void"])),
+            ("Payouts.Sent", misread(&["Payouts+Sent"])),
+            ("Pair<Parcel, Label>", misread(&["Pair<Parcel,Label>"])),
+            (
+                "ChargeCrad,RefundPayment",
+                misread(&["ChargeCard", "RefundPayment"]),
+            ),
+            ("payment", similar(&["*Payment*"])),
+            ("Fund", None),
+            ("*payment*", misread(&["*Payment*"])),
             ("ChargeCard,Payout", misread(&["ChargeCard", "Payout"])),
             ("Payout, ChargeCard", misread(&["Payout", "ChargeCard"])),
             (
@@ -170,6 +265,7 @@ mod tests {
         for (value, expected) in [
             ("Nordwind", &["nordwind"][..]),
             ("nord*", &["nordwind"]),
+            ("\"nord-wind\"", &["nordwind"]),
             ("acme,globex", &["acme", "globex"]),
             ("nordwind2", &[]),
         ] {

@@ -165,7 +165,7 @@ pub enum ObjectionCode {
     Resolved,
     #[strum(message = "Their streams could not be restored from the archive.")]
     RestoreFailed,
-    #[strum(message = "Their sagas have ended or are being compensated.")]
+    #[strum(message = "Their sagas have ended or were compensated.")]
     SagaClosed,
     #[strum(message = "Their sagas may be closed.")]
     SagaUnknown,

@@ -24,7 +24,7 @@ use crate::changes::{Verb, apply_as_part};
 use crate::domain::change::ChangeAction;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::saga::repair::SagaRepair;
-use crate::domain::saga::{Saga, SagaDefinition};
+use crate::domain::saga::{Saga, SagaDefinition, SagaMessageMatch};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
@@ -47,6 +47,8 @@ pub struct PendingSagaMessages {
     pub(super) types: BTreeSet<String>,
     /// The ids of all the saga's messages, including those that are parked, held or given up.
     pub(super) all_message_ids: Vec<Uuid>,
+    /// Whether only a record would connect them with the saga, and the schema is too old for one.
+    pub(super) lacks_record: bool,
     row_ids: Vec<Uuid>,
     dead_letter_ids: Vec<Uuid>,
     /// Rows that are parked indefinitely. They are left as they are, because someone chose that,
@@ -54,13 +56,6 @@ pub struct PendingSagaMessages {
     pub(super) parked_ids: Vec<Uuid>,
     /// The generation for the new dead letters. `None` if the service has no dead-letter table.
     generation: Option<String>,
-}
-
-impl PendingSagaMessages {
-    fn add(&mut self, message_id: Uuid, message_type: &str) {
-        self.message_ids.push(message_id);
-        self.types.insert(MessageType::new(message_type).short());
-    }
 }
 
 /// Refuses if a message of the saga can run although `held` were held. It has arrived since, or a
@@ -136,33 +131,39 @@ async fn read_pending(
     let mut pending = PendingSagaMessages::default();
     for entry in search.entries {
         pending.all_message_ids.push(entry.message_id);
-        match entry.content {
-            Some(DecodedRow::Read(EntryContent::Row(facts))) if advances_saga(&facts.row) => {
-                if facts.row.is_parked() {
-                    pending.parked_ids.push(entry.message_id);
-                    continue;
-                }
-                if facts.row.is_leased(now) {
-                    let reason = format!("message {} is being processed", entry.message_id);
-                    return refused("leased", reason);
-                }
-                pending.row_ids.push(entry.message_id);
-                let message_type = facts.row.message_type.as_deref();
-                pending.add(entry.message_id, message_type.unwrap_or("unknown"));
-            }
-            Some(DecodedRow::Read(EntryContent::DeadLetter(letter)))
-                if may_be_requeued(&letter, &reserved) =>
-            {
-                pending.dead_letter_ids.push(letter.dead_letter_id);
-                pending.add(entry.message_id, &letter.message_type);
-            }
+        let content = match &entry.content {
+            Some(DecodedRow::Read(content)) => content,
             Some(DecodedRow::Unreadable(unreadable)) => {
                 return refused("messages-unknown", unreadable.to_string());
             }
-            Some(DecodedRow::Read(_)) | None => {}
+            None => continue,
+        };
+
+        match content {
+            EntryContent::Row(facts) if !advances_saga(&facts.row) => continue,
+            EntryContent::Row(facts) if facts.row.is_parked() => {
+                pending.parked_ids.push(entry.message_id);
+                continue;
+            }
+            EntryContent::Row(facts) if facts.row.is_leased(now) => {
+                let reason = format!("message {} is being processed", entry.message_id);
+                return refused("leased", reason);
+            }
+            EntryContent::Row(_) => pending.row_ids.push(entry.message_id),
+            EntryContent::DeadLetter(letter)
+                if may_be_requeued(letter, reserved.contains(&letter.dead_letter_id)) =>
+            {
+                pending.dead_letter_ids.push(letter.dead_letter_id);
+            }
+            EntryContent::DeadLetter(_) => continue,
         }
+        pending.message_ids.push(entry.message_id);
+        pending.types.insert(short_type(content));
     }
 
+    pending.lacks_record = !tx.capabilities().has_repaired_messages
+        && *queries != SagaMessageMatch::Stream
+        && !pending.all_message_ids.is_empty();
     if tx.capabilities().has_dead_letters() {
         let generation = promotion::find_generation(tx).await?;
         pending.generation = Some(generation.unwrap_or_else(|| "unknown".to_owned()));
@@ -177,11 +178,27 @@ fn advances_saga(row: &WorkRow) -> bool {
 }
 
 /// Whether the service may requeue a dead letter without any change by an operator.
-fn may_be_requeued(letter: &DeadLetter, reserved: &BTreeSet<Uuid>) -> bool {
-    let is_reserved =
-        letter.next_recovery == NextRecovery::Held && reserved.contains(&letter.dead_letter_id);
+fn may_be_requeued(letter: &DeadLetter, is_reserved: bool) -> bool {
+    let is_only_reserved = is_reserved && letter.next_recovery == NextRecovery::Held;
     SourceTable::from_wh_name(&letter.source_table) != Some(SourceTable::Perspective)
-        && (letter.next_recovery.may_be_recovered() || is_reserved)
+        && (letter.next_recovery.may_be_recovered() || is_only_reserved)
+}
+
+/// The type of a message that will run without any change by an operator.
+pub(super) fn runnable_type(content: &EntryContent) -> Option<String> {
+    let will_run = match content {
+        EntryContent::Row(facts) => advances_saga(&facts.row) && !facts.row.is_parked(),
+        EntryContent::DeadLetter(letter) => may_be_requeued(letter, false),
+    };
+    will_run.then(|| short_type(content))
+}
+
+fn short_type(content: &EntryContent) -> String {
+    let name = match content {
+        EntryContent::Row(facts) => facts.row.message_type.as_deref().unwrap_or("unknown"),
+        EntryContent::DeadLetter(letter) => &letter.message_type,
+    };
+    MessageType::new(name).short()
 }
 
 /// The operations that hold the messages of a saga, the last one first.

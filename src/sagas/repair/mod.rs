@@ -19,6 +19,7 @@ mod record;
 mod result;
 mod stop;
 mod task;
+mod unheld;
 
 use uuid::Uuid;
 

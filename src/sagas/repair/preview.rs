@@ -8,6 +8,7 @@ use super::history::RepairHistory;
 use super::hold::{self, PendingSagaMessages};
 use super::stop::RepairStop;
 use super::task::{RepairInitiator, RepairTask};
+use super::unheld;
 use crate::base::instant::Instant;
 use crate::base::sentences::{as_sentence, capitalize, list_in_prose};
 use crate::base::text::counted;
@@ -19,6 +20,7 @@ use crate::domain::saga::repair::{
 };
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
+use crate::invocation::suggest::command;
 use crate::sagas::probe::Prober;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
@@ -156,6 +158,15 @@ async fn preview_from_answers(
             if task.repair == SagaRepair::Compensate {
                 let unbound = facts.warn_about_unbound_sum();
                 facts.warnings.extend(unbound.map(str::to_owned));
+            }
+            let unheld = unheld::warn(context, task, &preview.holds).await?;
+            facts.warnings.extend(unheld);
+            if holds.lacks_record {
+                facts.warnings.push(format!(
+                    "Someone whose configuration lacks this saga could release its messages, unless \
+                     you run {} first.",
+                    command!("migrate run")
+                ));
             }
             preview.warnings.clone_from(&facts.warnings);
         }

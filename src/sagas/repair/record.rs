@@ -160,6 +160,7 @@ impl AttemptResult {
             )
         });
         let texts = self.held.warnings().into_iter().chain(parked);
+        let texts = texts.chain(self.unheld_warning.clone());
         texts.map(Warning::general).collect()
     }
 }

@@ -29,6 +29,8 @@ pub(super) struct AttemptResult {
     pub held: HeldSagaMessages,
     /// The messages that were parked before the effect, and so were not held.
     pub parked_ids: Vec<Uuid>,
+    /// Names the messages that can still run after the effect.
+    pub unheld_warning: Option<String>,
 }
 
 impl AttemptResult {

@@ -56,6 +56,7 @@ queries! {
     OUTDATED_HOSTS = ["
         SELECT DISTINCT r.host FROM whizbang_operator.runners AS r
         WHERE r.service = $service AND r.expected_until > now() AND r.version IS NULL
+          AND r.seen_at >= r.version_expected_from
         ORDER BY r.host"];
 
     RETIRE = ["
@@ -219,8 +220,8 @@ pub async fn fetch_runner_summary(tx: &mut ReadTx<'_>) -> Result<RunnerSummary> 
     Ok(runners.unwrap_or_default())
 }
 
-/// Lists the hosts of the live runners that are older than version 0.5.0. Returns `None` if our
-/// schema is too old to tell.
+/// Lists the hosts of the live runners that are older than version 0.5.0. Returns `None` if the
+/// `whizbang_operator` schema is too old to tell.
 pub async fn list_outdated_hosts(tx: &mut ReadTx<'_>) -> Result<Option<Vec<String>>> {
     if !tx.capabilities().has_repaired_messages {
         return Ok(None);

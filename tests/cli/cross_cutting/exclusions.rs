@@ -149,6 +149,9 @@ async fn an_exclusion_that_narrowly_misses_changes_nothing() {
         let change = |verb| run(&db, &format!("{verb} --all {exclusion} --reason r --yes"));
         screens.add(&change("replay").expect_status(2));
         change("park").expect_status(2);
+        for list in ["dlq list", "poison list --min-attempts 0"] {
+            run(&db, &format!("{list} {exclusion} -o ids")).expect_status(2);
+        }
     }
     assert_eq!(db.checksum_wh_tables().await, before);
 }

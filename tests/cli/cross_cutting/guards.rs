@@ -54,6 +54,8 @@ enum Guard {
     Superseded,
     AtMostOnce,
     EarlierDeadLetter,
+    /// The dead letter's message is back in its queue, and would run twice.
+    AlreadyQueued,
 }
 
 impl Guard {
@@ -69,6 +71,7 @@ impl Guard {
             Self::AlreadyHandled => ("already-handled", Some("--again")),
             Self::Superseded => ("superseded", Some("--allow-out-of-order")),
             Self::AtMostOnce => ("at-most-once", Some("--break-at-most-once")),
+            Self::AlreadyQueued => ("already-back", None),
             Self::EarlierDeadLetter => ("out-of-order", Some("--allow-out-of-order")),
         }
     }
@@ -83,6 +86,10 @@ impl Guard {
         );
         Some(match (self, verb) {
             (Self::None, _) => "nothing is wrong",
+            (Self::SealedStream, PromoteToService) => {
+                "the service refuses the event again, and a promote must be able to unblock a stream"
+            }
+            (Self::AlreadyQueued, _) if keeps_its_row => "the row is the message's only copy",
             (Self::SealedStream, _) if keeps_its_row || verb == UndoPromote => {
                 "a row that returns in place is not appended to its stream again"
             }
@@ -95,9 +102,10 @@ impl Guard {
             (Self::EarlierDeadLetter, UndoHold | UndoGiveUp | UndoEdit) => {
                 "the service gets the dead letter back as it had it, so it only gets a warning"
             }
-            (Self::AtMostOnce | Self::EarlierDeadLetter, ImportAsTheyWere) => {
-                "the dead letters are as the exporting service had them"
-            }
+            (
+                Self::AtMostOnce | Self::EarlierDeadLetter | Self::AlreadyQueued,
+                ImportAsTheyWere,
+            ) => "the dead letters are as the exporting service had them",
             _ => return None,
         })
     }
@@ -262,6 +270,13 @@ impl Case<'_> {
                 db.insert(held.at("-1d")).await;
                 return;
             }
+            Guard::AlreadyQueued => {
+                let sql = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
+                if db.scalar::<i64>(&sql).await == 0 {
+                    self.insert_row().await;
+                }
+                return;
+            }
             Guard::EndedSaga => {
                 format!("UPDATE checkouts SET state = 'COMPENSATED' WHERE id = '{stream}'")
             }
@@ -281,7 +296,9 @@ impl Case<'_> {
     /// Describes how the verb's result differs from the table, if it does.
     async fn check(&self, verb: Verb) -> Option<String> {
         // These guards are about stored events, which can't be edited at all.
-        if matches!(self.guard, Guard::AlreadyHandled | Guard::Superseded) && matches!(verb, Verb::Edit | Verb::UndoEdit) {
+        if matches!(self.guard, Guard::AlreadyHandled | Guard::Superseded)
+            && matches!(verb, Verb::Edit | Verb::UndoEdit)
+        {
             return None;
         }
 
@@ -295,7 +312,11 @@ impl Case<'_> {
             return (output.status != 0).then(|| failure(output));
         }
 
-        let (code, flag) = self.guard.refusal();
+        let (code, flag) = match (self.guard, verb) {
+            // This undo notices the row before any guard does.
+            (Guard::AlreadyQueued, Verb::UndoPromote) => ("moved-on", None),
+            _ => self.guard.refusal(),
+        };
         let is_refused = output.status == 6 && output.stdout.contains(&format!("\"{code}\""));
         if !is_refused || self.db.checksum_wh_tables().await != before {
             return Some(failure(output));
@@ -363,4 +384,32 @@ guard_tests! {
     no_verb_runs_a_superseded_event: Superseded,
     no_verb_repeats_an_occurrence_that_must_run_once: AtMostOnce,
     no_verb_overtakes_an_earlier_dead_letter: EarlierDeadLetter,
+    no_verb_queues_a_message_twice: AlreadyQueued,
+}
+
+/// The remaining kinds of undo withdraw a message, or park it again, so no guard applies to them.
+#[tokio::test]
+#[ignore = "full suite"]
+async fn the_undo_of_a_verb_that_made_a_message_runnable_needs_no_flag() {
+    let db = database().await;
+    let verbs = <Verb as strum::VariantArray>::VARIANTS.iter();
+    // The table has the undo of an edit, which hands the original back to the service.
+    let undoable =
+        verbs.filter(|verb| **verb != Verb::Edit && !format!("{verb:?}").starts_with("Undo"));
+
+    for (number, verb) in (0..).zip(undoable) {
+        let saga = insert_captured_checkout(&db, number, "PAID").await;
+        let case = Case {
+            db: &db,
+            guard: Guard::EndedSaga,
+            stream: saga.parse().unwrap(),
+            message: Uuid::now_v7(),
+        };
+        let Change { line, stdin } = case.prepare(*verb).await;
+        let operation = operation_id(case.run(&line, &stdin));
+        case.endanger().await;
+
+        let undo = case.run(&format!("undo {operation}"), "");
+        assert_eq!(undo.status, 0, "{verb:?}: {undo:?}");
+    }
 }

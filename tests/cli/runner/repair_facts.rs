@@ -157,6 +157,7 @@ async fn the_requester_the_approver_and_the_audit_log_see_the_same_facts() {
             assert!(text.contains(fact), "{fact}: {output:#?}");
         }
     }
+    assert!(format!("{}{}", review.stdout, review.stderr).contains("Probed"));
     applied.assert_stderr_contains("took effect more than once");
 
     // The audit record itself has the answers, because the item can be pruned.

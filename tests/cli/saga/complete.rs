@@ -137,7 +137,7 @@ async fn a_compensation_warns_if_the_saga_could_be_completed_or_is_about_to_be()
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn reconcile_warns_before_it_makes_a_planned_completion_obsolete() {
+async fn reconcile_leaves_a_planned_completion_to_its_approver() {
     let (db, id) = database_with_checkout("WAITING").await;
     let operation = plan_completion(&db, &id).await;
 
@@ -145,11 +145,11 @@ async fn reconcile_warns_before_it_makes_a_planned_completion_obsolete() {
     let reconcile = Whizbang::new(&db)
         .config(&sql_compensation_config().replace("settle =", policy))
         .args(["reconcile", "checkout", "--apply", "--reason", "r"]);
-    let mut terminal = reconcile.spawn_on_terminal();
-    terminal.expect(&operation[operation.len() - 8..]);
-    terminal.expect("[y/N]");
-    terminal.send_line("n");
-    terminal.finish().expect_status(5);
+
+    let output = reconcile.run().expect_status(0);
+
+    output.assert_stdout_contains(&operation[operation.len() - 8..]);
+    assert_eq!(fetch_checkout_state(&db).await, "WAITING");
 }
 
 #[tokio::test]

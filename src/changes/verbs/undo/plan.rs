@@ -239,6 +239,7 @@ pub fn revived_message(
     let dead_letter = dead_letter.map(MessageSource::DeadLetter);
 
     match settings.action {
+        ChangeAction::Promote if returns_parked(facts) => None,
         ChangeAction::Promote => Some((dead_letter?, RerunRoute::InPlace)),
         ChangeAction::Hold | ChangeAction::GiveUp | ChangeAction::Edit
             if facts.may_be_recovered =>
@@ -256,13 +257,22 @@ pub fn revived_message(
     }
 }
 
+fn returns_parked(facts: &UndoItem) -> bool {
+    let row = facts.recorded.row_before.as_ref();
+    row.is_some_and(WorkRow::is_parked)
+}
+
 /// Objects to the dead letters that would run out of order or twice, and to items of purged streams.
 async fn check_rerun(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<UndoItem>],
     settings: UndoSettings,
 ) -> Result<()> {
-    if settings.method.removes_work_row() {
+    // These store a copy of a message without making it runnable, so the engine doesn't check them.
+    let mut facts = planned.iter().filter_map(|item| item.facts.as_ref());
+    if settings.method.removes_work_row()
+        || (settings.method == UndoMethod::ReinsertRow && facts.any(returns_parked))
+    {
         rerun::refuse_purged(tx, planned).await?;
     }
 
@@ -273,11 +283,10 @@ async fn check_rerun(
     };
     let runnable_dead_letter_id = |item: &PlannedItem<UndoItem>| {
         let facts = item.facts.as_ref()?;
-        let (MessageSource::DeadLetter(id), _) = revived_message(facts, settings)? else {
-            return None;
-        };
-        let runs_soon = route == RerunRoute::InPlace || facts.is_due;
-        (runs_soon && item.objections.is_empty()).then_some(id)
+        // A row that returns parked still takes a place in its stream.
+        let returns = route == RerunRoute::InPlace || revived_message(facts, settings).is_some();
+        let id = facts.recorded.dead_letter_id?;
+        (returns && facts.letter_exists && item.objections.is_empty()).then_some(id)
     };
     let runnable_ids: Vec<Option<Uuid>> = planned.iter().map(runnable_dead_letter_id).collect();
     let ids: Vec<Uuid> = runnable_ids.iter().copied().flatten().collect();

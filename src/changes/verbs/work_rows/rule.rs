@@ -157,8 +157,8 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         self.rule.adjust_selection(selected)
     }
 
-    /// A row that is not parked indefinitely runs anyway, so refusing to change it would prevent
-    /// nothing.
+    /// A row that is not parked indefinitely runs as soon as its stream allows, so refusing to
+    /// change it would prevent nothing. Nor is a stream kept blocked to hold back its followers.
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<PlannedRow>) -> Option<RunnableMessage<'i>> {
         let facts = item.facts.as_ref()?;
         let source = MessageSource::WorkRow(facts.row.table, facts.row.message_id);

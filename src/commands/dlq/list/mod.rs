@@ -10,6 +10,7 @@ use uuid::Uuid;
 use super::totals;
 use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
+use crate::changes::check_exclusions_of_list;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
 use crate::domain::filter::DeadLetterFilter;
@@ -34,6 +35,7 @@ use crate::reporting::verdicts::{
     verdict_cell,
 };
 use crate::session::context::Context;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters;
 use crate::store::service::messages::tenants;
 use crate::store::service::schema::capabilities::Capabilities;
@@ -74,6 +76,7 @@ impl DlqListArgs {
 
         let filter_flags = self.filter.format_flags(&[]);
         let filter = self.filter.into_filter(&context.settings)?;
+        check_exclusions_of_list(context, &MemberSelection::dead_letters(filter.clone())).await?;
         if filter
             .statuses
             .contains(&StatusFilter::Stored(RecoveryStatus::HELD))

@@ -13,6 +13,7 @@ use uuid::Uuid;
 use self::table::{PoisonTotals, TABLE};
 use crate::base::cursor::CursorKey;
 use crate::base::instant::Instant;
+use crate::changes::check_exclusions_of_list;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, time_until_dead_lettered};
 use crate::domain::diagnosis::diagnose_row;
 use crate::domain::filter::WorkFilter;
@@ -35,6 +36,7 @@ use crate::reporting::verdicts::{
 };
 use crate::session::context::Context;
 use crate::store::Store;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::streams;
 use crate::store::service::work_rows::RowKey;
 use crate::store::service::work_rows::poison::{
@@ -81,6 +83,7 @@ impl PoisonListArgs {
 
         let mut promote_flags = self.filter.format_flags(&[]);
         let mut filter = self.filter.into_filter(&context.settings)?;
+        check_exclusions_of_list(context, &MemberSelection::work_rows(filter.clone())).await?;
 
         // Earlier failures of the same message count too, so `--by-signature` sets no minimum of
         // attempts.

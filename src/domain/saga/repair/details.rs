@@ -148,11 +148,12 @@ impl ProbeDetail {
     }
 
     /// Whether only further readings can tell if it changes by itself, as a random number does.
-    /// Money, flags and statuses never do.
+    /// Money, flags and statuses never do, but `payment_checked_at` may be a Unix time.
     pub fn may_change_by_itself(&self) -> bool {
         let is_flag = self.value.parse::<bool>().is_ok();
         let is_status = DetailKey::of(&self.name).ends_in(&["state", "status"]);
-        self.is_binding && !(self.is_money() || is_flag || is_status)
+        let is_sum = self.is_money() && !is_unix_time(&self.value);
+        self.is_binding && !(is_sum || is_flag || is_status)
     }
 }
 

@@ -3,8 +3,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::ParticipantAnswer;
 use super::details::{ProbeDetail, is_same_value};
+use super::{CAPTURED, ParticipantAnswer};
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::redact::REDACTED;
@@ -134,7 +134,7 @@ impl StepFacts {
         shown
             .iter()
             .map(|(_, detail)| {
-                if detail.is_binding {
+                if detail.is_binding && !detail.value.contains(REDACTED) {
                     detail.to_string()
                 } else {
                     format!("{detail} (may change)")
@@ -229,10 +229,13 @@ impl RepairFacts {
         let (then, now) = steps.find(|(then, now)| then.describe_change(now).is_some())?;
         let changed = then.find_changed_detail(now)?;
 
-        (then.answer == now.answer && changed.may_change_by_itself()).then(|| {
+        // A name such as `payment_age_seconds` only looks like money.
+        let may_drift =
+            changed.may_change_by_itself() || (changed.is_money() && changed.name != CAPTURED);
+        (then.answer == now.answer && may_drift).then(|| {
             format!(
                 "If that value can never affect the decision, add `ignore = [\"{}\"]` to the probe \
-                 {} in the configuration.",
+                 {} in the configuration, and plan the repair again.",
                 changed.name, then.probe
             )
         })

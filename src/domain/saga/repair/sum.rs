@@ -7,14 +7,19 @@ use crate::domain::saga::money::format_money;
 /// The name under which a probe returns the sum that a compensation would pay.
 pub const CAPTURED: &str = "captured";
 
+impl StepFacts {
+    fn captured(&self) -> Option<Amount> {
+        self.detail(CAPTURED)?.value.parse().ok()
+    }
+}
+
 impl RepairFacts {
     /// The sum of the steps that are done, or `None` if no probe reports one.
     ///
     /// Two probes may see the same payment, so equal sums count once unless they add up to the
     /// saga's amount.
     pub fn captured(&self) -> Option<Amount> {
-        let sum_of = |step: &StepFacts| step.detail(CAPTURED)?.value.parse::<Amount>().ok();
-        let sums: Vec<Amount> = self.steps_done().filter_map(sum_of).collect();
+        let sums: Vec<Amount> = self.steps_done().filter_map(StepFacts::captured).collect();
         let first = *sums.first()?;
         let total = sums
             .iter()
@@ -27,6 +32,19 @@ impl RepairFacts {
         } else {
             total
         })
+    }
+
+    /// The reported sum with its currency, and with its parts if several were added up.
+    pub fn describe_captured(&self) -> Option<String> {
+        let captured = self.captured()?;
+        let money = format_money(captured, self.currency.as_deref());
+        let parts: Vec<Amount> = self.steps_done().filter_map(StepFacts::captured).collect();
+        if parts.iter().all(|part| part.eq_by_value(captured)) {
+            return Some(money);
+        }
+
+        let parts = Vec::from_iter(parts.iter().map(Amount::to_string));
+        Some(format!("{money} ({})", parts.join(" + ")))
     }
 
     /// The reported sum with its currency, unless it is the saga's amount.
@@ -45,10 +63,17 @@ impl RepairFacts {
 
     /// Warns if a compensation could pay any sum without being refused.
     pub fn warn_about_unbound_sum(&self) -> Option<&'static str> {
-        let has_bound_sum =
-            |step: &StepFacts| step.detail(CAPTURED).is_some_and(|sum| sum.is_binding);
-        if self.steps_done().next().is_none() || self.steps_done().any(has_bound_sum) {
+        let has_bound_sum = |step: &StepFacts| {
+            step.captured().is_some() && step.detail(CAPTURED).is_some_and(|sum| sum.is_binding)
+        };
+        if !self.has_step_done() || self.steps_done().any(has_bound_sum) {
             return None;
+        }
+
+        if self.captured().is_some() {
+            return Some(
+                "The configuration ignores `captured`, so the sum to be paid is not bound.",
+            );
         }
 
         let mut details = self.steps_done().flat_map(|step| &step.details);
@@ -57,6 +82,10 @@ impl RepairFacts {
         } else {
             "No probe returns a sum as `captured`, so the sum to be paid is not bound."
         })
+    }
+
+    pub fn has_step_done(&self) -> bool {
+        self.steps_done().next().is_some()
     }
 
     fn steps_done(&self) -> impl Iterator<Item = &StepFacts> {
@@ -72,10 +101,31 @@ impl RepairFacts {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
     use crate::domain::saga::repair::ProbeDetail;
+
+    fn facts(amount: &str, outputs: impl Iterator<Item = Value>) -> RepairFacts {
+        let step = |output| StepFacts {
+            probe: "charge".to_owned(),
+            answer: StepAnswer::Durable,
+            details: ProbeDetail::list(&output, &[]),
+        };
+        RepairFacts {
+            amount: Some(amount.to_owned()),
+            steps: outputs.map(step).collect(),
+            ..RepairFacts::default()
+        }
+    }
+
+    #[test]
+    fn a_flag_named_captured_binds_no_sum() {
+        let warning = |output| facts("10", [output].into_iter()).warn_about_unbound_sum();
+
+        assert!(warning(json!({"captured": true})).is_some());
+        assert!(warning(json!({"captured": 10})).is_none());
+    }
 
     #[test]
     fn a_payment_that_two_probes_see_counts_once() {
@@ -86,17 +136,7 @@ mod tests {
             ("10", &["5", "5"], Some("10")),
             ("10", &["10", "4"], Some("14")),
         ] {
-            let step = |sum: &&str| StepFacts {
-                probe: "charge".to_owned(),
-                answer: StepAnswer::Durable,
-                details: ProbeDetail::list(&json!({"captured": sum}), &[]),
-            };
-            let facts = RepairFacts {
-                amount: Some(amount.to_owned()),
-                steps: sums.iter().map(step).collect(),
-                ..RepairFacts::default()
-            };
-
+            let facts = facts(amount, sums.iter().map(|sum| json!({"captured": sum})));
             let captured = facts.captured().map(|sum| sum.to_string());
             assert_eq!(captured.as_deref(), expected, "{sums:?}");
         }

@@ -49,6 +49,9 @@ queries! {
 /// The evidence for each message, by the id of its dead letter or work row.
 pub type EvidenceById = BTreeMap<Uuid, RerunEvidence>;
 
+/// The size at which exported lines continue in another statement.
+const MAX_EXPORTED_BYTES: usize = 8 * 1024 * 1024;
+
 /// Follows a query that selects the messages.
 const EVIDENCE: &str = include_str!("rerun/evidence.sql");
 
@@ -83,7 +86,8 @@ pub(in crate::store) fn bind_sources(
 ) -> Vec<Statement> {
     let mut dead_letter_ids = Vec::new();
     let (mut tables, mut row_ids) = (Vec::new(), Vec::new());
-    let mut lines = Vec::new();
+    let (mut lines, mut line_bytes) = (Vec::new(), 0);
+    let mut statements = Vec::new();
     for message in messages {
         match *message {
             MessageSource::DeadLetter(id) => dead_letter_ids.push(id),
@@ -91,11 +95,18 @@ pub(in crate::store) fn bind_sources(
                 tables.push(table.wh_name());
                 row_ids.push(id);
             }
-            MessageSource::Exported { line, .. } => lines.push(line.to_owned()),
+            MessageSource::Exported { line, .. } => {
+                lines.push(line.to_owned());
+                line_bytes += line.len();
+            }
+        }
+
+        if line_bytes >= MAX_EXPORTED_BYTES {
+            statements.push(statement(of_exported).param("lines", std::mem::take(&mut lines)));
+            line_bytes = 0;
         }
     }
 
-    let mut statements = Vec::new();
     if !dead_letter_ids.is_empty() {
         statements.push(statement(of_dead_letters).param("ids", dead_letter_ids));
     }

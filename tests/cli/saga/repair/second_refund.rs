@@ -144,7 +144,7 @@ async fn the_migration_records_what_earlier_compensations_have_held() {
     db.execute(
         "ALTER TABLE whizbang_operator.repairs DROP message_ids;
          DROP INDEX whizbang_operator.repairs_saga_id_idx;
-         ALTER TABLE whizbang_operator.runners DROP version;
+         ALTER TABLE whizbang_operator.runners DROP version, DROP version_expected_from;
          DELETE FROM whizbang_operator._sqlx_migrations WHERE version = 20",
     )
     .await;
@@ -158,4 +158,36 @@ async fn the_migration_records_what_earlier_compensations_have_held() {
 
     let refused = run_change(&db, &["dlq", "unhold", &letter]).expect_status(6);
     assert_eq!(item_code(&refused), "saga-closed");
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_repair_names_the_messages_that_it_does_not_hold() {
+    let (db, id) = database_with_checkout("PAID").await;
+    let without_id = Row::outbox().stream(id.parse().unwrap());
+    let without_id = db.insert(without_id.message_type(REFUND_TYPE)).await;
+    db.execute(
+        "CREATE FUNCTION react() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
+             INSERT INTO orders_svc.wh_outbox (message_id, message_type, event_data, metadata, stream_id)
+             VALUES (gen_random_uuid(), 'Shop.Payout, Shop', '{}', '{}', NEW.checkout);
+             RETURN NULL;
+         END $$;
+         CREATE TRIGGER react AFTER INSERT ON refunds FOR EACH ROW EXECUTE FUNCTION react()",
+    )
+    .await;
+    let warnings = |flags: &[&str]| {
+        let output = compensate(&db, &path_config(), &id, flags).expect_status(0);
+        output.json()["data"][0]["warnings"].to_string()
+    };
+
+    let before = warnings(&["--dry-run"]);
+    assert!(
+        before.contains(&format!("RefundPayment {without_id}")),
+        "{before}"
+    );
+    let after = warnings(&[]);
+    assert!(
+        after.contains("RefundPayment") && after.contains("Payout"),
+        "{after}"
+    );
 }

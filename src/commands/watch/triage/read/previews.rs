@@ -239,8 +239,8 @@ fn describe_refusal(preview: &Preview, reason: String) -> KeyPreview {
     let mut codes = preview.items.iter().map(|item| item.objection_code());
     if codes.all(|code| code == Some(ObjectionCode::SagaClosed)) {
         let reason = match preview.member_count {
-            1 => "Its saga has ended or is being undone.",
-            _ => "Their sagas have ended or are being undone.",
+            1 => "Its saga has ended or was compensated.",
+            _ => "Their sagas have ended or were compensated.",
         };
         KeyPreview::SagaIsClosed(reason.to_owned())
     } else if preview.requirements().ready_with_flags.is_empty() {
