@@ -1,7 +1,6 @@
 //! Checks the exclusions of a change, and says what they remove. A mistyped exclusion widens the
 //! change, and nothing else would show that.
 
-use crate::base::message_type::MessageType;
 use crate::base::text::counted;
 use crate::domain::change::ChangeAction;
 use crate::domain::exclusion::{Exclusion, ExclusionKind, Exclusions, NearMiss};
@@ -59,7 +58,10 @@ impl ExclusionCounter {
             let rest = self.list_with(tx, only.clone(), &admitted).await?.count();
             match all.count().saturating_sub(rest) {
                 0 => {
-                    refuse_near_miss(tx, value, &all).await?;
+                    // A type that another exclusion leaves out is in no danger.
+                    let reached = self.list_with(tx, self.exclusions.clone(), &admitted);
+                    let reached = reached.await?;
+                    refuse_near_miss(tx, value, &reached).await?;
                     counts.unmatched.push(value.clone());
                 }
                 removed => counts.by_value.push((value.clone(), removed)),
@@ -154,7 +156,7 @@ async fn refuse_near_miss(
             "`{}` leaves out nothing, which seems to be a mistake",
             format_flag(kind, exclusion)
         ))
-        .hint(format!("use `{}`", flags.join(" ")))
+        .hint(format!("did you mean `{}`?", flags.join(" ")))
     };
 
     match (exclusion.find_near_miss(&selected), exclusion) {
@@ -162,11 +164,10 @@ async fn refuse_near_miss(
         (Some(NearMiss::Similar(spellings)), Exclusion::Type(name))
             if !names::is_known_type(tx, name).await? =>
         {
-            let name = MessageType::new(&name.to_string()).without_assemblies();
-            let pattern = format_flag(kind, &format!("{name}*"));
+            let pattern = format_flag(kind, &exclusion.unchecked_pattern());
             Err(refusal(&spellings).hint(format!(
-                "the service shows no trace of that type. If the name is right, a wildcard skips \
-                 this check: `{pattern}`"
+                "if you are sure of the name, although the service shows no trace of it, \
+                 `{pattern}` skips this check"
             )))
         }
         _ => Ok(()),

@@ -12,6 +12,10 @@ use crate::base::text::split_words;
 
 /// Names that are shorter than this may differ by only one letter, or they would all be alike.
 const LONG_NAME_LENGTH: usize = 6;
+/// A word that is shorter than this is too like other words to be taken for a misspelling.
+const LONG_WORD_LENGTH: usize = 5;
+/// A pattern that starts like this isn't checked. It matches the same as with one `*`.
+const UNCHECKED_PREFIX: &str = "**";
 const WILDCARDS: [char; 3] = ['*', '?', '%'];
 /// Quotes that reach the program were meant for a shell.
 const QUOTES: [char; 2] = ['"', '\''];
@@ -33,6 +37,7 @@ impl Exclusion {
         let value = self.to_string();
         let value = value.trim().trim_matches(QUOTES);
         match self {
+            Self::Type(_) if value.starts_with(UNCHECKED_PREFIX) => None,
             Self::Type(_) => {
                 let parts = split_types(value, selected);
                 let spellings = respell(&parts, |part| {
@@ -59,6 +64,12 @@ impl Exclusion {
             }
             Self::Group(_) => None,
         }
+    }
+
+    /// A pattern that matches at least the same types, and is never taken for a near miss.
+    pub fn unchecked_pattern(&self) -> String {
+        let name = MessageType::new(&self.to_string()).without_assemblies();
+        format!("{UNCHECKED_PREFIX}{}*", name.trim_matches('*'))
     }
 }
 
@@ -173,32 +184,35 @@ fn copy_case(pattern: &str, name: &str) -> String {
 /// Finds the types whose short name is at most two letters away, which includes the same name in
 /// another namespace or assembly. If there are none, the value may be some words of a name.
 fn find_similar_types(value: &str, selected: &[String]) -> Spellings {
-    if value.contains(WILDCARDS) {
-        return Spellings::new();
-    }
-
     let typed = MessageType::new(value).short().to_lowercase();
     let max_distance = if typed.len() < LONG_NAME_LENGTH { 1 } else { 2 };
     let names = selected.iter().map(|name| MessageType::new(name).short());
     let similar: Spellings = names
         .filter(|name| strsim::osa_distance(&typed, &name.to_lowercase()) <= max_distance)
         .collect();
-    if !similar.is_empty() {
+    if !similar.is_empty() && !value.contains(WILDCARDS) {
         return similar;
     }
 
     let words = split_words(value);
-    let has_words = |name: &String| {
-        let name = MessageType::new(name).without_assemblies();
-        name.to_lowercase().contains(&value.to_lowercase())
-            && !words.is_empty()
-            && split_words(&name)
-                .windows(words.len())
-                .any(|run| run == words)
-    };
-    let pattern = format!("*{value}*");
-    let names = selected.iter().filter(|name| has_words(name));
-    names.map(|name| copy_case(&pattern, name)).collect()
+    let patterns = selected.iter().map(|name| find_words(&words, name));
+    patterns.flatten().collect()
+}
+
+/// Builds a pattern for the words of `name` that are at most one letter away from `words`.
+fn find_words(words: &[String], name: &str) -> Option<String> {
+    let typed = words.concat();
+    if typed.is_empty() {
+        return None;
+    }
+
+    let max_distance = usize::from(typed.len() >= LONG_WORD_LENGTH);
+    let name = MessageType::new(name).without_assemblies();
+    let name_words = split_words(&name);
+    let run = name_words
+        .windows(words.len())
+        .find(|run| strsim::osa_distance(&typed, &run.concat()) <= max_distance)?;
+    Some(copy_case(&format!("*{}*", run.join("*")), &name))
 }
 
 #[cfg(test)]
@@ -237,21 +251,25 @@ mod tests {
             ("payment", similar(&["*Payment*"])),
             ("Fund", None),
             ("*payment*", misread(&["*Payment*"])),
-            ("ChargeCard,Payout", misread(&["ChargeCard", "Payout"])),
-            ("Payout, ChargeCard", misread(&["Payout", "ChargeCard"])),
+            ("ChargeCard,Invoice", misread(&["ChargeCard", "Invoice"])),
+            ("Invoice, ChargeCard", misread(&["Invoice", "ChargeCard"])),
             (
-                "Shop.Payout, Shop.ChargeCard",
-                misread(&["Shop.Payout", "ChargeCard"]),
+                "Shop.Invoice, Shop.ChargeCard",
+                misread(&["Shop.Invoice", "ChargeCard"]),
             ),
             ("ChrageCards", similar(&["ChargeCard"])),
             ("Billing.ChargeCard", similar(&["ChargeCard"])),
             ("Shop.ChargeCard, Billing", similar(&["ChargeCard"])),
-            ("Payout", None),
-            ("Payout,Invoice", None),
-            ("*ChargeCards*", None),
-            ("Shop.Payout, Orders", None),
-            ("Shop.Payout, Orders, Version=1.0.0.0", None),
-            ("Batch<Payout,Orders>", None),
+            ("*ChargeCards*", similar(&["*Charge*Card*"])),
+            ("*Paymnet*", similar(&["*Payment*"])),
+            (".*Payment.*", similar(&["*Payment*"])),
+            ("Shop.Payout.*", similar(&["*Shop*Payouts*"])),
+            ("**Paymnet*", None),
+            ("*Cart*", None),
+            ("Payout,Invoice", similar(&["*Payouts*", "Invoice"])),
+            ("Shop.Invoice, Orders", None),
+            ("Shop.Invoice, Orders, Version=1.0.0.0", None),
+            ("Batch<Invoice,Orders>", None),
         ] {
             let exclusion = Exclusion::Type(value.parse().unwrap());
             assert_eq!(exclusion.find_near_miss(&selected), expected, "{value}");

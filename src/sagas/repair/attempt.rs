@@ -10,7 +10,7 @@ use super::leftovers::{superseded_refusal, take_over_held};
 use super::result::AttemptResult;
 use super::stop::RepairStop;
 use super::task::RepairTask;
-use super::unheld;
+use super::unheld::UnheldMessages;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_clause;
 use crate::changes::engine::bulk::attribution;
@@ -105,8 +105,8 @@ impl RepairSession<'_> {
                 self.judge_effect(context, &effect, started_at, &mut result, prober)
                     .await?;
                 // The effect must be recorded, even if this search fails.
-                let unheld = unheld::warn(context, self.task, &[]).await;
-                result.unheld_warning = unheld.unwrap_or_default();
+                let unheld = UnheldMessages::find(context, self.task, &[]).await;
+                result.unheld_warning = unheld.unwrap_or_default().warning();
             }
             Ok(CarriedOut::Verdict(verdict)) => result.judgement = Some(verdict),
             Err(stop) => {

@@ -10,7 +10,8 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 use super::stop::RepairStop;
-use super::task::RepairTask;
+use super::task::{RepairInitiator, RepairTask};
+use super::unheld::UnheldMessages;
 use crate::base::message_type::MessageType;
 use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
@@ -90,7 +91,19 @@ pub(super) async fn find_pending(
         Err(RepairStop::Error(error)) => Err(error),
         result => Ok(result),
     };
-    context.store.read(read).await?
+    let pending = context.store.read(read).await??;
+
+    // A person is warned about these, but nobody would read a job's warning before it pays.
+    if let RepairInitiator::Job { .. } = task.initiator {
+        let unheld = UnheldMessages::find(context, task, &pending.message_ids).await?;
+        if let Some(messages) = unheld.describe() {
+            let why = format!(
+                "a person must decide whether these messages could repeat the refund: {messages}"
+            );
+            return Err(RepairStop::refused("messages-unknown", why));
+        }
+    }
+    Ok(pending)
 }
 
 async fn read_pending(

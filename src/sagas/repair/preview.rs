@@ -8,7 +8,7 @@ use super::history::RepairHistory;
 use super::hold::{self, PendingSagaMessages};
 use super::stop::RepairStop;
 use super::task::{RepairInitiator, RepairTask};
-use super::unheld;
+use super::unheld::UnheldMessages;
 use crate::base::instant::Instant;
 use crate::base::sentences::{as_sentence, capitalize, list_in_prose};
 use crate::base::text::counted;
@@ -159,8 +159,8 @@ async fn preview_from_answers(
                 let unbound = facts.warn_about_unbound_sum();
                 facts.warnings.extend(unbound.map(str::to_owned));
             }
-            let unheld = unheld::warn(context, task, &preview.holds).await?;
-            facts.warnings.extend(unheld);
+            let unheld = UnheldMessages::find(context, task, &preview.holds).await?;
+            facts.warnings.extend(unheld.warning());
             if holds.lacks_record {
                 facts.warnings.push(format!(
                     "Someone whose configuration lacks this saga could release its messages, unless \

@@ -116,14 +116,14 @@ async fn work_rows_are_excluded_by_type_projection_and_tenant(db: TestDatabase) 
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn a_mistyped_exclusion_is_reported_and_selects_nothing_by_itself() {
+async fn an_unmatched_exclusion_is_reported_and_selects_nothing_by_itself() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(letter(PAYMENT, "acme")).await;
 
     let mut screens = Screens::new();
     let alone = run(&db, "replay --except-type Paymnet --reason r --yes");
     screens.add(&alone.expect_status(2));
-    let with_all = run(&db, "dlq hold --all --except-type Paymnet --dry-run");
+    let with_all = run(&db, "dlq hold --all --except-type Invoice --dry-run");
     screens.add(&with_all.expect_status(0));
 }
 
@@ -142,6 +142,7 @@ async fn an_exclusion_that_narrowly_misses_changes_nothing() {
         "--except-type=CapturePayment,RefundPayment",
         "--except-type=capturepayment",
         "--except-type=CapturePaymnet",
+        "--except-type=*Payments*",
         "--except-tenant=Nordwind",
         "--except-tenant=nord*",
         "--except-tenant=",
@@ -161,6 +162,7 @@ async fn an_exclusion_that_narrowly_misses_changes_nothing() {
 async fn an_exclusion_without_matches_today_works_and_warns_first() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(letter(PAYMENT, "acme")).await;
+    db.insert(letter(PARCEL, "acme")).await;
     db.insert(Row::outbox().message_type("Shop.CapturePaymentV2, Shop"))
         .await;
 
@@ -168,12 +170,15 @@ async fn an_exclusion_without_matches_today_works_and_warns_first() {
     let exclusions = [
         "--except-type=CapturePaymentV2",
         "--except-type=Shop.Payout, Shop",
+        "--except-type=**CapturePayments*",
+        "--except-type=ParcelSent",
+        "--except-type=ParcelSentV2",
         "--except-tenant=acme2",
     ];
     let output = program.args(exclusions).run_on_terminal().expect_status(0);
 
     let text = format!("{}{}", output.stdout, output.stderr);
-    assert_eq!(text.matches("leaves out nothing").count(), 3, "{text}");
+    assert_eq!(text.matches("leaves out nothing").count(), 5, "{text}");
     assert!(
         text.rfind("leaves out nothing") < text.find("on hold"),
         "{text}"

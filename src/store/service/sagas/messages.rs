@@ -36,7 +36,7 @@ queries! {
 }
 
 /// The maximum number of messages, and of events, shown per saga.
-const MAX_ROWS: i64 = 500;
+pub const MAX_ROWS: i64 = 500;
 
 #[derive(Debug, Default)]
 pub struct SagaMessages {

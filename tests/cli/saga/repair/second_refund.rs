@@ -165,7 +165,11 @@ async fn the_migration_records_what_earlier_compensations_have_held() {
 async fn a_repair_names_the_messages_that_it_does_not_hold() {
     let (db, id) = database_with_checkout("PAID").await;
     let without_id = Row::outbox().stream(id.parse().unwrap());
-    let without_id = db.insert(without_id.message_type(REFUND_TYPE)).await;
+    db.insert(without_id.message_type(REFUND_TYPE)).await;
+    let shared = Uuid::now_v7();
+    db.insert(refund(Row::outbox(), &id).stream(shared)).await;
+    let beside_it = Row::outbox().message_type("Shop.Voucher, Shop");
+    db.insert(beside_it.stream(shared)).await;
     db.execute(
         "CREATE FUNCTION react() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
              INSERT INTO orders_svc.wh_outbox (message_id, message_type, event_data, metadata, stream_id)
@@ -181,10 +185,12 @@ async fn a_repair_names_the_messages_that_it_does_not_hold() {
     };
 
     let before = warnings(&["--dry-run"]);
-    assert!(
-        before.contains(&format!("RefundPayment {without_id}")),
-        "{before}"
-    );
+    for message in [
+        format!("RefundPayment in stream {id}"),
+        format!("Voucher in stream {shared}"),
+    ] {
+        assert!(before.contains(&message), "{before}");
+    }
     let after = warnings(&[]);
     assert!(
         after.contains("RefundPayment") && after.contains("Payout"),
