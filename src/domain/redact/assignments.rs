@@ -4,6 +4,7 @@
 use std::ops::Range;
 
 use super::Redactor;
+use super::explanations::is_explained;
 
 /// The longest key that is examined, in characters.
 const MAX_KEY_CHARS: usize = 80;
@@ -39,7 +40,11 @@ pub(super) fn find_sensitive_value(
             is_credential_parameter || redactor.is_sensitive(key)
         }
         '>' => before.ends_with('<') && redactor.is_sensitive(key),
-        _ => !is_stack_trace_name(key) && redactor.is_sensitive(key),
+        _ => {
+            !is_stack_trace_name(key)
+                && redactor.is_sensitive(key)
+                && !is_explained(before, key, rest)
+        }
     };
     if !sensitive {
         return None;
@@ -56,6 +61,20 @@ pub(super) fn find_sensitive_value(
 
     let start = text.len() - rest.len();
     Some(start + value.start..start + value.end)
+}
+
+/// If PostgreSQL's description of a rejected row begins at `at`, returns the range of its values.
+/// They have no keys, so any of them may be sensitive.
+pub(super) fn find_failing_row(text: &str, at: usize) -> Option<Range<usize>> {
+    let values = text[at..].strip_prefix("Failing row contains (")?;
+
+    // A value may contain line breaks and parentheses, and the text may be truncated.
+    let frames = ["\n   at ", " ---> "].map(|marker| values.find(marker));
+    let detail = &values[..frames.into_iter().flatten().min().unwrap_or(values.len())];
+    let length = detail.rfind(").").unwrap_or(detail.len());
+
+    let start = text.len() - values.len();
+    Some(start..start + length)
 }
 
 /// Splits `text` into a prefix and the key at its end. The key may be in quotes or, as in

@@ -1,11 +1,12 @@
 //! Redacts secrets and personal data from output and records.
 //!
 //! A value is redacted because of its key or its form, in JSON and in free text alike. When in
-//! doubt, it is redacted. Names, postal addresses and phone numbers are recognized only by their
-//! keys. The list of secret keys can be extended.
+//! doubt, it is redacted. Names, postal addresses, phone numbers and dates of birth are recognized
+//! only by their keys. The list of secret keys can be extended.
 
 mod assignments;
 pub mod command_line;
+mod explanations;
 mod formats;
 mod keys;
 pub mod passwords;

@@ -1,4 +1,5 @@
-//! Recognizes the keys that .NET services use for names, postal addresses and phone numbers.
+//! Recognizes the keys that .NET services use for names, postal addresses, phone numbers and dates
+//! of birth.
 //!
 //! Similar keys for products, events, types, tenants, hosts and queues must stay visible.
 
@@ -116,7 +117,8 @@ fn is_personal_word(word: &str, preceding: &[&str]) -> bool {
         "address" => !preceding
             .last()
             .is_some_and(|owner| MACHINE_WORDS.contains(owner)),
-        _ => word.ends_with("phone") || word.starts_with("street"),
+        "dob" => true,
+        _ => word.ends_with("phone") || word.starts_with("street") || word.contains("birth"),
     }
 }
 
@@ -221,6 +223,9 @@ mod tests {
             "mobile",
             "mobileNumber",
             "fax",
+            "DateOfBirth",
+            "birthdate",
+            "DOB",
         ] {
             assert!(is_personal_key(key, false), "{key}");
         }

@@ -14,6 +14,7 @@ impl Redactor {
         // This comes first, because the `@` in a Teams URL looks like the end of a password.
         let text = redact_ranges(text, webhooks::find_webhook_path);
         let text = redact_ranges(&text, formats::find_url_password);
+        let text = redact_ranges(&text, assignments::find_failing_row);
         let text = redact_ranges(&text, |text, at| {
             assignments::find_sensitive_value(text, at, self)
         });
@@ -130,6 +131,40 @@ mod tests {
         assert_redacts(
             &Redactor::new(["tax-id"]),
             &["no payer with TaxId=⟦12/345⟧; giving up"],
+        );
+    }
+
+    #[test]
+    fn a_sensitive_word_that_ends_a_clause_does_not_hide_its_explanation() {
+        assert_redacts(
+            &Redactor::default(),
+            &[
+                "Could not send email: Connection refused (smtp.example:587)",
+                "Could not send email: mailbox full",
+                "Could not charge card: insufficient funds",
+                "Failed to acquire token: the identity service answered 503",
+                "Could not read the secret: Vault.SealedException: try later",
+                "Could not send email: no mailbox for ⟦erika@example.org⟧",
+                "Could not refresh token: invalid, token=⟦abc⟧",
+                "password: ⟦hunter2⟧",
+                "password: ⟦the correct horse⟧",
+                "Invalid password: ⟦hunter2⟧",
+                "Invalid password: ⟦correct horse battery⟧",
+                "Could not verify token: ⟦a1b2c3 has expired⟧",
+                "Could not charge card: ⟦Erika Muster⟧",
+                "Could not find address: ⟦Lindenweg 4 is unknown⟧",
+            ],
+        );
+    }
+
+    #[test]
+    fn the_values_of_a_failing_row_are_redacted() {
+        assert_redacts(
+            &Redactor::default(),
+            &[
+                "DETAIL: Failing row contains (⟦7, Erika (a).,\nLindenweg 4⟧).\n   at A.B(c).",
+                "DETAIL: Failing row contains (⟦7, Erika Mu⟧",
+            ],
         );
     }
 
