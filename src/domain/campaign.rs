@@ -69,7 +69,7 @@ pub struct HeldCohort {
     pub campaign: Option<Campaign>,
     /// How many dead letters are still held.
     pub held_count: i64,
-    /// A sample error text.
+    /// The most common error in a sample of the held dead letters.
     pub error: Option<String>,
 }
 

@@ -17,6 +17,7 @@ pub mod dead_letter;
 pub mod dead_letter_state;
 pub mod diagnosis;
 pub mod envelope;
+pub mod error_activity;
 pub mod error_text;
 pub mod exclusion;
 pub mod failure_reason;

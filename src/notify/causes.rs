@@ -129,7 +129,10 @@ fn remedy_for_dead_letters(cause: Option<ErrorCause>) -> (&'static str, &'static
         Some(ErrorCause::Transient) => "The error is transient. Once it has passed, replay them:",
         Some(ErrorCause::NeedsAFix) => "The code or the data needs a fix. After that, replay them:",
         Some(ErrorCause::CheckFirst) => "They may have taken effect. If they haven't, replay them:",
-        Some(ErrorCause::Unknown) | None => "Find and fix the cause. After that, replay them:",
+        Some(ErrorCause::Unknown) | None => {
+            let advice = "The cause is unknown. Read the error, and then try a few first:";
+            return (advice, "replay --canary 5");
+        }
         Some(ErrorCause::Rejected) => {
             let advice = "The other side rejected them. If that is final, give them up:";
             return (advice, "dlq give-up");

@@ -2,16 +2,37 @@
 //! that the field documents.
 
 use crate::base::text::{first_chars, first_line, truncate_width};
+use crate::domain::error_activity::ActivitySummary;
 use crate::domain::error_text::{brief_headline, headline};
 use crate::domain::signature::{ErrorGroupKey, GroupSelector};
 use crate::domain::signature::{normalize_error, signature};
-use crate::output::format::Layout;
-use crate::output::format::{Cell, short_error};
+use crate::output::format::{Cell, Column, ColumnLookup, Layout, Text, Tone, short_error};
 
 /// How many characters of an error a field holds.
 const MAX_FIELD_CHARS: usize = 4_000;
 /// The width to which the example of a group is truncated.
 const EXAMPLE_WIDTH: usize = 160;
+
+pub const ACTIVITY: Column = Column::new(
+    "activity",
+    "`occurring` if queued messages have just failed with the error, `passed` if dead letters \
+     that had it have run since its last failure, and otherwise `unknown`",
+)
+.requires_lookup(ColumnLookup::ErrorActivity);
+pub const ACTIVITY_EVIDENCE: Column = Column::new(
+    "activity_evidence",
+    "the evidence for `activity`, in sentences; null if there is no error text",
+)
+.requires_lookup(ColumnLookup::ErrorActivity);
+
+pub fn activity_text(evidence: ActivitySummary) -> Text {
+    let text = Text::from(evidence.describe());
+    if evidence.activity.is_occurring() {
+        text.toned(Tone::Warning)
+    } else {
+        text
+    }
+}
 
 /// The part of an error that a field holds.
 pub fn truncate_error(error: &str) -> &str {

@@ -2,6 +2,7 @@
 
 use crate::base::sentences::list_in_prose;
 use crate::changes::engine::preview::Preview;
+use crate::domain::error_activity::ActivitySummary;
 use crate::domain::judgement::ErrorCause;
 
 #[derive(Default)]
@@ -10,6 +11,9 @@ pub(super) struct CauseSummary {
     /// The number of items that would be changed.
     total: u64,
     is_estimated: bool,
+    /// Whether the change runs so many at once that it should try a few first.
+    lacks_canary: bool,
+    pub evidence: Option<ActivitySummary>,
 }
 
 impl CauseSummary {
@@ -17,6 +21,8 @@ impl CauseSummary {
         Self {
             counts: preview.description.cause_counts(),
             is_estimated: preview.is_estimated(),
+            lacks_canary: preview.canary_size == 0 && preview.member_count > 1,
+            evidence: preview.description.evidence,
             total: if preview.is_estimated() {
                 preview.description.cause_total()
             } else {
@@ -36,12 +42,15 @@ impl CauseSummary {
         }
     }
 
-    /// The warning about the errors that are not transient, if there are any.
+    /// The warning about the errors that are not transient and haven't passed, if there are any.
     pub fn warning(&self) -> Option<String> {
+        let activity = self.evidence.map(|it| it.activity).unwrap_or_default();
+        let needs_trial = self.lacks_canary && !activity.is_occurring();
         let lasting: Vec<(i64, CauseWording)> = self
             .counts
             .iter()
-            .filter_map(|&(cause, count)| Some((count, CauseWording::of(cause)?)))
+            .filter(|(cause, _)| !activity.favors_replay(*cause))
+            .filter_map(|&(cause, count)| Some((count, CauseWording::of(cause, needs_trial)?)))
             .collect();
 
         match lasting[..] {
@@ -80,7 +89,7 @@ struct CauseWording {
 }
 
 impl CauseWording {
-    fn of(cause: ErrorCause) -> Option<Self> {
+    fn of(cause: ErrorCause, needs_trial: bool) -> Option<Self> {
         Some(match cause {
             ErrorCause::Transient => return None,
             ErrorCause::NeedsAFix => Self {
@@ -101,7 +110,11 @@ impl CauseWording {
             ErrorCause::Unknown => Self {
                 singular: "has an unknown cause",
                 plural: "have an unknown cause",
-                advice: "Read the error first.",
+                advice: if needs_trial {
+                    "Read the error, and try a few first with `--canary 5`."
+                } else {
+                    "Read the error first."
+                },
             },
         })
     }

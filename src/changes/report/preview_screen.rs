@@ -12,6 +12,7 @@ use crate::base::sentences::{Sentences, as_clause, as_sentence, capitalize};
 use crate::changes::consent::approver::ApprovalNeed;
 use crate::changes::engine::preview::{ItemProspect, Preview, SkipReason, error_headline};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
+use crate::domain::error_activity::ActivitySummary;
 use crate::domain::recovery_policy::SCAN_INTERVAL;
 use crate::error::Result;
 use crate::output::format::short_type;
@@ -154,6 +155,12 @@ impl PreviewScreen {
             None => as_sentence(&title),
         });
         screen.append(draw_warnings(causes.warning()));
+        match causes.evidence {
+            Some(evidence) if evidence.activity.is_occurring() => {
+                screen.append(draw_warnings(Some(evidence.describe())))
+            }
+            evidence => screen.lines(evidence.map(ActivitySummary::describe)),
+        };
         screen
     }
 

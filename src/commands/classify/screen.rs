@@ -1,7 +1,7 @@
 //! Draws verdicts for people: whether another attempt can help, and how whizbang knows.
 
 use super::ClassificationRow;
-use crate::domain::judgement::Judgement;
+use crate::domain::judgement::{ErrorCause, Judgement};
 use crate::domain::tables::WorkTable;
 use crate::output::format::{Layout, Screen, Text, short_type};
 use crate::reporting::error_excerpt;
@@ -23,7 +23,7 @@ pub(super) fn draw(rows: &[ClassificationRow], layout: &Layout) -> Screen {
             continue;
         };
 
-        let cause = judgement.cause();
+        let cause = judgement.cause;
         let reasons = [
             ("Cause", Some(Text::from(cause.label()))),
             ("Evidence", Some(Text::data(&judgement.why))),
@@ -37,6 +37,31 @@ pub(super) fn draw(rows: &[ClassificationRow], layout: &Layout) -> Screen {
                 .fields(reasons.into_iter().chain(subject));
         });
     }
+
+    let is_unknown = |row: &&ClassificationRow| {
+        row.judgement.as_ref().map(|judgement| judgement.cause) == Some(ErrorCause::Unknown)
+    };
+    let mut unknown = rows.iter().filter(is_unknown);
+    if let Some(signature) = unknown.find_map(|row| row.signature.as_deref()) {
+        screen.gap().append(draw_rule(signature));
+    }
+    screen
+}
+
+fn draw_rule(signature: &str) -> Screen {
+    let mut screen = Screen::default();
+    screen.line("Once you know the cause, add a rule to your team's configuration file:");
+    screen.indented(|rule| {
+        rule.lines(
+            [
+                "[[classify]]".to_owned(),
+                format!("name = \"error-{signature}\""),
+                format!("signature = \"{signature}\""),
+                "verdict = \"retry\"  # or \"quarantine\" if it needs a fix".to_owned(),
+            ]
+            .map(Text::data),
+        );
+    });
     screen
 }
 

@@ -216,7 +216,7 @@ pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
             .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.wave_started_at)),
         Column::new(
             "error",
-            "first line of the error from one of the held dead letters",
+            "first line of the most common error among the held dead letters",
         )
         .with_cell(|cohort| first_line_cell(cohort.error.as_deref())),
         Column::new(
@@ -226,7 +226,7 @@ pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
         .with_cell(|cohort| cohort.describe().into()),
         Column::new(
             "what_happens",
-            "status and next step, with the error from one of the held dead letters",
+            "status and next step, with the most common error among the held dead letters",
         )
         .no_truncate()
         .table_only()

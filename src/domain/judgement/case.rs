@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use super::JudgementLimits;
-use super::rules::is_transient;
+use super::transient::is_transient;
 use crate::base::instant::Instant;
 use crate::domain::error_text::{DotNetException, ErrorText, simple_name, status};
 use crate::domain::failure_reason::FailureReason;
@@ -144,6 +144,12 @@ impl<'a> FailureCase<'a> {
                 .iter()
                 .any(|message| message.contains(phrase))
         })
+    }
+
+    /// Finds the SQLSTATE of a PostgreSQL error, if it matches one of these states or classes.
+    pub(super) fn find_sqlstate(&self, prefixes: &[&str]) -> Option<&'a str> {
+        self.sqlstate
+            .filter(|state| prefixes.iter().any(|prefix| state.starts_with(prefix)))
     }
 
     /// Finds an exception with one of these names. A name with a dot is fully qualified.

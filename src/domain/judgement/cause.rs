@@ -8,8 +8,8 @@ use super::Verdict;
 
 /// What kind of problem an error shows.
 ///
-/// Causes don't map one to one to verdicts. The verdict `page` is released for two things: an
-/// unknown error, and one that a rule knows to need a fix.
+/// Causes don't map one to one to verdicts. An unknown error has the verdict `page`, or `quarantine`
+/// once it has repeated, and errors that need a fix have the same two.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum ErrorCause {
@@ -44,6 +44,14 @@ impl ErrorCause {
         }
     }
 
+    /// The cause of an error that a rule has recognized.
+    pub(super) fn of_recognized(verdict: Verdict) -> Self {
+        match verdict {
+            Verdict::Page => Self::NeedsAFix,
+            verdict => verdict.into(),
+        }
+    }
+
     /// Says what the cause means for running the message again.
     pub fn advice(self) -> &'static str {
         match self {
@@ -53,7 +61,7 @@ impl ErrorCause {
             Self::CheckFirst => {
                 "The step may have taken effect. Check the other system before another attempt."
             }
-            Self::Unknown => "The cause is unknown. Read the error before another attempt.",
+            Self::Unknown => "The cause is unknown. Read the error, and then try a few messages.",
         }
     }
 }

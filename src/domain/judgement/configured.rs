@@ -5,7 +5,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::rules::limit_retry;
-use super::{FailureCase, Judgement, JudgementLimits, TriedRule, Verdict};
+use super::{ErrorCause, FailureCase, Judgement, JudgementLimits, TriedRule, Verdict};
 use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
 use crate::base::message_type::MessageType;
 use crate::domain::error_text::simple_name;
@@ -146,6 +146,7 @@ impl ConfiguredRule {
 
         Judgement {
             verdict,
+            cause: ErrorCause::of_recognized(verdict),
             rule: self.name.clone(),
             why,
             attempts_used_up: case.attempts_used_up(limits),

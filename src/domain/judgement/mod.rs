@@ -11,6 +11,7 @@ mod prospects;
 mod rules;
 #[cfg(test)]
 mod tests;
+mod transient;
 
 use std::fmt;
 use std::str::FromStr;
@@ -113,6 +114,7 @@ pub struct LimitsOverride {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Judgement {
     pub verdict: Verdict,
+    pub cause: ErrorCause,
     pub rule: String,
     /// Why the rule matched, without a full stop.
     pub why: String,
@@ -122,18 +124,10 @@ pub struct Judgement {
 }
 
 impl Judgement {
-    pub fn cause(&self) -> ErrorCause {
-        if self.verdict == Verdict::Page && self.rule != rules::LAST_RULE {
-            ErrorCause::NeedsAFix
-        } else {
-            self.verdict.into()
-        }
-    }
-
     pub fn class(&self) -> ErrorClass {
         ErrorClass {
             verdict: self.verdict,
-            cause: self.cause(),
+            cause: self.cause,
         }
     }
 }

@@ -58,7 +58,32 @@ pub(super) const TRANSIENT: &[&str] = &[
     "reset before headers",
     "temporarily unavailable",
     "too many connections",
+    "deadlock victim",
+    "try again later",
+    "retry later",
+    "please retry",
+    "optimistic concurrency",
+    "concurrency conflict",
+];
+
+/// The other side limits the rate of requests.
+pub(super) const THROTTLED: &[&str] = &[
     "too many requests",
     "rate limit",
-    "deadlock victim",
+    "rate exceeded",
+    "throttled",
+    "throttling",
+];
+
+/// A client complains about its configuration, or about the request that it was given.
+pub(super) const MISTAKE: &[&str] = &[
+    " must ",
+    " requires ",
+    " is required",
+    "not supported",
+    "not allowed",
+    "invalid uri",
+    "invalid request uri",
+    "no password",
+    "malformed",
 ];

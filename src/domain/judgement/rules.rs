@@ -1,6 +1,10 @@
 //! The built-in classification rules. The first match decides.
 
-use super::{CircuitBreaker, FailureCase, Judgement, JudgementLimits, TriedRule, Verdict, phrases};
+use super::transient::{find_mistake, find_transient_evidence};
+use super::{
+    CircuitBreaker, ErrorCause, FailureCase, Judgement, JudgementLimits, TriedRule, Verdict,
+    phrases,
+};
 use crate::domain::failure_reason::FailureReason as Reason;
 
 pub struct BuiltInRule {
@@ -13,7 +17,8 @@ pub struct BuiltInRule {
 }
 
 /// The rule that decides if no other one matches.
-pub(super) const LAST_RULE: &str = "unknown";
+const LAST_RULE: &str = "unknown";
+const REPEATED_RULE: &str = "repeated";
 
 pub static BUILT_IN_RULES: &[BuiltInRule] = &[
     BuiltInRule {
@@ -73,7 +78,7 @@ pub static BUILT_IN_RULES: &[BuiltInRule] = &[
         evaluate: check_no_outcome,
     },
     BuiltInRule {
-        name: "repeated",
+        name: REPEATED_RULE,
         description: "a message that keeps failing with the same error is poison",
         evaluate: check_repeated,
     },
@@ -94,6 +99,7 @@ impl BuiltInRule {
         let rule = self.name.to_owned();
         let judgement = (self.evaluate)(case, limits).map(|(verdict, why)| Judgement {
             verdict,
+            cause: self.cause(case, verdict),
             rule: rule.clone(),
             why,
             attempts_used_up: case.attempts_used_up(limits),
@@ -104,6 +110,19 @@ impl BuiltInRule {
             is_configured: false,
             judgement,
             description: self.description.to_owned(),
+        }
+    }
+
+    fn cause(&self, case: &FailureCase<'_>, verdict: Verdict) -> ErrorCause {
+        // The service's retries take about half an hour, and many outages last longer. So repeats
+        // alone say nothing about the cause.
+        let shows_mistake = || {
+            matches!(case.status, Some(400..500)) || case.find_exception(&BUG_EXCEPTIONS).is_some()
+        };
+        match self.name {
+            LAST_RULE => ErrorCause::Unknown,
+            REPEATED_RULE if !shows_mistake() => ErrorCause::Unknown,
+            _ => ErrorCause::of_recognized(verdict),
         }
     }
 }
@@ -132,33 +151,17 @@ const UNREADABLE_EXCEPTIONS: [&str; 11] = [
     "DecoderFallbackException",
     "InvalidDataContractException",
 ];
-const TRANSIENT_REASONS: [Reason; 3] = [
-    Reason::TRANSPORT_NOT_READY,
-    Reason::TRANSPORT_EXCEPTION,
-    Reason::THROTTLED,
-];
-const TRANSIENT_EXCEPTIONS: [&str; 21] = [
-    "TimeoutException",
-    "TimeoutRejectedException",
-    "TaskCanceledException",
-    "OperationCanceledException",
-    "SocketException",
-    "HttpRequestException",
-    "WebException",
-    "IOException",
-    "BrokerUnreachableException",
-    "AlreadyClosedException",
-    "OperationInterruptedException",
-    "ServiceBusException",
-    "ServiceBusCommunicationException",
-    "TransportNotReadyException",
-    "RedisConnectionException",
-    "RedisTimeoutException",
-    "NpgsqlException",
-    "HttpIOException",
-    "DbUpdateConcurrencyException",
-    "BrokenCircuitException",
-    "IsolatedCircuitException",
+/// The exceptions with which .NET reports a mistake in the code.
+const BUG_EXCEPTIONS: [&str; 9] = [
+    "NullReferenceException",
+    "ArgumentNullException",
+    "ArgumentOutOfRangeException",
+    "IndexOutOfRangeException",
+    "InvalidCastException",
+    "DivideByZeroException",
+    "MissingMethodException",
+    "NotImplementedException",
+    "NotSupportedException",
 ];
 const DUPLICATE_EXCEPTIONS: [&str; 4] = [
     "DuplicateMessageException",
@@ -173,17 +176,13 @@ const DUPLICATE_EXCEPTIONS: [&str; 4] = [
 const UNIQUE_VIOLATION: &str = "23505";
 /// Invalid data.
 const UNREADABLE_SQLSTATES: [&str; 3] = ["22", "23502", "23514"];
-/// Trouble with connections, load, concurrency, a restart or a failover.
-const TRANSIENT_SQLSTATES: [&str; 8] = [
-    "08", "25006", "40001", "40P01", "53", "55P03", "57014", "57P0",
-];
 /// A missing login, privilege or table.
 const MISSING_SQLSTATES: [&str; 4] = ["28", "3D", "3F", "42"];
 
 fn check_duplicate(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let evidence = case
         .find_exception(&DUPLICATE_EXCEPTIONS)
-        .or_else(|| find_sqlstate(case, &[UNIQUE_VIOLATION]))?;
+        .or_else(|| case.find_sqlstate(&[UNIQUE_VIOLATION]))?;
     Some((
         Verdict::Probe,
         format!("{evidence}: the data may already be stored"),
@@ -210,7 +209,7 @@ fn check_unreadable(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdi
         Some(reason) if UNREADABLE_REASONS.contains(&reason) => reason.to_string(),
         _ => case
             .find_exception(&UNREADABLE_EXCEPTIONS)
-            .or_else(|| find_sqlstate(case, &UNREADABLE_SQLSTATES))
+            .or_else(|| case.find_sqlstate(&UNREADABLE_SQLSTATES))
             .or_else(|| case.find_phrase(phrases::UNREADABLE))?
             .to_owned(),
     };
@@ -242,8 +241,9 @@ fn check_needs_repair(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Ver
         Some(status @ (401 | 403 | 407)) => format!("status {status}"),
         _ => case
             .find_phrase(phrases::BROKEN)
-            .or_else(|| find_sqlstate(case, &MISSING_SQLSTATES))?
-            .to_owned(),
+            .or_else(|| case.find_sqlstate(&MISSING_SQLSTATES))
+            .map(str::to_owned)
+            .or_else(|| find_mistake(case))?,
     };
 
     Some((
@@ -395,44 +395,4 @@ pub(super) fn limit_retry(
 
 fn is_past_deadline(case: &FailureCase<'_>) -> bool {
     case.deadline.is_some_and(|deadline| deadline <= case.now)
-}
-
-pub(super) fn is_transient(case: &FailureCase<'_>) -> bool {
-    find_transient_evidence(case).is_some()
-}
-
-/// Finds evidence that the error is transient. The status outranks the exception, and both outrank
-/// the reason.
-fn find_transient_evidence(case: &FailureCase<'_>) -> Option<String> {
-    match case.status {
-        Some(status @ (408 | 429 | 500..)) => return Some(format!("status {status}")),
-        Some(_) => return None,
-        None => {}
-    }
-
-    // The regular expression would time out on the same input again.
-    if case
-        .find_exception(&["RegexMatchTimeoutException"])
-        .is_some()
-    {
-        return None;
-    }
-
-    let from_error_text = case
-        .find_exception(&TRANSIENT_EXCEPTIONS)
-        .or_else(|| find_sqlstate(case, &TRANSIENT_SQLSTATES))
-        .or_else(|| case.find_phrase(phrases::TRANSIENT));
-    if let Some(evidence) = from_error_text {
-        return Some(evidence.to_owned());
-    }
-
-    case.reason
-        .filter(|reason| TRANSIENT_REASONS.contains(reason))
-        .map(|reason| reason.to_string())
-}
-
-/// Finds the SQLSTATE of a PostgreSQL error, if it matches one of these states or classes.
-fn find_sqlstate<'c>(case: &FailureCase<'c>, prefixes: &[&str]) -> Option<&'c str> {
-    case.sqlstate
-        .filter(|state| prefixes.iter().any(|prefix| state.starts_with(prefix)))
 }

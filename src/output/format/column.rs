@@ -290,6 +290,7 @@ pub enum ColumnLookup {
     Verdict,
     Tenant,
     ReplayPlan,
+    ErrorActivity,
 }
 
 /// A column together with the function that takes its cell from a row `R`.

@@ -9,6 +9,7 @@ pub mod health;
 pub mod messages;
 pub mod partial_reads;
 pub(super) mod read;
+pub mod recent_errors;
 pub mod sagas;
 pub mod schema;
 pub mod service_settings;

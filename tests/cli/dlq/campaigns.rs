@@ -16,6 +16,7 @@ on_eras!(
     releasing_a_cohort_is_recorded_and_can_be_undone,
 );
 on_eras!([D, E, EPlus] one_refused_member_keeps_the_whole_cohort_held);
+on_eras!([EPlus] a_cohort_is_labelled_with_its_most_common_error);
 on_eras!([C] a_service_without_campaigns_says_when_they_were_introduced);
 
 const ERROR: &str = "f25ebf75bc17019f";
@@ -29,6 +30,20 @@ fn held_dead_letter() -> Row {
         .status(2)
         .column("error_fingerprint", ERROR)
         .column("recovery_attempts", 3)
+}
+
+async fn a_cohort_is_labelled_with_its_most_common_error(db: TestDatabase) {
+    for (error, age) in [
+        ("Order 17 timed out", "-3h"),
+        ("Order 18 timed out", "-2h"),
+        ("No such topic", "-1h"),
+    ] {
+        db.insert(held_dead_letter().error(error).at(age)).await;
+    }
+
+    let report = run(&db, &["dlq", "campaigns", "-o", "json"]).expect_status(0);
+
+    assert_eq!(report.json()["data"][0]["error"], "Order 18 timed out");
 }
 
 async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {

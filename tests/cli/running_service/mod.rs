@@ -5,6 +5,7 @@ mod chunks;
 mod circuit_breaker;
 mod claims;
 mod dry_runs;
+mod error_activity;
 mod handover;
 mod holds;
 mod lossy_recovery;

@@ -2,6 +2,7 @@
 //! The tests clear the outage by following what the screens suggest.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::time::Duration;
 
 use serde_json::json;
@@ -16,7 +17,7 @@ use crate::support::housekeeping::advance_clock;
 use crate::support::message::{Message, MessageKind};
 use crate::support::screens::Screens;
 use crate::support::terminal::Terminal;
-use crate::support::worker::Worker;
+use crate::support::worker::{RowOutcome, Worker};
 
 // In era B, a message's retries start again with each dead letter, so the service never stops.
 on_eras!([C, D, E, EPlus] the_suggestions_clear_a_large_outage_with_an_approver);
@@ -25,6 +26,7 @@ on_eras!([EPlus]
     an_unattended_replay_needs_the_suggested_limit,
     a_prompt_skips_a_lasting_error_and_a_failed_replay,
     the_example_runbook_heals_an_outage_beside_held_dead_letters,
+    the_example_runbook_tries_only_a_few_while_the_outage_lasts,
 );
 
 const UNREACHABLE: &str = "RabbitMQ.Client.Exceptions.BrokerUnreachableException: None of the \
@@ -314,12 +316,49 @@ async fn the_example_runbook_heals_an_outage_beside_held_dead_letters(db: TestDa
         .await;
 
     let folder = tempfile::tempdir().unwrap();
-    let example = command(&db, "runbook --example").run().stdout;
-    let paged = format!("{:?}", folder.path().join("paged"));
-    let file = folder.path().join("night.toml");
-    std::fs::write(&file, example.replace("\"paged\"", &paged)).unwrap();
     for _ in 0..2 {
-        command(&db, "runbook").args([&file]).run().expect_status(0);
+        let runbook = example_runbook(&db, folder.path(), "1s");
+        runbook.run().expect_status(0);
     }
     assert_eq!(worker.claim(WorkTable::Outbox).await, [message.id]);
+}
+
+fn example_runbook(db: &TestDatabase, folder: &Path, canary_wait: &str) -> Whizbang {
+    let example = command(db, "runbook --example").run().stdout;
+    let example = example
+        .replace("\"paged\"", &format!("{:?}", folder.join("paged")))
+        .replace("\"3m\"", &format!("{canary_wait:?}"));
+    let file = folder.join("night.toml");
+    std::fs::write(&file, example).unwrap();
+    command(db, "runbook").args([&file])
+}
+
+async fn the_example_runbook_tries_only_a_few_while_the_outage_lasts(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    for _ in 0..12 {
+        let letter = DeadLetter::outbox_without_stream().error(UNREACHABLE);
+        db.insert(letter.status(2).at("0s")).await;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let mut run_beside = async |outcome: fn(Uuid) -> RowOutcome| {
+        let mut running = example_runbook(&db, folder.path(), "1m").spawn();
+        let mut count = 0;
+        let mut is_running = true;
+        while is_running {
+            is_running = running.is_running();
+            count += worker.process_batch(WorkTable::Outbox, outcome).await.len();
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        (running.wait(), count)
+    };
+
+    let (output, count) = run_beside(|_| RowOutcome::Failed(UNREACHABLE.into())).await;
+    output.expect_status(0);
+    assert_eq!(count, 5);
+
+    let letter = DeadLetter::outbox().error("Shop.LedgerException: closed");
+    db.insert(letter.status(2).attempts(11).at("-1h")).await;
+    let (output, count) = run_beside(|_| RowOutcome::Done).await;
+    output.expect_status(12);
+    assert_eq!(count, 7);
 }

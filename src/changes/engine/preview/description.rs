@@ -9,6 +9,7 @@ use crate::base::message_type::MessageType;
 use crate::changes::report::MAX_LISTED_ITEMS;
 use crate::domain::cause::CountsByValue;
 use crate::domain::change::ItemRow;
+use crate::domain::error_activity::ActivitySummary;
 use crate::domain::error_text::headline;
 use crate::domain::judgement::{ErrorCause, Judge};
 use crate::domain::signature::signature;
@@ -17,6 +18,7 @@ use crate::output::format::{short_error, short_type};
 use crate::store::ReadTx;
 use crate::store::operator::bulk;
 use crate::store::service::messages::subjects::{self, ItemSubject};
+use crate::store::service::recent_errors;
 
 /// How many rows are read in full. In a larger change, each stands for those that have its type and
 /// error.
@@ -51,6 +53,8 @@ pub struct ChangeDescription {
     cases: Vec<ItemCase>,
     /// The items that would be changed, by the cause of their error if that is known.
     causes: BTreeMap<Option<ErrorCause>, u64>,
+    /// Whether the errors still occur, if the change would run dead letters again.
+    pub evidence: Option<ActivitySummary>,
 }
 
 /// Items that have the same type, error and prospect.
@@ -119,7 +123,25 @@ impl ChangeDescription {
                 .causes
                 .extend((count > 0).then_some((cause, count)));
         }
+
+        // A queued message that has just failed would be its own evidence.
+        if judge.is_some() && items.iter().all(|item| item.row.table.is_none()) {
+            description.evidence = description.read_evidence(tx).await?;
+        }
         Ok(description)
+    }
+
+    async fn read_evidence(&self, tx: &mut ReadTx<'_>) -> Result<Option<ActivitySummary>> {
+        if self.cases.is_empty() {
+            return Ok(None);
+        }
+
+        let errors = self
+            .cases
+            .iter()
+            .map(|case| case.subject.as_ref()?.error.as_deref());
+        let signatures = errors.map(|error| signature(error?));
+        Ok(recent_errors::fetch(tx).await?.summarize(signatures))
     }
 
     /// Makes the estimates for the kinds of items add up to those for the whole change.

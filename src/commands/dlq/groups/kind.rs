@@ -2,9 +2,10 @@
 
 use super::ErrorLine;
 use super::table::TABLE;
+use crate::domain::error_activity::ActivitySummary;
 use crate::domain::error_text::headline;
 use crate::output::format::{Column, ColumnLookup, InService, ReportKind, ReportShape};
-use crate::reporting::error_cells::group_error_cell;
+use crate::reporting::error_cells::{ACTIVITY, ACTIVITY_EVIDENCE, group_error_cell};
 use crate::store::service::dead_letters::groups::SignatureGroup;
 
 /// Formats a group's verdicts, as in `quarantine` or `quarantine 12, retry 2`.
@@ -104,6 +105,8 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
             "the exception and message that explain the newest error, with its real values",
         )
         .with_cell(|line| line.error.as_deref().map(headline).into()),
+        ACTIVITY.with_cell(|line| line.activity().name().into()),
+        ACTIVITY_EVIDENCE.with_cell(|line| line.evidence.map(ActivitySummary::describe).into()),
     ],
     id: "signature",
     shape: ReportShape::Table(TABLE),

@@ -7,17 +7,19 @@ pub mod table;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use clap::Args;
 use serde_json::json;
 
 pub use self::kind::KIND;
 use self::suggestions::GroupAdvisor;
-use self::table::{TableStyle, describe_mixed_groups};
+use self::table::{TableStyle, describe_failing_groups, describe_mixed_groups};
 use super::totals::{self, DecisionCounts};
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::dead_letter_state::DeadLetterTotals;
+use crate::domain::error_activity::{ActivitySummary, ErrorActivity, RecentErrors};
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::domain::status_filter::StatusFilter;
@@ -31,6 +33,7 @@ use crate::store::service::dead_letters::groups::{
     self, GroupDetails, SignatureGroup, SignatureGroups,
 };
 use crate::store::service::filters::verdict_filter::VerdictCounting;
+use crate::store::service::recent_errors;
 use crate::store::service::work_rows::poison;
 
 /// The lines of the screen that are not groups, including the shell's prompts.
@@ -61,6 +64,7 @@ struct ServiceGroups {
     dead_letters: SignatureGroups,
     /// `None` without `--work`.
     work: Option<FailedByError>,
+    recent: Option<RecentErrors>,
 }
 
 /// The lines of the report, with the totals of all groups.
@@ -170,7 +174,8 @@ impl DlqGroupsArgs {
 
 fn choose_details(layout: &Layout) -> Result<GroupDetails> {
     let for_people = matches!(layout.format, Format::Table | Format::Markdown);
-    let needs_verdicts = layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict);
+    let columns = layout.select_columns(&KIND)?;
+    let needs_verdicts = columns.needs(ColumnLookup::Verdict);
 
     Ok(GroupDetails {
         verdicts: if for_people || needs_verdicts {
@@ -179,6 +184,7 @@ fn choose_details(layout: &Layout) -> Result<GroupDetails> {
             VerdictCounting::Skip
         },
         first_appearance: true,
+        activity: for_people || columns.needs(ColumnLookup::ErrorActivity),
         for_people: for_people && layout.columns.is_none(),
     })
 }
@@ -272,6 +278,11 @@ impl GroupList {
         {
             console.warn(&warning);
         }
+        if console.layout().is_human_readable()
+            && let Some(warning) = describe_failing_groups(&self.rows)
+        {
+            console.warn(&warning);
+        }
 
         if self.rows.is_empty()
             && let Some(note) = filter.messages.note_when_nothing_found()
@@ -329,7 +340,17 @@ async fn fetch_groups(
             if !groups_by_schema.contains_key(&schema) {
                 let dead_letters = groups::group_by_signature(tx, filter, limit, details).await?;
                 let work = with_work.then(FailedByError::new);
-                groups_by_schema.insert(schema.clone(), ServiceGroups { dead_letters, work });
+                let recent = if details.activity && dead_letters.total > 0 {
+                    Some(recent_errors::fetch(tx).await?)
+                } else {
+                    None
+                };
+                let service_groups = ServiceGroups {
+                    dead_letters,
+                    work,
+                    recent,
+                };
+                groups_by_schema.insert(schema.clone(), service_groups);
             }
 
             if let Some(work) = groups_by_schema
@@ -405,7 +426,10 @@ impl ServiceGroups {
             let failed_count = work
                 .remove(&group.signature)
                 .map_or(0, |failed| failed.count);
+            let recent = self.recent.as_ref();
             lines.push(ErrorLine {
+                evidence: recent.and_then(|recent| recent.summarize([group.signature])),
+                newest_age: recent.and_then(|recent| recent.now.since(group.newest)),
                 signature: group.signature,
                 error: group.error.clone(),
                 dead_letters: Some(group),
@@ -425,12 +449,19 @@ impl ServiceGroups {
         let mut work_only: Vec<_> = work.into_iter().collect();
         work_only.sort_by_key(|(_, failed)| Reverse(failed.count));
         let total_groups = group_count + i64::try_from(work_only.len()).unwrap_or(i64::MAX);
-        lines.extend(work_only.into_iter().map(|(signature, failed)| ErrorLine {
-            signature,
-            error: failed.error,
-            dead_letters: None,
-            work_rows: Some(failed.count),
-            style: TableStyle::default(),
+        lines.extend(work_only.into_iter().map(|(signature, failed)| {
+            ErrorLine {
+                signature,
+                error: failed.error,
+                dead_letters: None,
+                evidence: self
+                    .recent
+                    .as_ref()
+                    .and_then(|it| it.summarize([signature])),
+                newest_age: None,
+                work_rows: Some(failed.count),
+                style: TableStyle::default(),
+            }
         }));
 
         ErrorLines {
@@ -446,11 +477,18 @@ pub struct ErrorLine {
     error: Option<String>,
     /// `None` if only work rows have the error.
     dead_letters: Option<SignatureGroup>,
+    /// `None` if the error has no text, or no column needs it.
+    evidence: Option<ActivitySummary>,
+    newest_age: Option<Duration>,
     work_rows: Option<i64>,
     style: TableStyle,
 }
 
 impl ErrorLine {
+    fn activity(&self) -> ErrorActivity {
+        self.evidence.map(|it| it.activity).unwrap_or_default()
+    }
+
     fn count(&self) -> i64 {
         self.dead_letters.as_ref().map_or(0, |group| group.count)
     }

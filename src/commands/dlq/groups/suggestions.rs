@@ -1,5 +1,5 @@
 //! Suggests next steps after `dlq groups`: first the replay of everything that is safe, and then
-//! what to do with the largest group that remains.
+//! what to do with the largest group that remains. It suggests no replay while an error occurs.
 
 use std::collections::BTreeMap;
 
@@ -20,11 +20,46 @@ use crate::session::context::Context;
 use crate::store::service::dead_letters::groups::{MAX_NEWEST_IDS, SignatureGroup};
 
 type Step = (SuggestedCommand, String);
+type Group<'a> = (&'a ErrorLine, &'a SignatureGroup);
+
+/// The canary for an unknown error. Each of its messages may use up all of its attempts again.
+const TRIAL_SIZE: u64 = 5;
+
+/// Why a replay is suggested.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ReplayReason {
+    Transient,
+    HasPassed,
+    /// Nothing else can show whether an unknown error has passed.
+    Trial,
+}
+
+impl ReplayReason {
+    /// `count` is `None` if it isn't known exactly.
+    fn purpose(self, count: Option<i64>) -> String {
+        match (self, count) {
+            (Self::Transient, Some(1)) => "replay the transient one".to_owned(),
+            (Self::Transient, Some(count)) => format!("replay the {count} transient ones"),
+            (Self::Transient, None) => "replay the transient ones".to_owned(),
+            (Self::HasPassed, _) => "replay those whose error has passed".to_owned(),
+            (Self::Trial, Some(1)) => "try it again".to_owned(),
+            (Self::Trial, _) => "try a few, and the rest if they run".to_owned(),
+        }
+    }
+}
+
+/// The dead letters of some groups that one command would replay.
+struct ReplayCandidates<'a> {
+    reason: ReplayReason,
+    groups: Vec<&'a SignatureGroup>,
+    selection: String,
+    count: i64,
+}
 
 /// Suggests steps for the groups of the first service that has any.
 pub(super) struct GroupAdvisor<'a> {
     service: &'a str,
-    groups: Vec<(&'a ErrorLine, &'a SignatureGroup)>,
+    groups: Vec<Group<'a>>,
     flags: &'a DeadLetterFilterArgs,
     /// Whether a replay matches exactly the dead letters that the groups count.
     is_count_exact: bool,
@@ -75,14 +110,30 @@ impl<'a> GroupAdvisor<'a> {
             format!("look at the newest in group {}", line.selector()),
         );
 
-        let replay = self.replay_transient(context).await;
-        let decision = lasting.map(|(line, group, cause)| self.decide(line, group, cause));
+        let replay = match self.find_transient() {
+            Some(candidates) => self.replay(context, candidates).await,
+            None => None,
+        };
         let steps = match lasting {
-            // Nobody can decide about these without reading the error.
-            Some((.., (ErrorCause::Unknown | ErrorCause::CheckFirst, _))) => {
-                [replay, Some(show), decision]
+            None => [replay, Some(show), None],
+            Some((line, group, cause)) if line.activity().favors_replay(cause.0) => {
+                let candidates = self.select(ReplayReason::HasPassed, (line, group), cause);
+                [replay, self.replay(context, candidates).await, Some(show)]
             }
-            _ => [replay, decision, Some(show)],
+            Some((line, _, (ErrorCause::Unknown, _))) if line.activity().is_occurring() => {
+                [replay, Some(show), None]
+            }
+            // Nobody can decide about the next two without reading the error.
+            Some((line, group, cause @ (ErrorCause::Unknown, _))) => {
+                let candidates = self.select(ReplayReason::Trial, (line, group), cause);
+                [replay, Some(show), self.replay(context, candidates).await]
+            }
+            Some((line, group, cause @ (ErrorCause::CheckFirst, _))) => {
+                [replay, Some(show), Some(self.decide(line, group, cause))]
+            }
+            Some((line, group, cause)) => {
+                [replay, Some(self.decide(line, group, cause)), Some(show)]
+            }
         };
 
         steps
@@ -92,13 +143,13 @@ impl<'a> GroupAdvisor<'a> {
             .collect()
     }
 
-    /// Suggests replaying the transient failures or, if none of them is safe, finding out why.
-    async fn replay_transient(&self, context: &mut Context<'_>) -> Option<Step> {
-        let transient: Vec<_> = self
+    /// Finds the transient failures, apart from those whose error still occurs.
+    fn find_transient(&self) -> Option<ReplayCandidates<'a>> {
+        let (failing, transient): (Vec<Group<'_>>, Vec<Group<'_>>) = self
             .groups
             .iter()
             .filter(|(_, group)| group.is_open && count_transient(group) > 0)
-            .collect();
+            .partition(|(line, _)| line.activity().is_occurring());
         // Somebody has decided about those on hold, and the service retries the others.
         if transient.iter().all(|(_, group)| group.needs_decision == 0) {
             return None;
@@ -107,20 +158,64 @@ impl<'a> GroupAdvisor<'a> {
         let selection = match transient[..] {
             [(line, group)] if count_transient(group) == group.count => self.select_group(line),
             _ => {
-                let other_flags = self.flags.format_flags(&["--cause"]);
-                format!("--cause transient{other_flags}")
+                let mut selection = "--cause transient".to_owned();
+                for (line, _) in failing {
+                    selection += &format!(" --except-group {}", line.selector());
+                }
+                selection + &self.flags.format_flags(&["--cause"])
             }
         };
+        let groups = Vec::from_iter(transient.iter().map(|(_, group)| *group));
+        Some(ReplayCandidates {
+            reason: ReplayReason::Transient,
+            count: groups.iter().copied().map(count_transient).sum(),
+            groups,
+            selection,
+        })
+    }
 
-        let groups = || transient.iter().map(|(_, group)| *group);
-        let ids = groups().flat_map(|group| &group.newest_ids).copied();
+    /// Selects the members of one group that have this cause.
+    fn select(
+        &self,
+        reason: ReplayReason,
+        (line, group): Group<'a>,
+        (cause, count): (ErrorCause, i64),
+    ) -> ReplayCandidates<'a> {
+        let selection = if count < group.count {
+            let other_flags = self
+                .flags
+                .format_flags(&["--group", "--signature", "--cause"]);
+            format!("--group {}{other_flags} --cause {cause}", line.selector())
+        } else {
+            self.select_group(line)
+        };
+        ReplayCandidates {
+            reason,
+            groups: vec![group],
+            selection,
+            count,
+        }
+    }
+
+    /// Suggests replaying the candidates or, if none of them is safe, finding out why.
+    async fn replay(
+        &self,
+        context: &mut Context<'_>,
+        candidates: ReplayCandidates<'_>,
+    ) -> Option<Step> {
+        let ReplayCandidates {
+            reason,
+            groups,
+            selection,
+            count,
+        } = candidates;
+        let ids = groups.iter().flat_map(|group| &group.newest_ids).copied();
         let previews = self.preview(context, ids.take(MAX_NEWEST_IDS)).await?;
-        let member_count: i64 = groups().map(|group| group.count).sum();
+        let member_count: i64 = groups.iter().map(|group| group.count).sum();
         let is_sample = member_count.unsigned_abs() > MAX_NEWEST_IDS as u64;
 
-        let count: i64 = groups().map(count_transient).sum();
         let will_prompt = context.console.is_interactive();
-        let limits = self.required_limits(context, (count + self.unlisted_count).unsigned_abs());
+        let limits = self.limits(context, reason, count);
         let safe = needing_at_most(&previews, &[harmless_flag(will_prompt)]);
 
         if !is_sample && safe.iter().all(|(preview, _)| preview.follows_dead_letter) {
@@ -130,26 +225,22 @@ impl<'a> GroupAdvisor<'a> {
                 .any(|(preview, _)| !preview.follows_dead_letter)
             {
                 let overrides = all_flags(&at_risk).as_suffix();
-                let purpose = "replay the transient ones, unless their order matters".to_owned();
+                let purpose = format!("{}, unless their order matters", reason.purpose(None));
                 return Some((command!("replay {selection}{overrides}{limits}"), purpose));
             }
 
-            let purpose = "see why the transient ones would be skipped".to_owned();
+            let purpose = "see why a replay would skip them".to_owned();
             return Some((command!("replay {selection} --dry-run"), purpose));
         }
 
-        let purpose = match count {
-            _ if will_prompt
-                && !is_sample
-                && safe
-                    .iter()
-                    .all(|(preview, flags)| !flags.is_empty() || preview.follows_dead_letter) =>
-            {
-                "decide about those whose order is unknown".to_owned()
-            }
-            1 if self.is_count_exact => "replay the transient one".to_owned(),
-            _ if self.is_count_exact => format!("replay the {count} transient ones"),
-            _ => "replay the transient ones".to_owned(),
+        let are_all_in_doubt = safe
+            .iter()
+            .all(|(preview, flags)| !flags.is_empty() || preview.follows_dead_letter);
+        let is_transient = reason == ReplayReason::Transient;
+        let purpose = if is_transient && will_prompt && !is_sample && are_all_in_doubt {
+            "decide about those whose order is unknown".to_owned()
+        } else {
+            reason.purpose(self.is_count_exact.then_some(count))
         };
 
         let flags = if will_prompt {
@@ -160,13 +251,18 @@ impl<'a> GroupAdvisor<'a> {
         Some((command!("replay {selection}{flags}"), purpose))
     }
 
-    /// The flags without which a replay of up to `count` dead letters is refused.
-    fn required_limits(&self, context: &Context<'_>, count: u64) -> String {
+    /// The canary of a trial, and the flags without which the replay would be refused.
+    fn limits(&self, context: &Context<'_>, reason: ReplayReason, listed_count: i64) -> String {
+        let count = (listed_count + self.unlisted_count).unsigned_abs();
         let mut flags = String::new();
         if !context.console.is_interactive() && count > MAX_UNATTENDED_ITEMS {
             flags += &format!(" --max-items {count}");
         }
-        if context.settings.is_production() && count > MAX_REPLAY_WITHOUT_CANARY {
+
+        if reason == ReplayReason::Trial && listed_count > 1 {
+            let size = TRIAL_SIZE.min(listed_count.unsigned_abs() / 2);
+            flags += &format!(" --canary {size}");
+        } else if context.settings.is_production() && count > MAX_REPLAY_WITHOUT_CANARY {
             flags += &format!(" --canary {SUGGESTED_CANARY}");
         }
         flags

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::ErrorLine;
+use crate::domain::error_activity::ErrorActivity;
 use crate::domain::error_text::brief_headline;
 use crate::domain::signature::{ErrorGroupKey, GroupSelector};
 use crate::output::format::{Cell, Column, Field, InService, Layout, Tone, short_type};
@@ -67,12 +68,14 @@ pub(super) const TABLE: &[Field<InService<ErrorLine>>] = &[
             .into()
     }),
     QUEUED.with_cell(|line| line.work_rows.into()),
-    LAST.with_cell(|line| line.dead_letters_cell(|group| Cell::Age(group.newest))),
     Column::titled("Cause")
         .medium_priority()
         .with_cell(|line| line.dead_letters_cell(cause)),
-    Column::titled("Message")
+    Column::titled("Now")
         .medium_priority()
+        .with_cell(|line| activity_cell(line)),
+    Column::titled("Message")
+        .low_priority()
         .with_cell(|line| line.dead_letters_cell(message_types)),
     ERROR.with_cell(|line| error_summary_cell(line)),
 ];
@@ -83,6 +86,17 @@ pub fn cause(group: &SignatureGroup) -> Option<&'static str> {
         [(cause, _)] => Some(cause.label()),
         _ => Some("mixed"),
     }
+}
+
+fn activity_cell(line: &ErrorLine) -> Cell {
+    let activity = line.activity();
+    let tone = match activity {
+        ErrorActivity::Occurring { .. } => Tone::Warning,
+        ErrorActivity::Passed { .. } => Tone::Good,
+        ErrorActivity::Unknown { .. } if line.dead_letters.is_none() => return Cell::None,
+        ErrorActivity::Unknown { .. } => Tone::Muted,
+    };
+    Cell::from(activity.label(line.newest_age.unwrap_or_default())).toned(tone)
 }
 
 /// The type that all members have, or else the number of different ones.
@@ -110,6 +124,22 @@ pub(super) fn error_summary_cell(line: &ErrorLine) -> Cell {
     } else {
         headline.into()
     }
+}
+
+/// Advises waiting for the errors that still occur.
+pub(super) fn describe_failing_groups(rows: &[InService<ErrorLine>]) -> Option<String> {
+    let mut failing = rows
+        .iter()
+        .filter(|line| line.needs_decision() > 0 && line.activity().is_occurring());
+    let group = failing.next()?.selector();
+
+    Some(match failing.count() {
+        0 => format!("the error of group {group} still occurs. Wait before you replay it."),
+        others => format!(
+            "the errors of {} groups still occur. Wait before you replay them.",
+            others + 1
+        ),
+    })
 }
 
 /// Warns that acting on a whole group would treat messages alike that need different handling.

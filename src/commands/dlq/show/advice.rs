@@ -39,6 +39,19 @@ impl ReplayAdvice {
             _ if runs_once => {
                 with_obstacle("Check first whether it took effect, because it must run only once.")
             }
+            (None, _) if details.favors_replay() => only("A replay could not be checked."),
+            (Some(replay), _) if details.favors_replay() => {
+                let flags = replay.flags.as_ref();
+                match advise_on_replay(replay, details.state) {
+                    Some(sentence) if flags.is_some_and(|it| it.contains(MAX_INCARNATIONS)) => {
+                        with_obstacle(sentence)
+                    }
+                    Some(sentence) => only(sentence),
+                    None => {
+                        with_obstacle("Another attempt may succeed, but a replay would skip it.")
+                    }
+                }
+            }
             (_, Some(ErrorCause::CheckFirst)) => {
                 with_obstacle("Check first whether it took effect.")
             }
@@ -48,22 +61,12 @@ impl ReplayAdvice {
             (_, Some(ErrorCause::Rejected)) => {
                 with_obstacle("Don't replay it, because its request was rejected.")
             }
-            (_, Some(ErrorCause::Unknown) | None) => {
+            _ if details.activity().is_occurring() => {
+                with_obstacle("Wait before you replay it, because its error still occurs.")
+            }
+            _ => {
                 with_obstacle("Read its error before you replay it, because the cause is unknown.")
             }
-            (None, _) => only("Its error is transient, but a replay could not be checked."),
-            (Some(replay), _) => match advise_on_transient(replay, details.state) {
-                Some(sentence)
-                    if replay
-                        .flags
-                        .as_ref()
-                        .is_some_and(|flags| flags.contains(MAX_INCARNATIONS)) =>
-                {
-                    with_obstacle(sentence)
-                }
-                Some(sentence) => only(sentence),
-                None => with_obstacle("Its error is transient, but a replay would skip it."),
-            },
         }
     }
 }
@@ -79,7 +82,7 @@ pub(super) fn describe_obstacle(details: &DeadLetterDetails) -> Option<String> {
 }
 
 /// Returns `None` if a replay needs an override that has a risk.
-fn advise_on_transient(replay: &ReplayPreview, state: DeadLetterState) -> Option<&'static str> {
+fn advise_on_replay(replay: &ReplayPreview, state: DeadLetterState) -> Option<&'static str> {
     let in_bulk = replay.flags_in_bulk.as_ref()?;
     let is_order_unknown = in_bulk.contains(ALLOW_UNKNOWN_ORDER);
     let mut flags = in_bulk.iter();
@@ -88,7 +91,7 @@ fn advise_on_transient(replay: &ReplayPreview, state: DeadLetterState) -> Option
     }
 
     Some(if state == DeadLetterState::OnHold {
-        "Its error is transient, so you can replay it when the reason for the hold is gone."
+        "You can replay it when the reason for the hold is gone."
     } else if replay.follows_dead_letter {
         "You can replay it together with the earlier dead letters of its stream."
     } else if is_order_unknown {

@@ -18,9 +18,11 @@ use crate::domain::campaign::HeldCohort;
 use crate::domain::correlation::Correlation;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
 use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::error_activity::{ActivitySummary, ErrorActivity, RecentErrors};
 use crate::domain::filter::MessageFilter;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::judgement::ErrorCause;
+use crate::domain::signature::signature;
 use crate::domain::tables::short_table_name;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
@@ -28,7 +30,7 @@ use crate::output::format::{
     Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary, short_type,
 };
 use crate::output::terminal::output_error;
-use crate::reporting::error_cells::{short_headline, signature_cell};
+use crate::reporting::error_cells::{ACTIVITY, ACTIVITY_EVIDENCE, short_headline, signature_cell};
 use crate::reporting::listing::placeholder_cells;
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
@@ -40,6 +42,7 @@ use crate::store::service::dead_letters::successors::{self, SuccessorFate};
 use crate::store::service::dead_letters::{campaigns, damage};
 use crate::store::service::messages::bodies::StoredBody;
 use crate::store::service::messages::{journey, tenants};
+use crate::store::service::recent_errors;
 use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
@@ -69,6 +72,7 @@ struct ServiceDeadLetters {
     tenants: BTreeMap<Uuid, String>,
     causes: BTreeMap<Uuid, ErrorCause>,
     trace_urls: BTreeMap<Uuid, String>,
+    recent: Option<RecentErrors>,
 }
 
 impl ServiceDeadLetters {
@@ -96,7 +100,7 @@ impl ServiceDeadLetters {
             self.causes = ids
                 .into_iter()
                 .zip(judgements)
-                .filter_map(|(id, judgement)| Some((id, judgement?.cause())))
+                .filter_map(|(id, judgement)| Some((id, judgement?.cause)))
                 .collect();
         }
         Ok(())
@@ -121,6 +125,8 @@ impl DlqShowArgs {
         let ids = &input.ids;
         let with_bodies = payload.is_some();
         let shows_screen = context.console.layout().shows_screen();
+        let columns = context.console.layout().select_columns(&KIND)?;
+        let needs_activity = shows_screen || columns.needs(ColumnLookup::ErrorActivity);
         let judge = context.settings.judge.require("how to classify errors");
         let rules = judge.ok().map(|judge| MessageFilter {
             judge: Arc::clone(judge),
@@ -134,6 +140,9 @@ impl DlqShowArgs {
             .store
             .read_each(async |tx| {
                 let mut letters = read_dead_letters(tx, ids, with_bodies).await?;
+                if needs_activity && !letters.incarnations.is_empty() {
+                    letters.recent = Some(recent_errors::fetch(tx).await?);
+                }
                 if shows_screen {
                     letters.read_screen_facts(tx, rules.as_ref()).await?;
                     if let Some(template) = &url_template {
@@ -344,6 +353,7 @@ async fn read_dead_letters(
         tenants: BTreeMap::new(),
         causes: BTreeMap::new(),
         trace_urls: BTreeMap::new(),
+        recent: None,
         incarnations,
         stacks,
         missing_successors,
@@ -375,6 +385,8 @@ pub struct DeadLetterDetails {
     successor: SuccessorFate,
     tenant: Option<String>,
     cause: Option<ErrorCause>,
+    /// `None` if the error has no text.
+    evidence: Option<ActivitySummary>,
     trace_url: Option<String>,
     replay: Option<ReplayPreview>,
     copies: Option<Vec<OtherSchemaCopy>>,
@@ -412,6 +424,9 @@ impl DeadLetterDetails {
             successor: missing_successor.copied().unwrap_or_default(),
             tenant: letters.tenants.remove(&id),
             cause: letters.causes.remove(&id),
+            evidence: letters.recent.as_ref().and_then(|recent| {
+                recent.summarize([incarnation.letter.error_text.as_deref().and_then(signature)])
+            }),
             trace_url: letters.trace_urls.remove(&id),
             replay: replay.cloned(),
             copies: letters.other_schemas.copies.get(&id).cloned(),
@@ -421,6 +436,15 @@ impl DeadLetterDetails {
             payload: payload.cloned(),
             incarnation,
         }
+    }
+
+    fn activity(&self) -> ErrorActivity {
+        self.evidence.map(|it| it.activity).unwrap_or_default()
+    }
+
+    fn favors_replay(&self) -> bool {
+        self.cause
+            .is_some_and(|cause| self.activity().favors_replay(cause))
     }
 
     fn is_back_in_queue(&self) -> bool {
@@ -665,6 +689,8 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
             "metadata of the dead letter itself; only with --payload or --raw",
         )
         .with_cell(|row| row.payload_cell(row.stored.metadata.as_ref())),
+        ACTIVITY.with_cell(|row| row.activity().name().into()),
+        ACTIVITY_EVIDENCE.with_cell(|row| row.evidence.map(ActivitySummary::describe).into()),
     ],
     id: "dead_letter_id",
     shape: ReportShape::Record,

@@ -18,8 +18,7 @@ use crate::domain::recovery_policy::{
 use crate::domain::signature::{ErrorGroupKey, signature};
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
 use crate::reporting::columns::{ERROR, dead_letter_state_cell, queue_name};
-use crate::reporting::error_cells::error_cell;
-use crate::reporting::error_cells::group_selector;
+use crate::reporting::error_cells::{activity_text, error_cell, group_selector};
 use crate::reporting::error_excerpt;
 use crate::store::DecodedRow;
 use crate::store::service::dead_letters::damage::WAS_DAMAGED;
@@ -280,6 +279,7 @@ fn facts(
     };
 
     let cause = details.cause.filter(|_| !is_settled).map(ErrorCause::label);
+    let now = details.evidence.filter(|_| !details.state.is_closed());
     let status = (advice.is_some() && details.state == DeadLetterState::NeedsDecision)
         .then(|| describe_state(details, layout));
     let obstacle = match advice {
@@ -308,6 +308,7 @@ fn facts(
     let has_room = !layout.is_short();
     let values = [
         ("Cause", cause.map(Text::from)),
+        ("Now", now.map(activity_text)),
         ("Delivery", delivery),
         ("Obstacle", obstacle.map(Text::from)),
         ("Status", status.map(Text::from)),

@@ -21,7 +21,7 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         steps.push((command!("dlq show {successor}"), "look at the newer one"));
     }
     let needs_decision = details.state == DeadLetterState::NeedsDecision;
-    if needs_decision && details.cause == Some(ErrorCause::NeedsAFix) {
+    if needs_decision && details.cause == Some(ErrorCause::NeedsAFix) && !details.favors_replay() {
         steps.push((
             command!("message report {id}"),
             "write it up for the developers",
@@ -47,14 +47,21 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
     match (details.cause, replay_step(details, can_prompt)) {
         _ if is_compensated => {}
         (_, None) | (Some(ErrorCause::Rejected), _) => {}
-        (Some(ErrorCause::Transient), Some(step)) => steps.insert(0, step),
+        (_, Some(step)) if details.favors_replay() => steps.insert(0, step),
         (Some(ErrorCause::NeedsAFix), Some((replay, _))) => {
             steps.push((replay, "run it again after a fix"));
         }
         (Some(ErrorCause::CheckFirst), Some((replay, _))) => {
             steps.push((replay, "run it again if it had no effect"));
         }
-        (Some(ErrorCause::Unknown) | None, Some(step)) => steps.push(step),
+        _ if details.activity().is_occurring() => {}
+        (_, Some(step)) => steps.push(step),
+    }
+    if is_left_to_operator
+        && details.cause == Some(ErrorCause::Unknown)
+        && details.evidence.is_some()
+    {
+        steps.push((command!("classify {id}"), "see how to record its cause"));
     }
 
     let replay = details.replay.as_ref();
@@ -96,13 +103,13 @@ fn replay_step(
     let letter = details.letter();
     let replay = details.replay.as_ref()?;
     let flags = replay.flags_in_bulk.as_ref()?;
-    let is_transient = details.cause == Some(ErrorCause::Transient);
+    let is_favored = details.favors_replay();
 
     let flags = match flags {
         _ if flags.is_empty() || (can_prompt && flags.is_at_most(ALLOW_UNKNOWN_ORDER)) => {
             String::new()
         }
-        _ if is_transient && flags.is_at_most(MAX_INCARNATIONS) => flags.as_suffix(),
+        _ if is_favored && flags.is_at_most(MAX_INCARNATIONS) => flags.as_suffix(),
         _ => return None,
     };
     if !replay.follows_dead_letter {
@@ -112,7 +119,7 @@ fn replay_step(
         ));
     }
 
-    let stream = letter.stream().filter(|_| is_transient)?;
+    let stream = letter.stream().filter(|_| is_favored)?;
     // A filter leaves out the dead letters on hold, unless it asks for them.
     let flags = match details.state {
         DeadLetterState::OnHold => format!(" --status on-hold --status undecided{flags}"),

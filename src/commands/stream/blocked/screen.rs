@@ -9,7 +9,7 @@ use super::queue::{
 };
 use crate::base::text::counted;
 use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis};
-use crate::domain::judgement::{ErrorCause, Judgement};
+use crate::domain::judgement::ErrorCause;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 use crate::output::format::{Layout, NextStep, Screen, Text};
@@ -38,7 +38,7 @@ impl<'a> StreamScreen<'a> {
         for (index, (lane, judgement)) in lanes.into_iter().enumerate() {
             let is_worst = index == 0;
             if is_worst || lane.is_about(id) || lane.condition < LaneCondition::Delayed {
-                drawn.push((lane, judgement.as_ref().map(Judgement::cause)));
+                drawn.push((lane, judgement.as_ref().map(|judgement| judgement.cause)));
             } else if lane.condition == LaneCondition::Delayed {
                 delayed.push(lane);
             }

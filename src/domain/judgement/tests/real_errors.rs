@@ -158,6 +158,72 @@ fn printed_errors_get_the_expected_verdicts() {
 }
 
 #[test]
+fn an_error_that_has_repeated_gets_only_the_cause_that_its_text_shows() {
+    use ErrorCause::{NeedsAFix, Transient, Unknown};
+
+    for (cause, text) in [
+        (Transient, "Sns.ServiceException: Rate exceeded"),
+        (
+            Transient,
+            "Sns.ServiceException: Rate exceeded (status 400)",
+        ),
+        (Transient, "Shop.TaxException: Busy. Please try again later"),
+        (
+            Transient,
+            "Mail.SmtpCommandException: 4.3.2 Service not active",
+        ),
+        (
+            Transient,
+            "Mail.SmtpException: The server response was: 451 4.7.1 Greylisted",
+        ),
+        (
+            Transient,
+            "Store.ConcurrencyException: Order 7 has another version",
+        ),
+        (
+            Transient,
+            "System.ObjectDisposedException: Cannot access a disposed object.\nObject name: \
+             'IServiceProvider'.",
+        ),
+        (
+            Transient,
+            "Npgsql.NpgsqlException: The server requires SSL ---> System.TimeoutException: late",
+        ),
+        (
+            NeedsAFix,
+            "System.Net.Http.HttpRequestException: Request headers must contain only ASCII \
+             characters.",
+        ),
+        (
+            NeedsAFix,
+            "Npgsql.NpgsqlException (0x80004005): No password has been provided",
+        ),
+        (
+            NeedsAFix,
+            "System.NullReferenceException: Object reference not set",
+        ),
+        (NeedsAFix, "Shop.TaxException: status 422"),
+        (
+            Unknown,
+            "Mail.SmtpCommandException: 5.1.1 No such user at 4.3.2 ",
+        ),
+        (
+            Unknown,
+            "System.ObjectDisposedException: Cannot access a disposed object.\nObject name: \
+             'Cart'.",
+        ),
+        (Unknown, "Shop.TaxException: The ledger is being rebuilt"),
+        (Unknown, "System.Exception: x"),
+    ] {
+        let judgement = Judge::default().judge(&case(text, 11)).unwrap();
+        assert_eq!(judgement.cause, cause, "{text}");
+        if cause == Unknown {
+            assert_eq!(judgement.verdict, Verdict::Quarantine, "{text}");
+        }
+    }
+}
+
+#[test]
 fn a_standard_message_gets_the_same_verdict_without_its_type() {
     let verdict = |text: &str| Judge::default().judge(&case(text, 1)).unwrap().verdict;
 

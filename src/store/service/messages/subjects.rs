@@ -111,6 +111,6 @@ async fn find_causes(
     let judgements = row_verdicts::judge(tx, judge, &mut cases).await?;
     let causes = judgements
         .into_iter()
-        .map(|judgement| Some(judgement?.cause()));
+        .map(|judgement| Some(judgement?.cause));
     Ok(causes.collect())
 }

@@ -15,6 +15,7 @@
 //! | `events`, `event_rows` | Stored events, with or without a lookup of their bodies |
 //! | `any_dead_letters` | The dead letters, or none if the service keeps none |
 //! | `recorded_items`, `recorded_operations` | The audit log, or none before `migrate run` |
+//! | `readable_items`, `readable_operations` | The same, or none if the role can't read it |
 //! | `job_states` | What monitoring jobs remember between runs, or none if that is unreadable |
 //!
 //! The others are described in their files in `shapes/`, or listed in [`OPTIONAL_SHAPES`].
@@ -88,11 +89,15 @@ fn shape_definition(
         "damaged_deliveries" => subquery(include_str!("shapes/damaged_deliveries.sql")),
         "streamless_letters" => subquery(include_str!("shapes/streamless_letters.sql")),
         "recorded_items" if schema.has_operator_schema => "whizbang_operator.items".to_owned(),
-        "recorded_items" => subquery(NO_ITEMS),
+        "readable_items" if schema.operations_readable => "whizbang_operator.items".to_owned(),
+        "recorded_items" | "readable_items" => subquery(NO_ITEMS),
         "recorded_operations" if schema.has_operator_schema => {
             "whizbang_operator.operations".to_owned()
         }
-        "recorded_operations" => subquery(NO_OPERATIONS),
+        "readable_operations" if schema.operations_readable => {
+            "whizbang_operator.operations".to_owned()
+        }
+        "recorded_operations" | "readable_operations" => subquery(NO_OPERATIONS),
         "job_states" if schema.job_states_readable => "whizbang_operator.notifications".to_owned(),
         "job_states" => subquery("SELECT NULL::bytea AS job WHERE false"),
         "operation_waits" if schema.has_operation_lifecycle => {

@@ -3,7 +3,6 @@
 use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 
-use crate::domain::backoff::MAX_DELAY;
 use crate::domain::change::ItemRow;
 use crate::domain::filter::WorkFilter;
 use crate::error::Result;
@@ -38,8 +37,7 @@ pub(in crate::store) async fn admit(
     tx.capabilities().forbid_hidden_audit_log()?;
 
     let query = bind_work_filter(ROWS, filter, admitted, tx.now())
-        .param("min_failures", i64::from(min_failures))
-        .param("max_delay_seconds", MAX_DELAY.as_secs().cast_signed());
+        .param("min_failures", i64::from(min_failures));
     let rows: Vec<FailingRow> = tx.fetch_all("find the failing types", query).await?;
     Ok(rows.into_iter().map(|row| row.0).collect())
 }

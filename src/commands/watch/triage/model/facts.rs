@@ -12,6 +12,7 @@ use crate::base::ids::IdSpace;
 use crate::commands::saga::list::SagaRow;
 use crate::commands::saga::show::SagaDetails;
 use crate::domain::diagnosis::LaneDiagnosis;
+use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
 use crate::domain::judgement::ErrorCause;
 use crate::output::format::Screen;
 
@@ -21,6 +22,8 @@ pub struct SelectionFacts {
     pub previews: BTreeMap<ActionKey, KeyPreview>,
     /// The causes of the errors with their counts, the most frequent first.
     pub causes: Vec<(ErrorCause, i64)>,
+    /// Whether the errors of the selected dead letters still occur.
+    pub evidence: Option<ActivitySummary>,
     pub background: SelectionBackground,
     /// The latest note on the selected dead letter, if it is the only one and is on hold.
     pub hold_note: Option<String>,
@@ -82,6 +85,10 @@ impl SelectionFacts {
         }
     }
 
+    pub fn activity(&self) -> ErrorActivity {
+        self.evidence.map(|it| it.activity).unwrap_or_default()
+    }
+
     /// The lane, if its diagnosis is about this message rather than another one in its stream.
     pub fn lane_led_by(&self, id: Uuid) -> Option<&LaneDiagnosis> {
         let SelectionBackground::Lane(lane) = &self.background else {
@@ -128,10 +135,10 @@ impl SelectionFacts {
                 }
             }
             (_, Some(Item::DeadLetter(_) | Item::Group(_))) => match self.cause() {
-                Some(ErrorCause::Transient) => &[Run, Pause],
+                Some(cause) if self.activity().favors_replay(cause) => &[Run, Pause],
                 Some(ErrorCause::Rejected) => &[Abandon, Pause],
-                Some(_) => &[Pause],
-                None => &[],
+                Some(ErrorCause::NeedsAFix | ErrorCause::CheckFirst) => &[Pause],
+                Some(ErrorCause::Transient | ErrorCause::Unknown) | None => &[],
             },
             (_, Some(Item::Saga(_))) if self.is_saga_finished() => &[],
             (_, Some(Item::Saga(_))) => &[Compensate],

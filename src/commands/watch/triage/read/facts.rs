@@ -20,10 +20,12 @@ use crate::commands::{finding, operation, saga};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::signature::signature;
 use crate::error::Result;
 use crate::reporting::verdicts::{judge_dead_letters, judge_rows};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::incarnations;
+use crate::store::service::recent_errors;
 use crate::store::{DecodedRow, ReadTx};
 
 /// Reads as many facts as it can. An error ends the reading, and is reported with them.
@@ -126,7 +128,7 @@ async fn add_message_facts(
     let (judged, lane) = context.store.read(read).await?;
 
     let causes = judged.into_iter().filter_map(|row| row.judgement);
-    facts.causes = tally(causes.map(|judgement| (judgement.cause(), 1)));
+    facts.causes = tally(causes.map(|judgement| (judgement.cause, 1)));
     if let Some(lane) = lane {
         let followers = lane.first_followers.iter().map(|(row, _)| row);
         let rows = lane.subject_row().into_iter().chain(followers);
@@ -160,7 +162,10 @@ async fn add_dead_letter_facts(
         async |tx: &mut ReadTx<'_>| judge_dead_letters(tx, &rules, needs_verdicts, &rows).await;
 
     let causes = context.store.read(judge).await?.into_iter().flatten();
-    facts.causes = tally(causes.map(|judgement| (judgement.cause(), 1)));
+    facts.causes = tally(causes.map(|judgement| (judgement.cause, 1)));
+    let errors = letters.iter().map(|it| it.letter.error_text.as_deref());
+    let recent = context.store.read(recent_errors::fetch).await?;
+    facts.evidence = recent.summarize(errors.map(|error| signature(error?)));
     if let [only] = letters {
         facts.hold_note = fetch_hold_note(context, only).await?;
     }
@@ -195,6 +200,8 @@ async fn add_group_facts(
     facts: &mut SelectionFacts,
 ) -> Result<()> {
     facts.causes = tally(groups.iter().flat_map(|group| group.group.causes()));
+    let recent = context.store.read(recent_errors::fetch).await?;
+    facts.evidence = recent.summarize(groups.iter().map(|group| group.group.signature));
 
     let total: i64 = groups.iter().map(|group| group.group.count).sum();
     let mut members: Vec<ListedLetter> = groups

@@ -188,6 +188,7 @@ pub async fn group_members(
 async fn error_groups(context: &mut Context<'_>, letters: GroupedLetters) -> Result<ItemList> {
     let filter = letter_filter(context, letters.status());
     let details = GroupDetails {
+        activity: false,
         verdicts: VerdictCounting::Exact,
         first_appearance: letters == GroupedLetters::NeedingDecision,
         for_people: false,

@@ -109,6 +109,8 @@ pub struct GroupDetails {
     pub verdicts: VerdictCounting,
     /// `new_in` and `is_new`, for which dead letters outside the filter must be read too.
     pub first_appearance: bool,
+    /// Whether the caller also finds out if the errors still occur.
+    pub activity: bool,
     /// Whether to put the groups that need a decision first.
     pub for_people: bool,
 }

@@ -29,6 +29,12 @@ is_scheduled_ahead($row) := ($row.scheduled_for > now() + interval '5 seconds') 
 -- Whether it waits for longer than one of the service's retries can.
 has_long_wait($row) := ($row.scheduled_for > now() + max_retry_delay()) IS TRUE;
 
+-- Whether it is postponed no further than by one of the service's retries. A failure may commit after our snapshot's
+-- time.
+has_retry_wait($row) :=
+    $row.scheduled_for > now() AND $row.scheduled_for <= now() + max_retry_delay() + interval '5 seconds'
+    AND NOT has_aside_mark($row);
+
 is_unleased($row) := $row.instance_id IS NULL OR $row.lease_expiry < now();
 
 is_leased($row) := $row.instance_id IS NOT NULL AND coalesce($row.lease_expiry >= now(), true);

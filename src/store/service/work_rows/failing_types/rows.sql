@@ -5,8 +5,7 @@
 , just_failed AS MATERIALIZED (
     SELECT p.message_id, coalesce(p.message_type, p.perspective_name) AS type
     FROM passing AS p
-    WHERE has_failed(p) AND NOT has_aside_mark(p)
-      AND p.scheduled_for > now() AND p.scheduled_for <= now() + ($max_delay_seconds::bigint + 5) * interval '1 second'
+    WHERE has_failed(p) AND has_retry_wait(p)
       AND (
           SELECT true FROM recorded_items AS i
           WHERE i.message_id = p.message_id AND schedule_after(i) = p.scheduled_for

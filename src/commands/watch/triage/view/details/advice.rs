@@ -6,6 +6,7 @@ use crate::commands::watch::triage::model::action::ActionKey;
 use crate::commands::watch::triage::model::facts::{KeyPreview, SelectionFacts};
 use crate::domain::judgement::ErrorCause;
 use crate::output::format::{Entry, Text, Tone};
+use crate::reporting::error_cells::activity_text;
 
 /// An entry for each key whose result is known: the recommended one, those that work, and then
 /// those that don't.
@@ -20,7 +21,8 @@ pub(super) fn key_entries(input: &DetailsInput<'_>) -> Vec<Entry> {
     let recommended = board.recommended_key(selection);
     let would_fail_again = matches!(
         facts.cause(),
-        Some(ErrorCause::NeedsAFix | ErrorCause::Rejected)
+        Some(cause @ (ErrorCause::NeedsAFix | ErrorCause::Rejected))
+            if !facts.activity().favors_replay(cause)
     );
     let mut previews = Vec::from_iter(&facts.previews);
     previews.sort_by_key(|(key, preview)| (Some(**key) != recommended, !preview.works()));
@@ -82,6 +84,11 @@ pub(super) fn describe_causes(facts: Option<&SelectionFacts>) -> Option<Text> {
     (!counts.is_empty()).then(|| counts.join(", ").into())
 }
 
+/// Says whether the errors of the selected dead letters still occur.
+pub(super) fn describe_activity(input: &DetailsInput<'_>) -> Option<Text> {
+    Some(input.brief(activity_text(input.facts?.evidence?)))
+}
+
 /// The advice for the selected errors, if they have been judged.
 pub(super) fn on_errors(input: &DetailsInput<'_>) -> Option<String> {
     let facts = input.facts?;
@@ -93,13 +100,20 @@ pub(super) fn on_errors(input: &DetailsInput<'_>) -> Option<String> {
         .get(&ActionKey::Run)
         .is_some_and(|run| !run.works());
 
+    let activity = facts.activity();
     match facts.cause() {
         _ if facts.are_sagas_closed() => Some(
             "A replay would redo work that the saga no longer expects. Give it up instead."
                 .to_owned(),
         ),
-        // This cause's advice is to try again.
-        Some(ErrorCause::Transient) if is_run_refused => None,
+        Some(ErrorCause::Transient | ErrorCause::Unknown) if activity.is_occurring() => {
+            Some("Wait until the error has passed.".to_owned())
+        }
+        // The advice would be to try again.
+        Some(cause) if activity.favors_replay(cause) && is_run_refused => None,
+        Some(cause) if activity.favors_replay(cause) && activity.has_passed() => {
+            Some("The error has passed, so another attempt should succeed.".to_owned())
+        }
         Some(ErrorCause::Unknown) if !has_error => {
             Some("Look for the cause in the service's log before another attempt.".to_owned())
         }

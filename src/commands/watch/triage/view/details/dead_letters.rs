@@ -55,6 +55,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
     details.field("Tenant", listed.tenant.as_ref().map(Text::data));
 
     if !listed.letter.state.is_closed() {
+        details.field("Now", advice::describe_activity(input));
         details.advice = advice::on_errors(input);
     }
     details.appendix.fields([
@@ -123,6 +124,7 @@ pub(super) fn describe_group(input: &DetailsInput<'_>, group: &ListedGroup) -> D
         "Seen",
         Text::data(describe_period(group, members, input.layout)).one_line(),
     );
+    details.field("Now", advice::describe_activity(input));
     if summary.causes().len() > 1 {
         details.field("Causes", advice::describe_causes(input.facts));
     }
@@ -144,6 +146,7 @@ pub(super) fn describe_groups(input: &DetailsInput<'_>) -> Details {
     details.field("Filter", describe_filter_limit(input));
     add_members(&mut details, members, input.selection.count());
     details.field("Causes", advice::describe_causes(input.facts));
+    details.field("Now", advice::describe_activity(input));
     details.advice = advice::on_errors(input);
     details
 }

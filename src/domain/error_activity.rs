@@ -1,0 +1,349 @@
+//! Decides whether an error is still occurring, has passed, or can't be told.
+//!
+//! Silence proves nothing, because the service may be stopped or have nothing to send, or the
+//! messages may be parked. So an error has passed only if a message that had it has run since the
+//! last failure.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::judgement::ErrorCause;
+use super::signature::ErrorSignature;
+use crate::base::duration::format_largest_unit;
+use crate::base::instant::Instant;
+
+/// An age below this is given as "just now".
+const MIN_SHOWN_AGE: Duration = Duration::from_secs(60);
+
+/// What the newest rows of a service show about each error.
+#[derive(Debug)]
+pub struct RecentErrors {
+    pub evidence: BTreeMap<ErrorSignature, ErrorEvidence>,
+    /// Whether the evidence covers every failed message that is still queued.
+    pub has_all_queued: bool,
+    /// The time from which it covers every dead letter, or `None` if it covers all of them.
+    pub horizon: Option<Instant>,
+    pub now: Instant,
+}
+
+#[derive(Debug, Default)]
+pub struct ErrorEvidence {
+    /// The number of queued messages that have just failed, and wait for the service's retry.
+    pub failing_count: u64,
+    /// The latest time at which a queued message can have failed.
+    pub queued_failure_by: Option<Instant>,
+    pub last_dead_lettered_at: Option<Instant>,
+    /// When the messages of dead letters ran.
+    pub runs: Vec<Instant>,
+}
+
+/// A number of messages, which is a lower bound if only a sample was read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MessageCount {
+    count: u64,
+    is_minimum: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
+pub enum ErrorActivity {
+    Occurring {
+        failed: MessageCount,
+    },
+    Passed {
+        ran: MessageCount,
+        since_latest: Duration,
+    },
+    Unknown {
+        /// `None` if the rows don't tell when the error last occurred.
+        quiet_for: Option<Duration>,
+    },
+}
+
+impl RecentErrors {
+    pub fn activity(&self, signature: Option<ErrorSignature>) -> ErrorActivity {
+        let unknown = ErrorActivity::default();
+        let Some(evidence) = signature.and_then(|signature| self.evidence.get(&signature)) else {
+            return unknown;
+        };
+        if evidence.failing_count > 0 {
+            let failed = MessageCount {
+                count: evidence.failing_count,
+                is_minimum: !self.has_all_queued,
+            };
+            return ErrorActivity::Occurring { failed };
+        }
+        if !self.has_all_queued {
+            return unknown;
+        }
+
+        let age = |time| self.now.since(time).unwrap_or_default();
+        let dead_lettered_at = evidence.last_dead_lettered_at;
+        let last_failure = dead_lettered_at.max(evidence.queued_failure_by);
+        let is_beyond_horizon = last_failure < self.horizon;
+        let later_runs = evidence.runs.iter().filter(|&&at| Some(at) > last_failure);
+
+        match later_runs.clone().max() {
+            Some(&latest) => ErrorActivity::Passed {
+                ran: MessageCount {
+                    count: later_runs.count() as u64,
+                    is_minimum: is_beyond_horizon,
+                },
+                since_latest: age(latest),
+            },
+            None if is_beyond_horizon || last_failure > dead_lettered_at => unknown,
+            None => ErrorActivity::Unknown {
+                quiet_for: dead_lettered_at.map(age),
+            },
+        }
+    }
+
+    /// Sums up several errors: any of them can occur, but all must have passed. Returns `None` if
+    /// none of them has a text.
+    pub fn summarize(
+        &self,
+        signatures: impl IntoIterator<Item = Option<ErrorSignature>>,
+    ) -> Option<ActivitySummary> {
+        let mut signatures = Vec::from_iter(signatures);
+        signatures.sort_unstable();
+        signatures.dedup();
+        signatures.last()?.as_ref()?;
+
+        let activities = signatures.iter().map(|&signature| self.activity(signature));
+        Some(ActivitySummary {
+            activity: activities.reduce(ErrorActivity::combine)?,
+            has_several_errors: signatures.len() > 1,
+        })
+    }
+}
+
+impl ErrorActivity {
+    /// The value in JSON.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+
+    pub fn is_occurring(self) -> bool {
+        matches!(self, Self::Occurring { .. })
+    }
+
+    pub fn has_passed(self) -> bool {
+        matches!(self, Self::Passed { .. })
+    }
+
+    /// Whether the error gives reason to recommend a replay. That other messages have run says
+    /// nothing about one that was rejected, or that may have taken effect.
+    pub fn favors_replay(self, cause: ErrorCause) -> bool {
+        match cause {
+            ErrorCause::Transient => !self.is_occurring(),
+            ErrorCause::Unknown | ErrorCause::NeedsAFix => self.has_passed(),
+            ErrorCause::Rejected | ErrorCause::CheckFirst => false,
+        }
+    }
+
+    /// The words for a table. `newest_age` is that of the group's newest dead letter.
+    pub fn label(self, newest_age: Duration) -> String {
+        match self {
+            Self::Occurring { .. } => "still failing".to_owned(),
+            Self::Passed { .. } => "passed".to_owned(),
+            Self::Unknown {
+                quiet_for: Some(age),
+            } if age >= MIN_SHOWN_AGE => format!("quiet for {}", format_largest_unit(age)),
+            Self::Unknown { quiet_for } => {
+                format!("seen {}", format_past(quiet_for.unwrap_or(newest_age)))
+            }
+        }
+    }
+
+    fn combine(self, other: Self) -> Self {
+        match (self, other) {
+            (Self::Occurring { failed }, Self::Occurring { failed: more }) => Self::Occurring {
+                failed: failed.plus(more),
+            },
+            (occurring @ Self::Occurring { .. }, _) | (_, occurring @ Self::Occurring { .. }) => {
+                occurring
+            }
+            (
+                Self::Passed { ran, since_latest },
+                Self::Passed {
+                    ran: more,
+                    since_latest: other_age,
+                },
+            ) => Self::Passed {
+                ran: ran.plus(more),
+                since_latest: since_latest.min(other_age),
+            },
+            (Self::Unknown { quiet_for }, Self::Unknown { quiet_for: other }) => Self::Unknown {
+                quiet_for: quiet_for.min(other),
+            },
+            _ => Self::default(),
+        }
+    }
+}
+
+impl Default for ErrorActivity {
+    fn default() -> Self {
+        Self::Unknown { quiet_for: None }
+    }
+}
+
+impl MessageCount {
+    fn plus(self, other: Self) -> Self {
+        Self {
+            count: self.count + other.count,
+            is_minimum: self.is_minimum || other.is_minimum,
+        }
+    }
+
+    /// Writes the subject of a sentence.
+    fn to_subject(self) -> String {
+        let noun = if self.count == 1 {
+            "message"
+        } else {
+            "messages"
+        };
+        let prefix = if self.is_minimum { "At least " } else { "" };
+        format!("{prefix}{} {noun}", self.count)
+    }
+}
+
+/// The activity of the errors of some dead letters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ActivitySummary {
+    pub activity: ErrorActivity,
+    has_several_errors: bool,
+}
+
+impl ActivitySummary {
+    /// States the evidence in whole sentences.
+    pub fn describe(self) -> String {
+        match (self.activity, self.has_several_errors) {
+            (ErrorActivity::Occurring { failed }, false) => format!(
+                "{} failed with this error in the last 5 minutes. A replay would probably fail too.",
+                failed.to_subject()
+            ),
+            (ErrorActivity::Occurring { failed }, true) => format!(
+                "{} failed with one of these errors in the last 5 minutes. Dead letters that have \
+                 the same error would probably fail again.",
+                failed.to_subject()
+            ),
+            (ErrorActivity::Passed { ran, since_latest }, _) if ran.count == 1 => format!(
+                "{} that had this error has since run, {}.",
+                ran.to_subject(),
+                format_past(since_latest)
+            ),
+            (ErrorActivity::Passed { ran, since_latest }, has_several) => format!(
+                "{} that had {} have since run, the latest {}.",
+                ran.to_subject(),
+                if has_several {
+                    "these errors"
+                } else {
+                    "this error"
+                },
+                format_past(since_latest)
+            ),
+            (
+                ErrorActivity::Unknown {
+                    quiet_for: Some(age),
+                },
+                false,
+            ) => format!(
+                "This error was last seen {}. Nothing shows whether it has passed.",
+                format_past(age)
+            ),
+            (
+                ErrorActivity::Unknown {
+                    quiet_for: Some(age),
+                },
+                true,
+            ) => format!(
+                "These errors were last seen {}. Nothing shows whether they have passed.",
+                format_past(age)
+            ),
+            (ErrorActivity::Unknown { quiet_for: None }, false) => {
+                "Nothing shows whether this error has passed.".to_owned()
+            }
+            (ErrorActivity::Unknown { quiet_for: None }, true) => {
+                "Nothing shows whether all of these errors have passed.".to_owned()
+            }
+        }
+    }
+}
+
+fn format_past(age: Duration) -> String {
+    if age < MIN_SHOWN_AGE {
+        "just now".to_owned()
+    } else {
+        format!("{} ago", format_largest_unit(age))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::signature::signature;
+
+    fn minutes_ago(minutes: u64) -> Instant {
+        let now: Instant = "2026-01-01T12:00:00Z".parse().unwrap();
+        now.saturating_sub(Duration::from_secs(60 * minutes))
+    }
+
+    /// Error `a` was dead-lettered 40 minutes ago and `b` 50, and messages with `a` ran as given.
+    fn recent(runs: &[u64]) -> RecentErrors {
+        let evidence = |error, age, runs: &[u64]| {
+            let evidence = ErrorEvidence {
+                last_dead_lettered_at: Some(minutes_ago(age)),
+                runs: runs.iter().copied().map(minutes_ago).collect(),
+                ..ErrorEvidence::default()
+            };
+            (signature(error).unwrap(), evidence)
+        };
+        RecentErrors {
+            evidence: BTreeMap::from([evidence("a", 40, runs), evidence("b", 50, &[])]),
+            has_all_queued: true,
+            horizon: None,
+            now: minutes_ago(0),
+        }
+    }
+
+    fn describe(recent: &RecentErrors, errors: &[&str]) -> String {
+        let signatures = errors.iter().map(|error| signature(error));
+        recent.summarize(signatures).unwrap().describe()
+    }
+
+    fn evidence_of_a(recent: &mut RecentErrors) -> &mut ErrorEvidence {
+        recent.evidence.get_mut(&signature("a").unwrap()).unwrap()
+    }
+
+    #[test]
+    fn only_a_run_after_the_last_failure_shows_that_an_error_has_passed() {
+        assert_eq!(
+            describe(&recent(&[45]), &["a"]),
+            "This error was last seen 40m ago. Nothing shows whether it has passed."
+        );
+
+        let mut recent = recent(&[45, 9, 8]);
+        assert_eq!(
+            describe(&recent, &["a"]),
+            "2 messages that had this error have since run, the latest 8m ago."
+        );
+        assert!(describe(&recent, &["a", "b"]).starts_with("Nothing shows whether all"));
+
+        evidence_of_a(&mut recent).queued_failure_by = Some(minutes_ago(7));
+        assert!(describe(&recent, &["a"]).starts_with("Nothing shows"));
+
+        evidence_of_a(&mut recent).failing_count = 12;
+        assert!(describe(&recent, &["a", "b"]).starts_with("12 messages failed with one of"));
+    }
+
+    #[test]
+    fn a_sample_claims_nothing_about_the_rows_beyond_it() {
+        let mut recent = recent(&[8]);
+        recent.horizon = Some(minutes_ago(30));
+        assert!(describe(&recent, &["a"]).starts_with("At least 1 message"));
+        assert!(describe(&recent, &["b"]).starts_with("Nothing shows"));
+
+        recent.has_all_queued = false;
+        assert!(describe(&recent, &["a"]).starts_with("Nothing shows"));
+    }
+}

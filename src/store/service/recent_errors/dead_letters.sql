@@ -1,0 +1,31 @@
+-- The errors of the dead letters that arrived or were recovered last, with the times at which their messages ran.
+WITH latest AS (
+    SELECT d.dead_letter_id, greatest(d.dead_lettered_at, d.recovered_at) AS changed_at
+    FROM wh_dead_letters AS d
+    ORDER BY changed_at DESC
+    LIMIT $limit
+)
+SELECT error_start(d.error_text) AS error, count(*) AS count, min(latest.changed_at) AS first_changed_at,
+       max(d.dead_lettered_at) AS last_dead_lettered_at,
+       array_remove(array_agg(run.at), NULL) AS runs
+FROM latest
+CROSS JOIN LATERAL (dead_letter_by_id(latest.dead_letter_id)) AS d
+CROSS JOIN LATERAL (
+    SELECT CASE
+        WHEN d.recovered_at IS NULL OR NOT $is_own_table OR was_settled_by_maintenance(d.operator_notes) THEN NULL
+        -- An older service marks a dead letter as recovered when it requeues the message, which may fail again.
+        WHEN waits_in_work_table(d) OR EXISTS (
+            SELECT FROM wh_dead_letters AS newer
+            WHERE newer.source_table = ANY (source_tables()) AND newer.source_id = d.source_id
+              AND newer.dead_lettered_at > d.dead_lettered_at
+        ) THEN NULL
+        -- A message that was edited says nothing about the others.
+        WHEN EXISTS (
+            SELECT FROM readable_items AS i
+            JOIN readable_operations AS o ON o.operation_id = i.operation_id
+            WHERE i.dead_letter_id = d.dead_letter_id AND i.result = 'done' AND o.action = 'edit'
+        ) THEN NULL
+        ELSE d.recovered_at
+    END AS at
+) AS run
+GROUP BY 1
