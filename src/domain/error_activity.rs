@@ -284,7 +284,7 @@ mod tests {
     use crate::domain::signature::signature;
 
     fn minutes_ago(minutes: u64) -> Instant {
-        let now: Instant = "2026-01-01T12:00:00Z".parse().unwrap();
+        let now = Instant::from_unix_micros(1_800_000_000_000_000);
         now.saturating_sub(Duration::from_secs(60 * minutes))
     }
 
