@@ -2,15 +2,17 @@
 //!
 //! Silence proves nothing, because the service may be stopped or have nothing to send, or the
 //! messages may be parked. So an error has passed only if a message that had it has run since the
-//! last failure.
+//! last failure, for each receiver that still has dead letters with it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::error_text::headline;
 use super::judgement::ErrorCause;
 use super::signature::ErrorSignature;
 use crate::base::duration::format_largest_unit;
 use crate::base::instant::Instant;
+use crate::base::message_type::MessageType;
 
 /// An age below this is given as "just now".
 const MIN_SHOWN_AGE: Duration = Duration::from_secs(60);
@@ -30,11 +32,65 @@ pub struct RecentErrors {
 pub struct ErrorEvidence {
     /// The number of queued messages that have just failed, and wait for the service's retry.
     pub failing_count: u64,
+    /// The number of those that failed a short while ago, and are now parked or due.
+    pub untried_count: u64,
     /// The latest time at which a queued message can have failed.
     pub queued_failure_by: Option<Instant>,
     pub last_dead_lettered_at: Option<Instant>,
+    pub receivers: BTreeMap<Receiver, ReceiverEvidence>,
+}
+
+/// What a message failed to reach. One receiver can recover while another has the same error.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Receiver {
+    /// The type or projection whose code failed. `None` for the outbox, which has one transport.
+    handler: Option<String>,
+    /// The hosts that the error names, which its signature ignores.
+    hosts: Vec<String>,
+}
+
+impl Receiver {
+    pub fn new(handler: Option<&str>, error: &str) -> Self {
+        let headline = headline(error);
+        let words = headline.split(|c: char| c.is_whitespace() || "()'\",".contains(c));
+        Self {
+            handler: handler.map(|name| MessageType::new(name).without_version()),
+            hosts: words.filter_map(find_host).map(str::to_owned).collect(),
+        }
+    }
+}
+
+/// Finds the host in a URL or in `host:port`.
+fn find_host(word: &str) -> Option<&str> {
+    if let Some((_, rest)) = word.split_once("://") {
+        return rest.split('/').next();
+    }
+
+    let (host, port) = word.trim_end_matches('.').split_once(':')?;
+    let is_host = host.contains(|c: char| c == '.' || c.is_alphabetic());
+    (is_host && port.parse::<u16>().is_ok()).then_some(host)
+}
+
+#[derive(Debug, Default)]
+pub struct ReceiverEvidence {
+    pub has_open_letters: bool,
     /// When the messages of dead letters ran.
     pub runs: Vec<Instant>,
+}
+
+impl ErrorEvidence {
+    /// The runs after `last_failure`, or none unless every receiver with open letters has one.
+    fn runs_since(&self, last_failure: Option<Instant>) -> Vec<Instant> {
+        let mut runs = Vec::new();
+        for receiver in self.receivers.values() {
+            let count_before = runs.len();
+            runs.extend(receiver.runs.iter().filter(|&&at| Some(at) > last_failure));
+            if receiver.has_open_letters && runs.len() == count_before {
+                return Vec::new();
+            }
+        }
+        runs
+    }
 }
 
 /// A number of messages, which is a lower bound if only a sample was read.
@@ -49,6 +105,11 @@ pub struct MessageCount {
 pub enum ErrorActivity {
     Occurring {
         failed: MessageCount,
+    },
+    /// It occurred a short while ago, and only the next attempts will show whether it still does.
+    #[strum(serialize = "unknown")]
+    Untried {
+        waiting: MessageCount,
     },
     Passed {
         ran: MessageCount,
@@ -66,33 +127,34 @@ impl RecentErrors {
         let Some(evidence) = signature.and_then(|signature| self.evidence.get(&signature)) else {
             return unknown;
         };
-        if evidence.failing_count > 0 {
-            let failed = MessageCount {
-                count: evidence.failing_count,
-                is_minimum: !self.has_all_queued,
-            };
-            return ErrorActivity::Occurring { failed };
-        }
-        if !self.has_all_queued {
-            return unknown;
-        }
-
         let age = |time| self.now.since(time).unwrap_or_default();
         let dead_lettered_at = evidence.last_dead_lettered_at;
         let last_failure = dead_lettered_at.max(evidence.queued_failure_by);
         let is_beyond_horizon = last_failure < self.horizon;
-        let later_runs = evidence.runs.iter().filter(|&&at| Some(at) > last_failure);
+        let runs = evidence.runs_since(last_failure);
+        let queued = |count| MessageCount {
+            count,
+            is_minimum: !self.has_all_queued,
+        };
 
-        match later_runs.clone().max() {
-            Some(&latest) => ErrorActivity::Passed {
+        match runs.iter().max() {
+            Some(&latest) if self.has_all_queued => ErrorActivity::Passed {
                 ran: MessageCount {
-                    count: later_runs.count() as u64,
+                    count: runs.len() as u64,
                     is_minimum: is_beyond_horizon,
                 },
                 since_latest: age(latest),
             },
-            None if is_beyond_horizon || last_failure > dead_lettered_at => unknown,
-            None => ErrorActivity::Unknown {
+            _ if evidence.failing_count > 0 => ErrorActivity::Occurring {
+                failed: queued(evidence.failing_count),
+            },
+            _ if evidence.untried_count > 0 => ErrorActivity::Untried {
+                waiting: queued(evidence.untried_count),
+            },
+            _ if !self.has_all_queued || is_beyond_horizon || last_failure > dead_lettered_at => {
+                unknown
+            }
+            _ => ErrorActivity::Unknown {
                 quiet_for: dead_lettered_at.map(age),
             },
         }
@@ -123,8 +185,9 @@ impl ErrorActivity {
         self.into()
     }
 
-    pub fn is_occurring(self) -> bool {
-        matches!(self, Self::Occurring { .. })
+    /// Whether a replay should wait, because the error occurs or did so until a moment ago.
+    pub fn calls_for_waiting(self) -> bool {
+        matches!(self, Self::Occurring { .. } | Self::Untried { .. })
     }
 
     pub fn has_passed(self) -> bool {
@@ -135,7 +198,7 @@ impl ErrorActivity {
     /// nothing about one that was rejected, or that may have taken effect.
     pub fn favors_replay(self, cause: ErrorCause) -> bool {
         match cause {
-            ErrorCause::Transient => !self.is_occurring(),
+            ErrorCause::Transient => !self.calls_for_waiting(),
             ErrorCause::Unknown | ErrorCause::NeedsAFix => self.has_passed(),
             ErrorCause::Rejected | ErrorCause::CheckFirst => false,
         }
@@ -145,6 +208,7 @@ impl ErrorActivity {
     pub fn label(self, newest_age: Duration) -> String {
         match self {
             Self::Occurring { .. } => "still failing".to_owned(),
+            Self::Untried { .. } => "just failed".to_owned(),
             Self::Passed { .. } => "passed".to_owned(),
             Self::Unknown {
                 quiet_for: Some(age),
@@ -163,6 +227,10 @@ impl ErrorActivity {
             (occurring @ Self::Occurring { .. }, _) | (_, occurring @ Self::Occurring { .. }) => {
                 occurring
             }
+            (Self::Untried { waiting }, Self::Untried { waiting: more }) => Self::Untried {
+                waiting: waiting.plus(more),
+            },
+            (untried @ Self::Untried { .. }, _) | (_, untried @ Self::Untried { .. }) => untried,
             (
                 Self::Passed { ran, since_latest },
                 Self::Passed {
@@ -227,8 +295,17 @@ impl ActivitySummary {
                  the same error would probably fail again.",
                 failed.to_subject()
             ),
+            (ErrorActivity::Untried { waiting }, has_several) => format!(
+                "{} recently failed with {}, and no retry has shown whether it has passed.",
+                waiting.to_subject(),
+                if has_several {
+                    "one of these errors"
+                } else {
+                    "this error"
+                }
+            ),
             (ErrorActivity::Passed { ran, since_latest }, _) if ran.count == 1 => format!(
-                "{} that had this error has since run, {}.",
+                "{} that had this error ran successfully {}.",
                 ran.to_subject(),
                 format_past(since_latest)
             ),
@@ -291,9 +368,13 @@ mod tests {
     /// Error `a` was dead-lettered 40 minutes ago and `b` 50, and messages with `a` ran as given.
     fn recent(runs: &[u64]) -> RecentErrors {
         let evidence = |error, age, runs: &[u64]| {
+            let receiver = ReceiverEvidence {
+                has_open_letters: true,
+                runs: runs.iter().copied().map(minutes_ago).collect(),
+            };
             let evidence = ErrorEvidence {
                 last_dead_lettered_at: Some(minutes_ago(age)),
-                runs: runs.iter().copied().map(minutes_ago).collect(),
+                receivers: BTreeMap::from([(Receiver::new(None, error), receiver)]),
                 ..ErrorEvidence::default()
             };
             (signature(error).unwrap(), evidence)
@@ -334,6 +415,31 @@ mod tests {
 
         evidence_of_a(&mut recent).failing_count = 12;
         assert!(describe(&recent, &["a", "b"]).starts_with("12 messages failed with one of"));
+    }
+
+    #[test]
+    fn a_run_outweighs_the_failures_before_it() {
+        let mut recent = recent(&[1]);
+        evidence_of_a(&mut recent).failing_count = 3;
+        evidence_of_a(&mut recent).queued_failure_by = Some(minutes_ago(2));
+
+        assert!(recent.activity(signature("a")).has_passed());
+    }
+
+    #[test]
+    fn one_receiver_says_nothing_about_another() {
+        let other = |handler, error| {
+            let mut recent = recent(&[8]);
+            let receivers = &mut evidence_of_a(&mut recent).receivers;
+            let receiver = receivers.entry(Receiver::new(handler, error)).or_default();
+            receiver.has_open_letters = true;
+            recent.activity(signature("a"))
+        };
+
+        assert!(other(None, "order 17 failed after 00:00:30").has_passed());
+        assert!(!other(None, "Connection refused (mail.internal:443)").has_passed());
+        assert!(!other(None, "no answer from https://mail/send").has_passed());
+        assert!(!other(Some("SendMail"), "a").has_passed());
     }
 
     #[test]

@@ -27,7 +27,7 @@ pub const ACTIVITY_EVIDENCE: Column = Column::new(
 
 pub fn activity_text(evidence: ActivitySummary) -> Text {
     let text = Text::from(evidence.describe());
-    if evidence.activity.is_occurring() {
+    if evidence.activity.calls_for_waiting() {
         text.toned(Tone::Warning)
     } else {
         text

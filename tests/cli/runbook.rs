@@ -294,7 +294,7 @@ async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: 
     let folder = tempfile::tempdir().unwrap();
     let example = EXAMPLE.replace("\"paged\"", &format!("{:?}", folder.path().join("paged")));
     // No service processes the canary.
-    let example = example.replace("\"3m\"", "\"1s\"");
+    let example = example.replace("\"--canary\",", "\"--canary-wait=1s\", \"--canary\",");
     let runbook = Runbook::new(&example);
     db.insert(DeadLetter::outbox_without_stream().at("-1h").reason(8))
         .await;

@@ -45,7 +45,7 @@ impl CauseSummary {
     /// The warning about the errors that are not transient and haven't passed, if there are any.
     pub fn warning(&self) -> Option<String> {
         let activity = self.evidence.map(|it| it.activity).unwrap_or_default();
-        let needs_trial = self.lacks_canary && !activity.is_occurring();
+        let needs_trial = self.lacks_canary && !activity.calls_for_waiting();
         let lasting: Vec<(i64, CauseWording)> = self
             .counts
             .iter()

@@ -156,7 +156,7 @@ impl PreviewScreen {
         });
         screen.append(draw_warnings(causes.warning()));
         match causes.evidence {
-            Some(evidence) if evidence.activity.is_occurring() => {
+            Some(evidence) if evidence.activity.calls_for_waiting() => {
                 screen.append(draw_warnings(Some(evidence.describe())))
             }
             evidence => screen.lines(evidence.map(ActivitySummary::describe)),

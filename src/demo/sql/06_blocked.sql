@@ -1,10 +1,10 @@
 -- Rows that fail or are stuck. In the outbox and the projections, later rows of the stream wait behind them.
 
--- Retrying: the row failed at the broker, and waits for its next try. The rows before it were published.
+-- Retrying: the broker is back but busy, so the row waits for its next try. The rows before it were published.
 CREATE TEMP TABLE retrying ON COMMIT DROP AS
 SELECT e.n, e.event_id, e.stream_id, e.at, e.order_number, attempts, since, cause
-FROM events AS e JOIN (VALUES (77, 4, 9, interval '15 seconds', 'broker down'), (12, 6, 6, interval '40 seconds', 'broker down'),
-                              (58, 5, 11, interval '70 seconds', 'broker busy'), (93, 8, 4, interval '95 seconds', 'broker down'),
+FROM events AS e JOIN (VALUES (77, 4, 9, interval '15 seconds', 'broker busy'), (12, 6, 6, interval '40 seconds', 'broker busy'),
+                              (58, 5, 11, interval '70 seconds', 'broker busy'), (93, 8, 4, interval '95 seconds', 'broker busy'),
                               (110, 3, 7, interval '120 seconds', 'broker busy'), (149, 9, 3, interval '10 seconds', 'slow publish'))
     AS r (n, v, attempts, since, cause) USING (n, v);
 DELETE FROM wh_outbox AS o USING retrying AS r WHERE o.stream_id = r.stream_id AND o.created_at < r.at;

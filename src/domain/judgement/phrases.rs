@@ -85,5 +85,7 @@ pub(super) const MISTAKE: &[&str] = &[
     "invalid uri",
     "invalid request uri",
     "no password",
+    "no ssl enabled",
+    "configured maximum",
     "malformed",
 ];

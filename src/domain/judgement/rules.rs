@@ -117,7 +117,8 @@ impl BuiltInRule {
         // The service's retries take about half an hour, and many outages last longer. So repeats
         // alone say nothing about the cause.
         let shows_mistake = || {
-            matches!(case.status, Some(400..500)) || case.find_exception(&BUG_EXCEPTIONS).is_some()
+            matches!(case.status, Some(400 | 405 | 406 | 411 | 413..=415 | 422))
+                || case.find_exception(&BUG_EXCEPTIONS).is_some()
         };
         match self.name {
             LAST_RULE => ErrorCause::Unknown,

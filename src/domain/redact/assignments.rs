@@ -63,10 +63,12 @@ pub(super) fn find_sensitive_value(
     Some(start + value.start..start + value.end)
 }
 
-/// If PostgreSQL's description of a rejected row begins at `at`, returns the range of its values.
+/// If a database's description of a rejected row begins at `at`, returns the range of its values.
 /// They have no keys, so any of them may be sensitive.
 pub(super) fn find_failing_row(text: &str, at: usize) -> Option<Range<usize>> {
-    let values = text[at..].strip_prefix("Failing row contains (")?;
+    let values = ["Failing row contains (", "duplicate key value is ("]
+        .into_iter()
+        .find_map(|opening| text[at..].strip_prefix(opening))?;
 
     // A value may contain line breaks and parentheses, and the text may be truncated.
     let frames = ["\n   at ", " ---> "].map(|marker| values.find(marker));

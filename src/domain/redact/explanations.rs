@@ -19,18 +19,36 @@ pub(super) fn is_explained(before: &str, key: &str, rest: &str) -> bool {
     let follows_word = before
         .strip_suffix(' ')
         .is_some_and(|clause| clause.ends_with(char::is_alphanumeric));
-    let mut words = rest.lines().next().unwrap_or_default().split(' ');
-    let mut next_word = || Some(words.next()?.trim_end_matches(['.', ',', ':', ';']));
-    let (Some(first), second) = (next_word(), next_word()) else {
+    let line = rest.lines().next().unwrap_or_default();
+    let words = Vec::from_iter(line.trim_end_matches('.').split(' '));
+    if !follows_word || words.iter().any(|word| may_be_secret(word)) {
         return false;
-    };
+    }
 
-    let is_phrase = is_plain_word(first)
-        && second.is_some_and(|word| is_plain_word(word) && word.starts_with(char::is_lowercase));
-    follows_word
-        && (is_opening_word(first)
-            || first.ends_with("Exception")
-            || (is_phrase && ONE_WORD_KEYS.contains(&key)))
+    // A name or an address continues with a capitalized word or a number.
+    let continues_sentence = |word: &str| {
+        let word = word.trim_end_matches([',', ':', ';']);
+        let is_status = matches!(word.parse(), Ok(400..600_u16));
+        is_status
+            || word.starts_with(char::is_lowercase) && is_plain_word(word)
+            || word.len() > 1 && word.chars().all(|c| c.is_ascii_uppercase())
+    };
+    match words[..] {
+        [first, ..] if first.ends_with("Exception:") => true,
+        [only] => is_opening_word(only),
+        [first, second, ..] => {
+            let may_begin =
+                is_opening_word(first) || is_plain_word(first) && ONE_WORD_KEYS.contains(&key);
+            may_begin && continues_sentence(second)
+        }
+        [] => false,
+    }
+}
+
+fn may_be_secret(word: &str) -> bool {
+    const MIN_LENGTH: usize = 12;
+    word.split(|c: char| !c.is_ascii_alphanumeric())
+        .any(|part| part.len() >= MIN_LENGTH && part.contains(|c: char| c.is_ascii_digit()))
 }
 
 fn is_opening_word(word: &str) -> bool {

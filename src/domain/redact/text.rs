@@ -145,7 +145,10 @@ mod tests {
                 "Failed to acquire token: the identity service answered 503",
                 "Could not read the secret: Vault.SealedException: try later",
                 "Could not send email: no mailbox for ⟦erika@example.org⟧",
-                "Could not refresh token: invalid, token=⟦abc⟧",
+                "Could not refresh token: invalid grant, token=⟦abc⟧",
+                "Rejected token: ⟦invalid value k9f8a7s6d5f4 provided⟧",
+                "Invalid address: ⟦Unknown Street 5⟧",
+                "Invalid address: ⟦No. 5 Baker Street⟧",
                 "password: ⟦hunter2⟧",
                 "password: ⟦the correct horse⟧",
                 "Invalid password: ⟦hunter2⟧",
@@ -164,6 +167,7 @@ mod tests {
             &[
                 "DETAIL: Failing row contains (⟦7, Erika (a).,\nLindenweg 4⟧).\n   at A.B(c).",
                 "DETAIL: Failing row contains (⟦7, Erika Mu⟧",
+                "The duplicate key value is (⟦078-05-1120⟧).",
             ],
         );
     }

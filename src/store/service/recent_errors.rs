@@ -9,7 +9,8 @@ use sqlx::FromRow;
 
 use super::partial_reads::{self, TablePart};
 use crate::base::instant::Instant;
-use crate::domain::error_activity::RecentErrors;
+use crate::domain::backoff;
+use crate::domain::error_activity::{Receiver, RecentErrors};
 use crate::domain::signature::SignatureCache;
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
@@ -30,16 +31,21 @@ const ERROR_CONTEXT: &str = "find out whether the errors still occur";
 struct QueuedError {
     #[sqlx(try_from = "LossyText")]
     error: Option<String>,
+    /// The number of tries, if the messages wait for the service's retry.
+    tries: Option<i32>,
     count: i64,
-    failing_count: i64,
-    failed_by: Instant,
+    /// The time of their last retry, or else one by which they had all failed.
+    latest_at: Instant,
+    untried_count: i64,
 }
 
 #[derive(FromRow)]
 struct DeadLetterError {
     #[sqlx(try_from = "LossyText")]
     error: Option<String>,
+    handler: Option<String>,
     count: i64,
+    has_open_letters: bool,
     first_changed_at: Instant,
     last_dead_lettered_at: Instant,
     runs: Vec<Instant>,
@@ -52,6 +58,16 @@ pub async fn fetch(tx: &mut ReadTx<'_>) -> Result<RecentErrors> {
         horizon: Some(Instant::Infinity),
         now: tx.now(),
     };
+    let schema = tx.capabilities();
+    let inbox = if schema.has_split_inbox() {
+        "wh_inbox_state"
+    } else {
+        "wh_inbox"
+    };
+    let work_tables = ["wh_outbox", inbox, "wh_perspective_events"];
+    if !work_tables.iter().all(|table| schema.can_read(table)) {
+        return Ok(recent);
+    }
     let mut signatures = SignatureCache::default();
 
     let query = statement(QUEUED).param("limit", MAX_QUEUED_ROWS);
@@ -63,8 +79,13 @@ pub async fn fetch(tx: &mut ReadTx<'_>) -> Result<RecentErrors> {
     for row in queued.into_iter().flatten() {
         if let Some(signature) = signatures.get(row.error.as_deref()) {
             let evidence = recent.evidence.entry(signature).or_default();
-            evidence.failing_count += row.failing_count.unsigned_abs();
-            evidence.queued_failure_by = evidence.queued_failure_by.max(Some(row.failed_by));
+            let delay = row.tries.map(backoff::delay).unwrap_or_default();
+            let failed_by = row.latest_at.saturating_sub(delay);
+            evidence.queued_failure_by = evidence.queued_failure_by.max(Some(failed_by));
+            evidence.untried_count += row.untried_count.unsigned_abs();
+            if row.tries.is_some() {
+                evidence.failing_count += row.count.unsigned_abs();
+            }
         }
     }
 
@@ -79,7 +100,12 @@ pub async fn fetch(tx: &mut ReadTx<'_>) -> Result<RecentErrors> {
             let evidence = recent.evidence.entry(signature).or_default();
             let last = &mut evidence.last_dead_lettered_at;
             *last = (*last).max(Some(row.last_dead_lettered_at));
-            evidence.runs.extend(row.runs);
+
+            let error = row.error.as_deref().unwrap_or_default();
+            let receiver = Receiver::new(row.handler.as_deref(), error);
+            let receiver = evidence.receivers.entry(receiver).or_default();
+            receiver.has_open_letters |= row.has_open_letters;
+            receiver.runs.extend(row.runs);
         }
     }
     Ok(recent)

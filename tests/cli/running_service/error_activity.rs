@@ -102,6 +102,7 @@ async fn parked_or_edited_messages_do_not_show_that_an_error_has_passed(db: Test
     let park = format!("park {message} --until +2m");
     change(&db, &park).run().expect_status(0);
     assert_eq!(activity(&db), "unknown");
+    run(&db, "dlq groups").assert_stderr_contains("Wait before you replay");
 }
 
 async fn the_suggested_replay_leaves_out_the_errors_that_still_occur(db: TestDatabase) {
@@ -111,8 +112,7 @@ async fn the_suggested_replay_leaves_out_the_errors_that_still_occur(db: TestDat
     worker.claim(WorkTable::Outbox).await;
     worker.fail(WorkTable::Outbox, row, REFUSED).await;
     insert_letters::<3>(&db, REFUSED).await;
-    insert_letters::<1>(&db, "Publish timed out").await;
-    insert_letters::<1>(&db, "Rate exceeded").await;
+    insert_letters::<2>(&db, "Publish timed out").await;
 
     let groups = run(&db, "dlq groups");
     let replay = groups.next_steps()[0].replace(" --reason '..'", "");

@@ -327,7 +327,10 @@ fn example_runbook(db: &TestDatabase, folder: &Path, canary_wait: &str) -> Whizb
     let example = command(db, "runbook --example").run().stdout;
     let example = example
         .replace("\"paged\"", &format!("{:?}", folder.join("paged")))
-        .replace("\"3m\"", &format!("{canary_wait:?}"));
+        .replace(
+            "\"--canary\",",
+            &format!("\"--canary-wait={canary_wait}\", \"--canary\","),
+        );
     let file = folder.join("night.toml");
     std::fs::write(&file, example).unwrap();
     command(db, "runbook").args([&file])

@@ -29,6 +29,8 @@ const TRIAL_SIZE: u64 = 5;
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ReplayReason {
     Transient,
+    /// It is transient, and unlike others it no longer occurs.
+    NotFailing,
     HasPassed,
     /// Nothing else can show whether an unknown error has passed.
     Trial,
@@ -41,6 +43,7 @@ impl ReplayReason {
             (Self::Transient, Some(1)) => "replay the transient one".to_owned(),
             (Self::Transient, Some(count)) => format!("replay the {count} transient ones"),
             (Self::Transient, None) => "replay the transient ones".to_owned(),
+            (Self::NotFailing, _) => "replay this transient group".to_owned(),
             (Self::HasPassed, _) => "replay those whose error has passed".to_owned(),
             (Self::Trial, Some(1)) => "try it again".to_owned(),
             (Self::Trial, _) => "try a few, and the rest if they run".to_owned(),
@@ -120,7 +123,7 @@ impl<'a> GroupAdvisor<'a> {
                 let candidates = self.select(ReplayReason::HasPassed, (line, group), cause);
                 [replay, self.replay(context, candidates).await, Some(show)]
             }
-            Some((line, _, (ErrorCause::Unknown, _))) if line.activity().is_occurring() => {
+            Some((line, _, (ErrorCause::Unknown, _))) if line.activity().calls_for_waiting() => {
                 [replay, Some(show), None]
             }
             // Nobody can decide about the next two without reading the error.
@@ -149,21 +152,22 @@ impl<'a> GroupAdvisor<'a> {
             .groups
             .iter()
             .filter(|(_, group)| group.is_open && count_transient(group) > 0)
-            .partition(|(line, _)| line.activity().is_occurring());
+            .partition(|(line, _)| line.activity().calls_for_waiting());
         // Somebody has decided about those on hold, and the service retries the others.
         if transient.iter().all(|(_, group)| group.needs_decision == 0) {
             return None;
         }
 
+        // The cause would select the failing groups too, so this takes only the largest other one.
+        if !failing.is_empty() {
+            let &(line, group) = transient.first()?;
+            let cause = (ErrorCause::Transient, count_transient(group));
+            return Some(self.select(ReplayReason::NotFailing, (line, group), cause));
+        }
+
         let selection = match transient[..] {
             [(line, group)] if count_transient(group) == group.count => self.select_group(line),
-            _ => {
-                let mut selection = "--cause transient".to_owned();
-                for (line, _) in failing {
-                    selection += &format!(" --except-group {}", line.selector());
-                }
-                selection + &self.flags.format_flags(&["--cause"])
-            }
+            _ => format!("--cause transient{}", self.flags.format_flags(&["--cause"])),
         };
         let groups = Vec::from_iter(transient.iter().map(|(_, group)| *group));
         Some(ReplayCandidates {

@@ -91,7 +91,7 @@ pub fn cause(group: &SignatureGroup) -> Option<&'static str> {
 fn activity_cell(line: &ErrorLine) -> Cell {
     let activity = line.activity();
     let tone = match activity {
-        ErrorActivity::Occurring { .. } => Tone::Warning,
+        ErrorActivity::Occurring { .. } | ErrorActivity::Untried { .. } => Tone::Warning,
         ErrorActivity::Passed { .. } => Tone::Good,
         ErrorActivity::Unknown { .. } if line.dead_letters.is_none() => return Cell::None,
         ErrorActivity::Unknown { .. } => Tone::Muted,
@@ -130,13 +130,15 @@ pub(super) fn error_summary_cell(line: &ErrorLine) -> Cell {
 pub(super) fn describe_failing_groups(rows: &[InService<ErrorLine>]) -> Option<String> {
     let mut failing = rows
         .iter()
-        .filter(|line| line.needs_decision() > 0 && line.activity().is_occurring());
+        .filter(|line| line.needs_decision() > 0 && line.activity().calls_for_waiting());
     let group = failing.next()?.selector();
 
     Some(match failing.count() {
-        0 => format!("the error of group {group} still occurs. Wait before you replay it."),
+        0 => format!(
+            "messages have just failed with the error of group {group}. Wait before you replay it."
+        ),
         others => format!(
-            "the errors of {} groups still occur. Wait before you replay them.",
+            "messages have just failed with the errors of {} groups. Wait before you replay those.",
             others + 1
         ),
     })

@@ -61,9 +61,9 @@ impl ReplayAdvice {
             (_, Some(ErrorCause::Rejected)) => {
                 with_obstacle("Don't replay it, because its request was rejected.")
             }
-            _ if details.activity().is_occurring() => {
-                with_obstacle("Wait before you replay it, because its error still occurs.")
-            }
+            _ if details.activity().calls_for_waiting() => with_obstacle(
+                "Wait before you replay it, because others have just failed with its error.",
+            ),
             _ => {
                 with_obstacle("Read its error before you replay it, because the cause is unknown.")
             }

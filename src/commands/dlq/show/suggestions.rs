@@ -54,7 +54,7 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         (Some(ErrorCause::CheckFirst), Some((replay, _))) => {
             steps.push((replay, "run it again if it had no effect"));
         }
-        _ if details.activity().is_occurring() => {}
+        _ if details.activity().calls_for_waiting() => {}
         (_, Some(step)) => steps.push(step),
     }
     if is_left_to_operator

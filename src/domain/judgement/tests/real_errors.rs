@@ -213,6 +213,7 @@ fn an_error_that_has_repeated_gets_only_the_cause_that_its_text_shows() {
              'Cart'.",
         ),
         (Unknown, "Shop.TaxException: The ledger is being rebuilt"),
+        (Unknown, "Shop.TaxException: status 423"),
         (Unknown, "System.Exception: x"),
     ] {
         let judgement = Judge::default().judge(&case(text, 11)).unwrap();

@@ -5,8 +5,10 @@ WITH latest AS (
     ORDER BY changed_at DESC
     LIMIT $limit
 )
-SELECT error_start(d.error_text) AS error, count(*) AS count, min(latest.changed_at) AS first_changed_at,
-       max(d.dead_lettered_at) AS last_dead_lettered_at,
+SELECT error_start(d.error_text) AS error,
+       CASE WHEN d.source_table <> 'wh_outbox' THEN coalesce(d.perspective_name, d.message_type) END AS handler,
+       count(*) AS count, min(latest.changed_at) AS first_changed_at, max(d.dead_lettered_at) AS last_dead_lettered_at,
+       bool_or(is_open(d) AND NOT is_replaced(d)) AS has_open_letters,
        array_remove(array_agg(run.at), NULL) AS runs
 FROM latest
 CROSS JOIN LATERAL (dead_letter_by_id(latest.dead_letter_id)) AS d
@@ -28,4 +30,4 @@ CROSS JOIN LATERAL (
         ELSE d.recovered_at
     END AS at
 ) AS run
-GROUP BY 1
+GROUP BY 1, 2

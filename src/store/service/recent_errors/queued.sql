@@ -4,29 +4,34 @@
 -- operator has set its schedule, it failed before that.
 WITH failed AS (
     SELECT * FROM (
-        SELECT w.message_id, w.error, w.scheduled_for, w.instance_id, w.lease_expiry
+        SELECT w.message_id, w.error, w.attempts AS tries, w.scheduled_for, w.instance_id, w.lease_expiry
         FROM outbox_rows AS w
         WHERE has_failed(w) AND w.processed_at IS NULL AND w.published_at IS NULL
         UNION ALL
-        SELECT w.message_id, w.error, w.scheduled_for, w.instance_id, w.lease_expiry
+        SELECT w.message_id, w.error, w.attempts, w.scheduled_for, w.instance_id, w.lease_expiry
         FROM inbox_states AS w
         WHERE has_failed(w) AND w.processed_at IS NULL
         UNION ALL
-        SELECT w.event_work_id, w.error, w.scheduled_for, w.instance_id, w.lease_expiry
+        SELECT w.event_work_id, w.error, w.tries, w.scheduled_for, w.instance_id, w.lease_expiry
         FROM perspective_rows AS w
         WHERE has_failed(w) AND w.processed_at IS NULL
     ) AS w
     ORDER BY has_retry_wait(w) DESC NULLS LAST
     LIMIT $limit
 )
-SELECT error_start(f.error) AS error, count(*) AS count,
-       count(*) FILTER (WHERE has_retry_wait(f) AND by_operator.scheduled_at IS NULL) AS failing_count,
-       max(least(by_operator.scheduled_at, f.scheduled_for, now())) AS failed_by
+SELECT error_start(f.error) AS error, retry.tries, count(*) AS count,
+       max(coalesce(retry.at, least(by_operator.at, f.scheduled_for, now()))) AS latest_at,
+       -- Half an hour outlasts a park by the circuit breaker. A park without a record may be of any age.
+       count(*) FILTER (
+           WHERE retry.at IS NULL AND (by_operator.at IS NOT NULL OR is_due(f))
+             AND least(by_operator.at, f.scheduled_for, now()) > now() - interval '30 minutes'
+       ) AS untried_count
 FROM failed AS f
 CROSS JOIN LATERAL (
-    SELECT max(o.started_at) AS scheduled_at
+    SELECT max(o.started_at) AS at
     FROM readable_items AS i
     JOIN readable_operations AS o ON o.operation_id = i.operation_id
     WHERE i.message_id = f.message_id AND schedule_after(i) = f.scheduled_for
 ) AS by_operator
-GROUP BY 1
+LEFT JOIN LATERAL (SELECT f.scheduled_for AS at, f.tries WHERE has_retry_wait(f) AND by_operator.at IS NULL) AS retry ON true
+GROUP BY 1, retry.tries

@@ -106,7 +106,7 @@ pub(super) fn on_errors(input: &DetailsInput<'_>) -> Option<String> {
             "A replay would redo work that the saga no longer expects. Give it up instead."
                 .to_owned(),
         ),
-        Some(ErrorCause::Transient | ErrorCause::Unknown) if activity.is_occurring() => {
+        Some(ErrorCause::Transient | ErrorCause::Unknown) if activity.calls_for_waiting() => {
             Some("Wait until the error has passed.".to_owned())
         }
         // The advice would be to try again.
