@@ -11,7 +11,8 @@
 //! (see [`many`]). `quick` measures the reads and the replay with a third of the runs.
 //! `large` measures only the reports on ten million rows and `scans` only the commands
 //! that read every row (see [`large`]). `fleet` measures only ten databases at once, and
-//! `watch` only the triage screen. `baseline` compares two builds (see [`baseline`]).
+//! `watch` only the triage screen. `year` simulates a year of jobs (see [`year`]). `baseline`
+//! compares two builds (see [`baseline`]).
 //!
 //! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead
 //! letters and streams.
@@ -30,6 +31,7 @@ mod tables;
 mod terminal;
 mod tls;
 mod watch;
+mod year;
 
 use std::time::Instant;
 
@@ -61,6 +63,9 @@ fn main() {
     }
     if words.iter().any(|word| word == "watch") {
         return watch::run();
+    }
+    if words.iter().any(|word| word == "year") {
+        return year::run();
     }
     if words.iter().any(|word| word == "fleet") {
         return fleet::run();

@@ -8,7 +8,7 @@
 # If the database has a private CA, mount its certificate and use that path instead of `system`. You can also point
 # secretKeyRef at the service's own Secret, because .NET connection strings are accepted.
 #
-# To run a runbook instead, mount its file from a ConfigMap and set args: [runbook, /etc/whizbang/transient.toml]
+# docs/jobs/kubernetes.yaml has a complete set of jobs.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -20,7 +20,7 @@ use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::bulk::{self, MemberSelection, OperationProgress};
-use crate::store::operator::undo::{LastChange, find_last_change};
+use crate::store::operator::undo::find_last_change;
 
 // Shared with `operation undo`, where the id is required.
 #[derive(Args, Clone, Debug)]
@@ -65,13 +65,20 @@ struct ObsoleteUndoArgs {
     accept_deletion: bool,
 }
 
+#[derive(Clone, Copy)]
+struct UndoTarget {
+    id: Uuid,
+    /// Whether the actor has made a later change, which this doesn't undo.
+    is_older: bool,
+}
+
 impl UndoArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let (target, operation) = match self.id {
             Some(id) => {
                 let is_older = false;
                 (
-                    LastChange { id, is_older },
+                    UndoTarget { id, is_older },
                     fetch_operation(context, id).await?,
                 )
             }
@@ -120,18 +127,11 @@ impl UndoArgs {
     fn announce(
         &self,
         context: &mut Context<'_>,
-        target: LastChange,
+        target: UndoTarget,
         operation: &OperationProgress,
     ) -> Result<()> {
-        let LastChange { id, is_older } = target;
-        let description = format!(
-            "the {action} of {done} by {actor} {when} (\"{reason}\")",
-            action = operation.action,
-            done = format_item_count(operation.tally().done),
-            when = operation.ran_at.ago(context.now()),
-            actor = operation.ran_by,
-            reason = operation.reason,
-        );
+        let UndoTarget { id, is_older } = target;
+        let description = describe(operation, context);
         context.console.abbreviate(IdSpace::Operations, [id]);
 
         if is_older && self.change.yes {
@@ -157,37 +157,65 @@ impl UndoArgs {
     }
 }
 
-/// Finds the current actor's last change.
+fn describe(operation: &OperationProgress, context: &Context<'_>) -> String {
+    format!(
+        "the {action} of {done} by {actor} {when} (\"{reason}\")",
+        action = operation.action,
+        done = format_item_count(operation.tally().done),
+        when = operation.ran_at.ago(context.now()),
+        actor = operation.ran_by,
+        reason = operation.reason,
+    )
+}
+
+/// Finds the current actor's last change. Fails if a job made it, because then the person probably
+/// has another in mind.
 async fn find_own_last_change(
     context: &mut Context<'_>,
-) -> Result<(LastChange, OperationProgress)> {
-    let actor = context.actor()?.name;
-    let read = async |tx: &mut ReadTx<'_>| {
-        let (last, unfinished) = find_last_change(tx, &actor).await?;
-        let operation = match last {
-            Some(last) => bulk::fetch_operation(tx, last.id).await?,
-            None => None,
+) -> Result<(UndoTarget, OperationProgress)> {
+    let actor = context.actor()?;
+    let find = async |context: &mut Context<'_>, includes_jobs| {
+        let read = async |tx: &mut ReadTx<'_>| {
+            let last = find_last_change(tx, &actor, includes_jobs).await?;
+            let operation = match last.id {
+                Some(id) => bulk::fetch_operation(tx, id).await?,
+                None => None,
+            };
+            let change = last.id.zip(operation);
+            Ok((last, change))
         };
-        Ok((last.zip(operation), unfinished))
+        context.store.read(read).await
     };
-    let (last, unfinished) = context.store.read(read).await?;
+    let (last, change) = find(context, true).await?;
+
+    if let (Some(job), Some((step, operation))) = (&last.job, &change) {
+        let (_, own) = find(context, false).await?;
+        let message = format!("the last change was made by the job `{job}`; nothing was changed");
+        let mut error = Error::new(ExitStatus::Declined, message);
+        if let Some((id, own)) = own {
+            let (undo, own) = (command!("undo {id}"), describe(&own, context));
+            error = error.hint(format!("run {undo} to undo your own last change, {own}"));
+        }
+        let (undo, step) = (command!("undo {step}"), describe(operation, context));
+        return Err(error.hint(format!("run {undo} to undo the job's change, {step}")));
+    }
 
     // Operation ids sort by time. If the unfinished operation is itself the last change, `check`
     // reports that instead.
-    if let Some(unfinished_id) =
-        unfinished.filter(|id| last.as_ref().is_none_or(|(last, _)| last.id < *id))
-    {
+    if let Some(unfinished) = last.unfinished.filter(|&id| last.id < Some(id)) {
         context.console.warn(&format!(
             "you have a more recent unfinished operation; resume it with {}",
-            command!("operation resume {unfinished_id}")
+            command!("operation resume {unfinished}")
         ));
     }
 
-    last.ok_or_else(|| {
-        Error::not_found(format!("{actor} has no changes to undo here")).hint(format!(
+    let (id, operation) = change.ok_or_else(|| {
+        Error::not_found(format!("{} has no changes to undo here", actor.name)).hint(format!(
             "find an operation with {}, then run {}",
             command!("audit list"),
             command!("undo OPERATION_ID")
         ))
-    })
+    })?;
+    let is_older = last.is_older == Some(true);
+    Ok((UndoTarget { id, is_older }, operation))
 }

@@ -65,6 +65,8 @@ pub enum ChangeAction {
     Undo,
     /// Runs a runbook. The operations of its steps are children of this one.
     Runbook,
+    /// Stops watching a job that no longer runs.
+    Retire,
     /// Silences a check for a time.
     Acknowledge,
     /// Sets which changes need approval.
@@ -100,6 +102,7 @@ impl ChangeAction {
                 | Self::Compensate
                 | Self::Complete
                 | Self::Reconcile
+                | Self::Retire
                 | Self::Acknowledge
                 | Self::Policy
                 | Self::Look
@@ -116,6 +119,7 @@ impl ChangeAction {
             Self::Edit
                 | Self::Reconcile
                 | Self::Runbook
+                | Self::Retire
                 | Self::Acknowledge
                 | Self::Policy
                 | Self::Look
@@ -130,6 +134,7 @@ impl ChangeAction {
         !matches!(
             self,
             Self::Resolve
+                | Self::Retire
                 | Self::Acknowledge
                 | Self::Policy
                 | Self::Look
@@ -159,6 +164,7 @@ impl ChangeAction {
             Self::Import => "imported",
             Self::Undo => "undone",
             Self::Prune => "pruned",
+            Self::Retire => "retired",
             _ => "done",
         }
     }

@@ -28,6 +28,7 @@ pub mod histogram;
 pub mod incarnation;
 pub mod index_advice;
 pub mod invariant;
+pub mod job;
 pub mod journey;
 pub mod judgement;
 pub mod message;

@@ -4,9 +4,14 @@
 //! which may have to wait for approval, and is running from its first chunk or the start of its
 //! repair until it ends. An open operation can always be continued by `operation apply`.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 
 use std::fmt;
+
+/// A plan that has waited this long may have been forgotten.
+pub const OLD_PLAN_AGE: Duration = Duration::from_secs(7 * 86_400);
 
 #[derive(Clone, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]

@@ -19,6 +19,8 @@ pub struct Runbook {
     pub ticket: Option<String>,
     /// Whether the runbook makes its changes without prompting.
     pub yes: bool,
+    /// How often it should run. Only a runbook that says so is watched.
+    pub expect_every: Option<Duration>,
     /// The steps in order. There is at least one, and their names are unique.
     pub steps: Vec<RunbookStep>,
 }
@@ -86,6 +88,12 @@ pub struct StepOutput {
 }
 
 impl StepOutput {
+    /// Whether a step that failed has still done its work, and merely reports what it found.
+    pub fn reports_findings(&self) -> bool {
+        self.exit_code == ExitStatus::Found as u8
+            || self.row_count.is_some() && self.exit_code != ExitStatus::Declined as u8
+    }
+
     /// Whether the step's only problem is that it skipped items: all of them (exit code 6) or some
     /// (3).
     pub fn has_only_skipped_items(&self) -> bool {

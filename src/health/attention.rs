@@ -13,7 +13,7 @@ use crate::output::format::{Column, Field, NestedRows};
 use crate::store::service::partial_reads::TablePart;
 
 /// The order in which to deal with equally severe checks.
-const CHECKS_BY_URGENCY: [&str; 27] = [
+const CHECKS_BY_URGENCY: [&str; 29] = [
     "standby",
     "instances",
     "stopped-queue",
@@ -29,11 +29,13 @@ const CHECKS_BY_URGENCY: [&str; 27] = [
     "damaged-deliveries",
     "detached-letters",
     "interrupted-operations",
+    "jobs",
     "poison",
     "compensation-failed",
     "stuck-sagas",
     "library-sagas",
     "pending-approvals",
+    "old-plans",
     "rewinds",
     "maintenance",
     "parked-overdue",

@@ -195,6 +195,11 @@ impl Context<'_> {
         Ok(invariants)
     }
 
+    /// Whether this process is a step of a runbook that makes changes.
+    pub fn is_runbook_step(&self) -> bool {
+        self.env.var(PARENT_OPERATION).is_some()
+    }
+
     /// Identifies the operator for the audit record.
     pub fn actor(&self) -> Result<Actor> {
         let os_user = self.env.os_user().unwrap_or("unknown").to_owned();

@@ -17,6 +17,7 @@ mod finding;
 mod harness;
 mod help;
 mod invariant;
+mod jobs;
 mod library_rows;
 mod library_rules;
 mod message;

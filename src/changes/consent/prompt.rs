@@ -156,9 +156,12 @@ fn ask_which_items(
 pub fn warn_about_target(context: &mut Context<'_>, service: &str) {
     let target = &context.settings.target;
     if context.settings.is_production() {
-        context
-            .console
-            .warn(&format!("production: {target}, schema {service}"));
+        // Cron would mail it after every run.
+        let is_quiet_step = context.globals.output.quiet && context.is_runbook_step();
+        if !is_quiet_step {
+            let warning = format!("production: {target}, schema {service}");
+            context.console.warn(&warning);
+        }
     } else if let Some(Sourced {
         value: profile,
         origin,

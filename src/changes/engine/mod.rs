@@ -36,6 +36,7 @@ mod plan;
 mod precedence;
 pub mod preview;
 mod read_preview;
+mod repeated_skips;
 mod requested;
 pub mod selected;
 pub mod side_effects;
@@ -345,6 +346,10 @@ impl<'a> ChangeRun<'a> {
     /// Applies the change in one transaction if possible, and otherwise as a stored plan.
     async fn apply(&mut self, context: &mut Context<'_>, consent: &Consent) -> Result<Conclusion> {
         self.ensure_reason(context)?;
+        if let Some(result) = self.find_repeated_skips(context, consent).await? {
+            return self.report(context, &result, consent);
+        }
+
         context.console.announce_change(self.spec.operation_id);
         if self.needs_plan(consent.shown_count()) {
             return self.apply_as_plan(context, consent).await;

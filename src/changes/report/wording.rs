@@ -85,6 +85,7 @@ impl ActionWording {
             Action::Reconcile => Self::new("Repair", "Repaired", SAGA),
             Action::Undo => Self::new("Undo the change to", "Undid the change to", MESSAGE),
             Action::Runbook => Self::new("Run", "Ran", "step"),
+            Action::Retire => Self::new("Stop watching", "Stopped watching", "job"),
             Action::Acknowledge => Self::new(
                 "Update the acknowledgement of",
                 "Updated the acknowledgement of",

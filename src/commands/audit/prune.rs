@@ -43,6 +43,9 @@ pub struct AuditPruneArgs {
     /// in the configuration file]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     older_than: Option<Duration>,
+    /// Prune the changes of a service that was renamed or removed, instead of the current one's
+    #[arg(long, value_name = "SCHEMA")]
+    former_service: Option<String>,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -69,7 +72,7 @@ impl AuditPruneArgs {
 
         let plan = context
             .store
-            .read(async |tx| read_plan(tx, older_than).await)
+            .read(async |tx| read_plan(tx, self.former_service.as_deref(), older_than).await)
             .await?;
 
         for (reason, images) in &plan.kept_by_reason {
@@ -79,12 +82,15 @@ impl AuditPruneArgs {
                 .note(&format!("keeping the saved rows of {items}: {reason}"));
         }
 
-        let age = json!({"older_than_seconds": older_than.as_secs()});
+        let mut terms = json!({"older_than_seconds": older_than.as_secs()});
+        if let Some(service) = &self.former_service {
+            terms["former_service"] = json!(service);
+        }
         change
             .service(&plan.service)
             .items(planned_outcomes(&plan.parts))
-            .selection(age.clone())
-            .parameters(age)
+            .selection(terms.clone())
+            .parameters(terms)
             .run(context, async |context, spec| {
                 prune(context, spec, &plan, older_than).await
             })
@@ -180,7 +186,19 @@ async fn prune(
     Ok(conclusion)
 }
 
-async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<PrunePlan> {
+async fn read_plan(
+    tx: &mut ReadTx<'_>,
+    former_service: Option<&str>,
+    older_than: Duration,
+) -> Result<PrunePlan> {
+    // Only a service's own tables show which of its saved rows are still needed.
+    if let Some(name) = former_service
+        && tx.capabilities().services.iter().any(|it| it == name)
+    {
+        return Err(Error::usage(format!("the service '{name}' still exists"))
+            .hint("select it with `--schema` instead"));
+    }
+
     let mut plan = PrunePlan {
         service: tx.capabilities().service.clone(),
         parts: Vec::new(),
@@ -188,7 +206,8 @@ async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<PrunePla
     };
 
     let mut candidates = Vec::new();
-    for part in retention::list_prunable_parts(tx, older_than).await? {
+    let service = former_service.unwrap_or(&plan.service);
+    for part in retention::list_prunable_parts(tx, service, older_than).await? {
         match part.stays.as_deref() {
             Some(code) => {
                 *plan.kept_by_reason.entry(reason_to_keep(code)).or_default() += part.images;

@@ -15,8 +15,8 @@ use crate::invocation::suggest::command;
 use crate::output::format::Summary;
 use crate::reporting::service_boundary::BoundaryAdvice;
 use crate::session::context::Context;
-use crate::store::operator::migrate;
 use crate::store::operator::service_boundary::{self, AuditLogSharing};
+use crate::store::operator::{audit, migrate};
 use crate::store::service::schema::capabilities::migration_hint;
 
 #[derive(Args, Clone, Debug)]
@@ -40,6 +40,7 @@ impl DoctorArgs {
             .store
             .read_without_service(async |tx| {
                 let mut findings = vec![check_operator_schema(&migrate::fetch_status(tx).await?)];
+                findings.extend(audit::fetch_size(tx).await?.map(describe_size));
                 let sharing = service_boundary::fetch_sharing(tx).await?;
                 findings.extend(sharing.as_ref().map(check_service_boundary));
                 Ok(findings)
@@ -135,6 +136,14 @@ fn check_operator_schema(status: &migrate::MigrationStatus) -> DoctorFinding {
     DoctorFinding::ok(
         CHECK,
         format!("the whizbang_operator schema is at version {version}"),
+    )
+}
+
+fn describe_size(bytes: i64) -> DoctorFinding {
+    let megabytes = bytes.unsigned_abs().div_ceil(1_000_000);
+    DoctorFinding::ok(
+        "audit-size",
+        format!("the size of the audit log is {megabytes} MB"),
     )
 }
 

@@ -18,6 +18,7 @@ use crate::changes::{OneStepChange, report, verbs, warn_about_unused_flags};
 use crate::commands::saga;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::{AuditPosition, Baseline};
+use crate::domain::operation::OLD_PLAN_AGE;
 use crate::error::Result;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
@@ -64,6 +65,8 @@ impl OperationApplyArgs {
 
         let plan: PlanOptions = recorded::parse_options(&operation.parameters)?;
         pace.warn_about_unused_flags(context.console);
+
+        warn_about_age(context, &operation);
 
         let is_bound_by_approval =
             operation.decision.is_some() && operation.glass_broken_at.is_none();
@@ -168,6 +171,15 @@ impl OperationApplyArgs {
             run.pace,
         )
         .await
+    }
+}
+
+fn warn_about_age(context: &mut Context<'_>, operation: &OperationProgress) {
+    let now = context.now();
+    if now.since(operation.ran_at) > Some(OLD_PLAN_AGE) {
+        let age = operation.ran_at.ago(now);
+        let warning = format!("this plan was made {age}; check that it is still wanted");
+        context.console.warn(&warning);
     }
 }
 

@@ -4,15 +4,16 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use super::file;
 use super::process::StepLauncher;
 use super::steps::RunbookRun;
+use super::{file, retire};
 use crate::base::text::counted;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::redact::redact_credentials;
 use crate::domain::runbook::Runbook;
 use crate::error::{Error, ExitStatus, Result};
+use crate::flags::reason::ChangeArgs;
 use crate::input::audit_text::AuditText;
 use crate::invocation::shell::quote_argument;
 use crate::invocation::suggest::{program_name, with_program_name};
@@ -23,10 +24,10 @@ use crate::session::single_run::SingleRunArgs;
 use crate::settings::{Env, PARENT_FLAGS, PARENT_OPERATION, PARENT_SHOWS_PROGRESS, load_redactor};
 
 #[derive(Args, Clone, Debug)]
-#[command(after_long_help = concat!(include_str!("format.txt"), include_str!("example.toml")))]
+#[command(after_long_help = concat!(include_str!("format.txt"), include_str!("../../../docs/jobs/transient.toml")))]
 pub struct RunbookArgs {
     /// Runbook file
-    #[arg(value_name = "FILE", required_unless_present = "example")]
+    #[arg(value_name = "FILE", required_unless_present_any = ["example", "retire"])]
     file: Option<PathBuf>,
     /// Print a working example runbook
     #[arg(long, conflicts_with_all = ["file", "check", "notify", "dry_run", "yes"])]
@@ -34,6 +35,9 @@ pub struct RunbookArgs {
     /// Validate the file and list its steps without running them
     #[arg(long, conflicts_with_all = ["dry_run", "yes"])]
     check: bool,
+    /// Stop watching the job with this name, because it no longer runs
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["file", "example", "check", "notify"])]
+    retire: Option<String>,
     /// Post to the webhook configured as `[notify.NAME]` when a step starts to fail, and when it
     /// succeeds again
     #[arg(long, value_name = "NAME", conflicts_with_all = ["check", "dry_run"])]
@@ -62,7 +66,7 @@ pub struct RunbookArgs {
 }
 
 /// The example that `--example` prints. The help and the documentation show it too.
-const EXAMPLE: &str = include_str!("example.toml");
+const EXAMPLE: &str = include_str!("../../../docs/jobs/transient.toml");
 
 impl RunbookArgs {
     /// Handles `--example` and `--check`, which need no database.
@@ -120,6 +124,17 @@ impl RunbookArgs {
         context: &mut Context<'_>,
         program: clap::Command,
     ) -> Result<Conclusion> {
+        if let Some(name) = &self.retire {
+            let flags = ChangeArgs {
+                reason: self.reason.clone(),
+                ticket: self.ticket.clone(),
+                dry_run: self.dry_run,
+                yes: self.yes,
+                ..ChangeArgs::default()
+            };
+            return retire::run(context, name, &flags).await;
+        }
+
         let runbook = file::read(self.file(), program)?;
         if context.globals.connection.all_schemas || context.globals.connection.schemas.len() > 1 {
             return Err(Error::usage("a runbook can only run against one service")

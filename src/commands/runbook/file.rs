@@ -35,6 +35,8 @@ struct RunbookFile {
     ticket: Option<String>,
     #[serde(default)]
     yes: bool,
+    #[serde(default, deserialize_with = "deserialize_duration")]
+    expect_every: Option<Duration>,
     #[serde(default)]
     step: Vec<StepFile>,
 }
@@ -270,6 +272,7 @@ fn validate(
         reason: file.reason,
         ticket: file.ticket,
         yes: file.yes,
+        expect_every: file.expect_every,
         steps,
     })
 }

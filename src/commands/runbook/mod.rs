@@ -4,6 +4,7 @@ mod args;
 mod file;
 mod process;
 pub mod report;
+mod retire;
 mod screen;
 mod steps;
 

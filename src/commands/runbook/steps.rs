@@ -10,12 +10,13 @@ use super::process::{FinishedStep, StepLauncher};
 use super::report::{KIND, StepReport};
 use super::screen;
 use crate::base::ids::IdSpace;
-use crate::base::text::counted;
+use crate::base::text::{abbreviate, counted};
 use crate::changes::engine::bulk::attribution;
 use crate::domain::alert::{Alert, AlertProblem};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
+use crate::domain::job::JobRun;
 use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::{
@@ -76,7 +77,7 @@ impl RunbookRun<'_> {
         if let Some(spec) = &spec {
             self.cancel_leftovers(context, spec).await?;
             progress.set_unfinished(Some(UnfinishedWork::Runbook(spec.operation_id)));
-            context.store.begin_parent_operation(spec).await?;
+            context.store.begin_run(spec).await?;
         }
 
         let operation_id = spec.as_ref().map(|spec| spec.operation_id);
@@ -85,10 +86,8 @@ impl RunbookRun<'_> {
 
         // Print the report even if the result can't be recorded.
         let outcomes: Vec<ItemOutcome> = reports.iter().map(to_item_outcome).collect();
-        let record_result = match &spec {
-            Some(spec) => context.store.end_parent_operation(spec, &outcomes).await,
-            None => Ok(()),
-        };
+        let run = self.summarize(&reports, progress.is_stop_postponed());
+        let record_result = self.record(context, spec.as_ref(), &outcomes, &run).await;
         progress.set_unfinished(None);
 
         let stop = progress.postponed_stop();
@@ -107,6 +106,53 @@ impl RunbookRun<'_> {
             Some(_) => Err(Error::new(status, "the runbook was interrupted")),
             None => Ok(Conclusion::from(status).with_alert(self.build_alert(context, &reports))),
         }
+    }
+
+    fn summarize(&self, reports: &[StepReport], was_stopped: bool) -> JobRun {
+        let failed = reports.iter().find(|it| it.result == StepResult::Failed);
+        let output = failed.and_then(|report| report.output.as_ref());
+        let describe = |report: &StepReport| {
+            let name = abbreviate(&report.name);
+            match output {
+                Some(output) => format!("step `{name}` exits with {}", output.exit_code),
+                None => format!("step `{name}` can't run"),
+            }
+        };
+
+        JobRun {
+            name: self.runbook.name.clone(),
+            expected_every: self.runbook.expect_every,
+            failure: failed.map(describe),
+            has_worked: !was_stopped
+                && (failed.is_none() || output.is_some_and(StepOutput::reports_findings)),
+            was_stopped,
+        }
+    }
+
+    /// Ends the run's operation, if it has one, and notes that its job has run.
+    async fn record(
+        &self,
+        context: &mut Context<'_>,
+        spec: Option<&OperationSpec>,
+        outcomes: &[ItemOutcome],
+        run: &JobRun,
+    ) -> Result<()> {
+        let is_watched = run.expected_every.is_some() && !self.dry_run;
+        let problem = match spec {
+            Some(spec) if context.store.end_run(spec, outcomes, run).await? => None,
+            Some(_) => Some(format!("run {} first", command!("migrate run"))),
+            None if is_watched => {
+                let recorded = context.store.record_reading_run(run).await;
+                recorded.err().map(|error| error.message_with_causes())
+            }
+            None => None,
+        };
+
+        if let Some(problem) = problem.filter(|_| is_watched) {
+            let warning = format!("nobody will notice if this job stops: {problem}");
+            context.console.warn(&warning);
+        }
+        Ok(())
     }
 
     /// Cancels what earlier runs have left open. This run has the lock, so they have ended, and its
@@ -263,7 +309,7 @@ impl RunbookRun<'_> {
             reason,
             ticket: self.runbook.ticket.clone(),
             selection: json!({"runbook": self.runbook.name}),
-            parameters: json!({"steps": steps}),
+            parameters: json!({"steps": steps, "is_attended": context.console.is_interactive()}),
             argv: context.argv.clone(),
             requested_ids: self
                 .runbook

@@ -1,5 +1,7 @@
 //! Arranges the trace of a message as a timeline, oldest first.
 
+use std::collections::BTreeMap;
+
 use uuid::Uuid;
 
 use super::{
@@ -113,7 +115,7 @@ impl MessageTrace {
         for cursor in &self.cursors {
             entries.push(cursor_entry(cursor, self.event_id()));
         }
-        entries.extend(self.operations.iter().map(operation_entry));
+        entries.extend(operation_entries(&self.operations));
 
         // The sort is stable, so entries with the same time keep the order above.
         entries.sort_by_key(|entry| entry.time);
@@ -309,6 +311,33 @@ fn cursor_entry(cursor: &TracedCursor, event_id: Option<Uuid>) -> TimelineEntry 
         .with_id(cursor.last_event_id)
         .captioned(caption)
         .with_error(cursor.error.as_deref())
+}
+
+/// A job may skip a message for the same reason on many runs. Only the last of those has a caption.
+fn operation_entries(items: &[OperationItem]) -> Vec<TimelineEntry> {
+    let mut entries = Vec::from_iter(items.iter().map(operation_entry));
+    let mut repeats: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+    for (index, item) in items.iter().enumerate() {
+        if item.result == "skipped" {
+            let skip = (&item.action, &item.actor, &item.reason, &item.message);
+            repeats.entry(skip).or_default().push(index);
+        }
+    }
+
+    for indexes in repeats.values() {
+        if let [earlier @ .., last] = &indexes[..]
+            && !earlier.is_empty()
+        {
+            for &index in earlier {
+                entries[index].caption = None;
+            }
+            if let Some(caption) = &mut entries[*last].caption {
+                let times = counted(earlier.len(), "time", "times");
+                caption.push_str(&format!(", as {times} before"));
+            }
+        }
+    }
+    entries
 }
 
 fn operation_entry(item: &OperationItem) -> TimelineEntry {

@@ -9,7 +9,9 @@ mod health;
 mod instances;
 mod interrupted_operations;
 mod invariants;
+mod jobs;
 mod library_sagas;
+mod old_plans;
 mod oldest;
 mod parked_overdue;
 mod pending_approvals;
@@ -54,7 +56,9 @@ pub const CHECKS: &[HealthCheck] = &[
     library_sagas::CHECK,
     pending_approvals::CHECK,
     interrupted_operations::CHECK,
+    old_plans::CHECK,
     runner::CHECK,
+    jobs::CHECK,
     invariants::CHECK,
     instances::CHECK,
     audit_chain::CHECK,

@@ -10,7 +10,6 @@ use crate::domain::saga::repair::RepairEffect;
 use crate::error::{Error, ExitStatus};
 use crate::sagas::process::{self, CommandResult, Termination};
 use crate::session::context::Context;
-use crate::settings::PARENT_OPERATION;
 use crate::store::operator::repairs::RepairAttempt;
 use crate::store::{OperationSpec, UnfinishedWork};
 
@@ -91,7 +90,7 @@ async fn run_command(
     }
 
     // The step of a runbook has no terminal of its own, but shares that of the runbook.
-    if context.console.is_interactive() || context.env.var(PARENT_OPERATION).is_some() {
+    if context.console.is_interactive() || context.is_runbook_step() {
         context
             .console
             .warn("waiting for the repair's command to finish (press Ctrl-C again to kill it)");

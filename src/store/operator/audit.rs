@@ -46,13 +46,20 @@ queries! {
         WHERE lower(o.ticket) = lower($ticket::text) AND o.service = $service::text
         LIMIT 1"];
 
+    SIZE = ["
+        SELECT sum(pg_catalog.pg_total_relation_size(c.oid))::bigint
+        FROM pg_catalog.pg_class AS c
+        JOIN pg_catalog.pg_namespace AS n ON n.oid = c.relnamespace
+        WHERE n.nspname = 'whizbang_operator' AND c.relkind = 'r'"];
+
     FIND_MISMATCH = [include_str!("audit/differences.sql")];
 
-    // The oldest operation without an audit record.
+    // The oldest operation without an audit record. A quiet run of a runbook gets none.
     FIND_UNRECORDED = ["
         SELECT o.operation_id
         FROM whizbang_operator.operations AS o
-        WHERE NOT EXISTS (SELECT FROM whizbang_operator.audit AS a
+        WHERE o.action <> 'runbook'
+          AND NOT EXISTS (SELECT FROM whizbang_operator.audit AS a
                           WHERE a.operation_id = o.operation_id)
         ORDER BY o.started_at, o.operation_id
         LIMIT 1"];
@@ -191,6 +198,15 @@ pub async fn list(
         .param("hide_finished_steps", filter.hides_steps);
 
     tx.fetch_all("list the operations", query).await
+}
+
+/// Measures the `whizbang_operator` schema with its indexes, in bytes. Returns `None` if it doesn't
+/// exist, or if a migration has locked it.
+pub async fn fetch_size(tx: &mut ReadTx<'_>) -> Result<Option<i64>> {
+    let rows: Option<Vec<(Option<i64>,)>> = tx
+        .fetch_if_quick("measure the audit log", statement(SIZE))
+        .await?;
+    Ok(rows.into_iter().flatten().find_map(|(bytes,)| bytes))
 }
 
 /// Finds a ticket of this service's operations, whatever its case. Returns `None` too if the log is

@@ -128,27 +128,6 @@ impl Store {
         }
     }
 
-    /// Starts a parent operation. It is committed as running, with an audit record, so that it is
-    /// visible if it never finishes.
-    pub async fn begin_parent_operation(&mut self, spec: &OperationSpec) -> Result<()> {
-        let begin = async |tx: &mut AuditedTx<'_>| {
-            operations::start(tx, spec).await?;
-            operations::append_audit(tx).await
-        };
-        Ok(self.transact(spec, CommitMode::Apply, begin).await?)
-    }
-
-    /// Ends an operation from [`begin_parent_operation`](Self::begin_parent_operation) and writes
-    /// its audit record.
-    pub async fn end_parent_operation(
-        &mut self,
-        spec: &OperationSpec,
-        outcomes: &[ItemOutcome],
-    ) -> Result<()> {
-        let end = async |tx: &mut AuditedTx<'_>| operations::end(tx, outcomes).await;
-        Ok(self.transact(spec, CommitMode::Apply, end).await?)
-    }
-
     /// Runs `work` and commits, or rolls back in a dry run. This writes no audit record, so `work`
     /// must write any that is needed.
     pub(super) async fn transact<T>(

@@ -6,12 +6,21 @@ use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::operation::OLD_PLAN_AGE;
 use crate::error::{Error, Result};
 use crate::store::postgres::query::{NOTHING, Query};
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
+    // A plan that still needs approval is reported as such.
+    OLD_PLANS = ["
+        SELECT o.operation_id
+        FROM whizbang_operator.operations AS o
+        WHERE o.service = $service AND o.settled_at IS NULL AND o.state <> 'running'
+          AND o.started_at < now() - make_interval(secs => $min_age_seconds)
+          AND whizbang_operator.is_approved(o) IS NOT FALSE
+        ORDER BY o.started_at"];
     PARKED_OVERDUE = [include_str!("checks/parked_overdue.sql")];
     PARKED = [include_str!("checks/parked.sql")];
     APPROVALS = [include_str!("checks/approvals.sql")];
@@ -115,6 +124,23 @@ pub async fn list_interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<InterruptedOper
 pub fn interrupted_query(tx: &ReadTx<'_>) -> Statement {
     if tx.capabilities().has_approvals {
         service_query(tx, INTERRUPTED)
+    } else {
+        statement(NOTHING)
+    }
+}
+
+/// Lists the plans that could have been applied for longer than [`OLD_PLAN_AGE`].
+pub async fn list_old_plans(tx: &mut ReadTx<'_>) -> Result<Vec<Uuid>> {
+    const ERROR_CONTEXT: &str = "look for old plans";
+    let [rows] = tx.batch(ERROR_CONTEXT, [old_plans_query(tx)]).await?;
+    let rows: Vec<(Uuid,)> = read(ERROR_CONTEXT, &rows)?;
+    Ok(rows.into_iter().map(|(id,)| id).collect())
+}
+
+/// The query of [`list_old_plans`], for prefetching.
+pub fn old_plans_query(tx: &ReadTx<'_>) -> Statement {
+    if tx.capabilities().has_approvals && tx.capabilities().operations_readable {
+        service_query(tx, OLD_PLANS).param("min_age_seconds", OLD_PLAN_AGE.as_secs().cast_signed())
     } else {
         statement(NOTHING)
     }

@@ -3,6 +3,7 @@
 
 use uuid::Uuid;
 
+use crate::domain::change::ChangeAction;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::store::column;
@@ -29,7 +30,8 @@ queries! {
         needs: ["wh_dead_letters"];
 }
 
-/// Records the complete rows as the before-images of items `ordinals`.
+/// Records the rows as the before-images of items `ordinals`. They are complete, except that a park
+/// doesn't save a body again, because a circuit breaker parks the same messages many times.
 pub async fn save_work_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -43,7 +45,8 @@ pub async fn save_work_rows(
         .param("operation", tx.operation_id())
         .param("ordinals", ordinals.to_vec())
         .param("keys", ids.to_vec())
-        .param("table_name", table.name());
+        .param("table_name", table.name())
+        .param("is_park", tx.action == ChangeAction::Park);
 
     tx.execute("save the rows' previous state", record)
         .await

@@ -11,6 +11,7 @@ pub mod closed_sagas;
 pub mod erasure;
 pub mod findings;
 pub mod images;
+pub mod jobs;
 pub mod later_changes;
 pub mod lock_holders;
 pub mod migrate;

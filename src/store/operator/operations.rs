@@ -306,6 +306,15 @@ pub async fn record_done(
 
 /// Ends an operation that was committed as running, with its audit record.
 pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[ItemOutcome]) -> Result<()> {
+    settle_by_outcomes(tx, outcomes).await?;
+    append_audit(tx).await
+}
+
+/// Settles an operation, as failed if any of its items has.
+pub(super) async fn settle_by_outcomes(
+    tx: &mut AuditedTx<'_>,
+    outcomes: &[ItemOutcome],
+) -> Result<()> {
     let has_failure = outcomes
         .iter()
         .any(|outcome| outcome.result == ItemResult::Failed);
@@ -315,8 +324,7 @@ pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[ItemOutcom
         &OperationState::Settled
     };
 
-    settle(tx, outcomes, state, None).await?;
-    append_audit(tx).await
+    settle(tx, outcomes, state, None).await
 }
 
 /// Appends to the audit chain. The chain's lock must be the last that the transaction takes.

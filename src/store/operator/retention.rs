@@ -98,12 +98,12 @@ impl std::fmt::Display for PruneSummary {
 /// oldest first.
 pub async fn list_prunable_parts(
     tx: &mut ReadTx<'_>,
+    service: &str,
     older_than: Duration,
 ) -> Result<Vec<OperationPart>> {
     tx.capabilities().require_approvals()?;
-    let service = tx.capabilities().service.clone();
     let query = statement(PRUNABLE_PARTS)
-        .param("service", service)
+        .param("service", service.to_owned())
         .param("min_age_seconds", older_than.as_secs_f64());
     tx.fetch_all("find saved rows to prune", query).await
 }

@@ -8,6 +8,7 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::change::Actor;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -18,7 +19,7 @@ use crate::store::service::writes::undo::{fetch_ordinals, items_query};
 queries! {
     ITEMS = [include_str!("undo/items.sql")];
     LAST_CHANGE = [
-        "SELECT last.id, last.is_older, (", include_str!("undo/unfinished.sql"), ") AS unfinished",
+        "SELECT last.id, last.is_older, last.job, (", include_str!("undo/unfinished.sql"), ") AS unfinished",
         "FROM (SELECT) AS one LEFT JOIN (", include_str!("undo/last_change.sql"),
         ") AS last ON true"
     ];
@@ -112,32 +113,32 @@ pub fn done_items_query(operation: Uuid, ids: &[Uuid], by_message: bool) -> Stat
         .param("by_message", by_message)
 }
 
-/// The change that `undo` reverts when it is given no id.
-#[derive(Clone, Copy, Debug)]
+/// What `undo` finds when it is given no id.
+#[derive(Debug, FromRow)]
 pub struct LastChange {
-    pub id: Uuid,
+    /// The last change that is neither an undo nor undone. It may not be undoable.
+    pub id: Option<Uuid>,
     /// Whether the actor made a later change, for example one that was already undone.
-    pub is_older: bool,
+    pub is_older: Option<bool>,
+    /// The unattended runbook of which it is a step.
+    pub job: Option<String>,
+    /// The actor's last operation that is still waiting or was interrupted.
+    pub unfinished: Option<Uuid>,
 }
 
-/// Finds the actor's last change to the service that is neither an undo nor undone, and their last
-/// operation that is still waiting or was interrupted. The change may not be undoable.
+/// Finds the last change that `actor` has made to the service with this session's role.
 pub async fn find_last_change(
     tx: &mut ReadTx<'_>,
-    actor: &str,
-) -> Result<(Option<LastChange>, Option<Uuid>)> {
+    actor: &Actor,
+    includes_jobs: bool,
+) -> Result<LastChange> {
     tx.capabilities().require_approvals()?;
     let query = statement(LAST_CHANGE)
-        .param("actor", actor.to_owned())
-        .param("service", tx.service())
-        .param("is_requester", tx.capabilities().is_requester);
-    let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
-        tx.fetch_one("find the last change", query).await?;
-
-    let change = id
-        .zip(is_older)
-        .map(|(id, is_older)| LastChange { id, is_older });
-    Ok((change, unfinished))
+        .param("actor", actor.name.clone())
+        .param("own_run", actor.parent_operation)
+        .param("includes_jobs", includes_jobs)
+        .param("service", tx.service());
+    tx.fetch_one("find the last change", query).await
 }
 
 /// The query behind [`find_requeued_since`], for prefetching.

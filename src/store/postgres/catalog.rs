@@ -51,6 +51,8 @@ pub struct Capabilities {
     /// Our schema records the messages of a compensated saga, and the version of each runner
     /// (migration 20).
     pub has_repaired_messages: bool,
+    /// Whether quiet runs can be left out of the audit log, and jobs watched (migration 21).
+    pub may_track_jobs: bool,
     /// This role may call `cancel_operation`, which needs no write privilege.
     pub may_cancel_operations: bool,
     /// This role may record changes of its own.

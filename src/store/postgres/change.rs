@@ -54,7 +54,7 @@ pub struct OperationSpec {
 pub struct AuditedTx<'c> {
     pub(in crate::store) read: ReadTx<'c>,
     operation_id: Uuid,
-    action: ChangeAction,
+    pub(in crate::store) action: ChangeAction,
     reason_with_ticket: String,
     parameters: Value,
     /// Whether this transaction has recorded the current value of `parameters`.

@@ -20,7 +20,7 @@ on_eras!([D] it_changes_no_schedule_that_someone_else_has_set);
 
 const RUNBOOK: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/docs/reference/circuit-breaker.toml"
+    "/docs/jobs/circuit-breaker.toml"
 );
 
 /// The simulation advances five minutes at a time.

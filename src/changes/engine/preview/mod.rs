@@ -224,6 +224,25 @@ impl Preview {
         Ok(preview)
     }
 
+    /// Checks every member, and returns their outcomes unless one would be changed.
+    pub(super) async fn if_all_skipped(
+        tx: &mut ReadTx<'_>,
+        verb: &dyn AnyVerb,
+        members: &MemberList,
+        options: &PreviewOptions<'_>,
+    ) -> Result<Option<Vec<ItemOutcome>>> {
+        let mut preview = Self::new(members.count(), options);
+        for (table, ids) in batches(&members.claims) {
+            let batch = verb.preview(tx, ids, table, options.terms(), &preview.state);
+            let batch = batch.await?;
+            preview.add_batch(batch, options, usize::MAX);
+            if preview.refused_ids.len() < preview.items.len() {
+                return Ok(None);
+            }
+        }
+        Ok(Some(preview.items))
+    }
+
     /// Counts the members of a change without checking them.
     pub(super) async fn counts_only(
         tx: &mut ReadTx<'_>,

@@ -140,6 +140,7 @@ fn explain_missing_undo(action: ChangeAction) -> &'static str {
              messages"
         }
         ChangeAction::Runbook => "each step is a separate change",
+        ChangeAction::Retire => "the job is watched again when it next runs",
         ChangeAction::Acknowledge => "it expires automatically",
         ChangeAction::Migrate => {
             "the `whizbang_operator` schema holds the audit log, including this change, and only \
@@ -237,6 +238,7 @@ impl UndoMethod {
             | ChangeAction::Reconcile
             | ChangeAction::Undo
             | ChangeAction::Runbook
+            | ChangeAction::Retire
             | ChangeAction::Acknowledge
             | ChangeAction::Policy
             | ChangeAction::Look

@@ -1,5 +1,5 @@
-//! Folds the repairs of one run of `reconcile` into one row. Each is an operation of its own, and
-//! together they would bury what people did.
+//! Folds the repeated runs of a job into one row, and so the repairs of one run of `reconcile`.
+//! Each is an operation of its own, and together they would bury what people did.
 
 use std::time::Duration;
 
@@ -16,13 +16,16 @@ use crate::store::operator::audit::{self, AuditedOperation, OperationFilter};
 /// Repairs that are further apart than this belong to different runs.
 const MAX_PAUSE_IN_RUN: Duration = Duration::from_secs(5 * 60);
 
+/// How many operations to read at once, after a first page has turned out to be mostly folded.
+const FOLDING_CHUNK: i64 = 1000;
+
 /// A row of the list.
 pub struct ListedOperation {
     /// The first of its operations in the list's order.
     pub operation: AuditedOperation,
     /// The number of operations that the row stands for.
     pub count: u64,
-    /// The position of the last of them, after which the list continues.
+    /// The position after which the list continues if this is its last row.
     pub end: (Instant, Uuid),
     /// The type that all its messages have, if that was looked up.
     pub message_type: Option<String>,
@@ -54,6 +57,29 @@ impl ListedOperation {
     }
 }
 
+/// Finds the row that `next` belongs to. Runs are folded across those of other jobs, but never
+/// across anything else.
+fn find_row<'r>(
+    rows: &'r mut [ListedOperation],
+    next: &AuditedOperation,
+) -> Option<&'r mut ListedOperation> {
+    if !is_ended_run(next) {
+        return rows.last_mut().filter(|row| row.is_continued_by(next));
+    }
+
+    let is_same_job = |run: &AuditedOperation| {
+        (&run.service, &run.selection, &run.state) == (&next.service, &next.selection, &next.state)
+            && (&run.actor, &run.database_role) == (&next.actor, &next.database_role)
+    };
+    let runs = rows.iter_mut().rev();
+    runs.take_while(|row| is_ended_run(&row.operation))
+        .find(|row| is_same_job(&row.operation))
+}
+
+fn is_ended_run(operation: &AuditedOperation) -> bool {
+    operation.action == ChangeAction::Runbook.name() && operation.settled_at.is_some()
+}
+
 /// Whether a job has made this repair, and there is nothing else to say about it.
 fn is_plain_repair(operation: &AuditedOperation) -> bool {
     operation.action == ChangeAction::Reconcile.name()
@@ -76,26 +102,29 @@ pub(super) async fn list(
 ) -> Result<Vec<ListedOperation>> {
     let max_rows = usize::try_from(limit).unwrap_or(usize::MAX);
     let mut rows: Vec<ListedOperation> = Vec::new();
+    let mut chunk_size = limit.saturating_add(1);
 
     loop {
-        let chunk = audit::list(tx, filter, order, after, limit.saturating_add(1)).await?;
-        let is_last_chunk = chunk.len() <= max_rows;
+        let chunk = audit::list(tx, filter, order, after, chunk_size).await?;
+        let is_last_chunk = (chunk.len() as i64) < chunk_size;
 
         for operation in chunk {
-            after = Some(position(&operation));
+            let end = position(&operation);
             let is_full = rows.len() == max_rows;
-            match rows.last_mut() {
-                Some(row) if row.is_continued_by(&operation) => {
-                    row.count += 1;
-                    row.end = position(&operation);
-                }
-                _ if is_full => return Ok(rows),
-                _ => rows.push(operation.into()),
+            match find_row(&mut rows, &operation) {
+                Some(row) => row.count += 1,
+                None if is_full => return Ok(rows),
+                None => rows.push(operation.into()),
             }
+            if let Some(last) = rows.last_mut() {
+                last.end = end;
+            }
+            after = Some(end);
         }
 
         if is_last_chunk {
             return Ok(rows);
         }
+        chunk_size = chunk_size.max(FOLDING_CHUNK);
     }
 }

@@ -416,7 +416,7 @@ impl listing::PagedList for OperationListing {
 
 pub struct OperationLine {
     operation: AuditedOperation,
-    /// The number of repairs that the line stands for, or else 1.
+    /// The number of runs or repairs that the line stands for, or else 1.
     count: u64,
     message_type: Option<String>,
     with_details: bool,

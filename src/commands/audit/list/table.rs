@@ -42,6 +42,10 @@ fn describe_change(line: &OperationLine) -> String {
     let operation = &line.operation;
     match operation.parameters["saga"].as_str() {
         Some(kind) if line.count > 1 => format!("repaired {} {kind} sagas", line.count),
+        _ if line.count > 1 => {
+            let label = OperationFacts::from(operation).label(None);
+            format!("{label} {} times", line.count)
+        }
         _ => {
             let message_type = line.message_type.as_deref().map(short_type);
             let message_type = message_type.filter(|name| name.len() <= MAX_TYPE_LENGTH);

@@ -6,6 +6,7 @@ mod screen;
 use clap::Args;
 use uuid::Uuid;
 
+use super::export::to_hex;
 use crate::base::instant::Instant;
 use crate::domain::audit_chain::{AuditChain, AuditChainBreak};
 use crate::error::{Error, ExitStatus, Result};
@@ -84,6 +85,7 @@ struct VerifiedRecords {
     count: i64,
     first: Option<RecordPosition>,
     last: Option<RecordPosition>,
+    last_hash: Vec<u8>,
 }
 
 #[derive(Clone, Copy)]
@@ -206,6 +208,7 @@ fn extend_chain(
         };
         verified.first.get_or_insert(position);
         verified.last = Some(position);
+        verified.last_hash.clone_from(&record.hash);
         verified.count += 1;
     }
     None
@@ -239,6 +242,12 @@ pub struct Verification {
 }
 
 impl Verification {
+    /// The hash that vouches for the whole log, if that is intact.
+    fn last_hash(&self) -> Option<String> {
+        let is_whole = self.alteration.is_none() && self.verified.count > 0;
+        is_whole.then(|| to_hex(&self.verified.last_hash))
+    }
+
     fn broken_record(&self) -> Option<i64> {
         self.alteration.as_ref()?.sequence
     }
@@ -294,6 +303,11 @@ pub static KIND: ReportKind<Verification> = ReportKind {
         )
         .with_cell(|row| row.code().into()),
         Column::new("problem", "description of the problem").with_cell(|row| row.problem().into()),
+        Column::new(
+            "last_hash",
+            "hash of the last entry, to keep outside the database; null unless the log is whole",
+        )
+        .with_cell(|row| row.last_hash().into()),
     ],
     id: "operation_id",
     shape: ReportShape::Record,

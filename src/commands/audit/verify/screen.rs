@@ -20,7 +20,12 @@ pub(super) fn draw(verification: &Verification, layout: &Layout) -> Screen {
                     "It has {count} entries. The first was written {oldest}, and the last {newest}."
                 ),
             };
-            headline(Mark::Done, "The audit log is intact.").details([extent])
+            let hash = verification
+                .last_hash()
+                .map(|hash| format!("Keep the hash of entry {} elsewhere: {hash}", last.sequence));
+            headline(Mark::Done, "The audit log is intact.")
+                .details([extent])
+                .details(hash)
         }
         (None, ..) => headline(Mark::Done, "The audit log is intact, and has no entries."),
     };

@@ -78,6 +78,8 @@ impl<'a> ActionWords<'a> {
             ChangeAction::Look => Self::new("view", "viewed", ("payload", "payloads")),
             ChangeAction::Runbook => Self::new("run", "ran", ("runbook step", "runbook steps"))
                 .labelled_without_count("ran runbook"),
+            ChangeAction::Retire => Self::new("retire", "retired", ("job", "jobs"))
+                .labelled_without_count("retired job"),
             // The same action starts and ends an acknowledgement.
             ChangeAction::Acknowledge => Self::new(
                 "change the acknowledgement of",

@@ -22,11 +22,15 @@ WITH operation AS NOT MATERIALIZED (
       AND NOT ($hide_finished_steps::boolean AND is_finished_step(o))
       AND ($ticket_pattern::text IS NULL OR o.ticket LIKE $ticket_pattern)
       AND ($states::text[] IS NULL OR o.current_state = ANY ($states))
+      AND ($states IS NULL OR NOT $states <@ '{awaiting-approval,planned,running}' OR o.settled_at IS NULL)
       AND ($is_idle_run::boolean IS NULL OR $is_idle_run = is_idle_run(o))
+), indexed AS NOT MATERIALIZED (
+    -- An index passes over the idle runs, of which earlier versions have stored very many.
+    SELECT * FROM passing AS o WHERE $is_idle_run IS NOT FALSE OR is_eventful(o)
 ), candidate AS (
     -- An operation without a stored plan ran when it started, so the index on that time finds the page.
     (
-        SELECT * FROM passing AS o
+        SELECT * FROM indexed AS o
         WHERE o.plan_digest IS NULL AND ($since::timestamptz IS NULL OR o.started_at >= $since)
         ORDER BY CASE WHEN $newest_first THEN o.started_at END DESC,
                  CASE WHEN $newest_first THEN o.operation_id END DESC,
@@ -35,10 +39,19 @@ WITH operation AS NOT MATERIALIZED (
     )
     UNION ALL
     -- A plan may also have been resumed in the period.
-    SELECT * FROM passing AS o
+    SELECT * FROM indexed AS o
     WHERE o.plan_digest IS NOT NULL AND ($since IS NULL OR o.ran_at >= $since OR (
         SELECT true FROM plan_applications AS a WHERE a.operation_id = o.operation_id AND a.recorded_at >= $since LIMIT 1
     ))
+    UNION ALL
+    -- The runs that only their steps show to be eventful.
+    SELECT * FROM passing AS o
+    WHERE $is_idle_run IS FALSE AND NOT is_eventful(o) AND o.started_at >= coalesce($since, '-infinity')
+      AND o.operation_id = ANY (ARRAY(
+          SELECT step.parent_id FROM whizbang_operator.operations AS step
+          WHERE step.done > 0 AND step.action <> 'runbook' AND step.parent_id IS NOT NULL
+            AND step.started_at >= coalesce($since, '-infinity')
+      ))
 )
 SELECT o.operation_id, o.action, o.service, o.current_state AS state, o.actor, o.os_user, o.host, o.database_role,
        o.reason, o.ticket, o.selection, o.parameters, o.argv, o.tool_version, o.era, o.started_at, o.settled_at,

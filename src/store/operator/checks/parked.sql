@@ -4,7 +4,7 @@ WITH parked AS (
            o.operation_id, i.source_table, i.message_id, schedule_after(i) AS until
     FROM whizbang_operator.operations AS o
     JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
-    WHERE o.service = $service AND o.action = 'park' AND i.result = 'done'
+    WHERE o.service = $service AND o.action = 'park' AND park_end_of(o) > now() AND i.result = 'done'
       AND schedule_after(i) > now()
     ORDER BY i.source_table, i.message_id, o.settled_at DESC NULLS FIRST
 ), still AS (

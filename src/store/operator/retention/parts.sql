@@ -15,7 +15,8 @@ FROM whizbang_operator.operations AS o
 JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
 WHERE o.service = $service
   AND o.settled_at <= now() - make_interval(secs => $min_age_seconds)
-  AND o.action <> 'prune'
+  -- The items of these two are not rows, and pruning them would cost more space than it frees.
+  AND o.action <> 'prune' AND o.action <> 'runbook'
   AND has_images(i)
 GROUP BY o.operation_id, i.chunk
 ORDER BY o.settled_at, o.operation_id, i.chunk

@@ -53,5 +53,5 @@ FROM pg_catalog.pg_proc AS p
 WHERE p.proname = ANY ('{
     wh_instance_may_claim, wh_role_is_held, wh_partition_map_is_valid,
     wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_drop_exhausted_inbox_rows,
-    erase_items, submit_request, cancel_operation, refuse_decision_of_outsider
+    erase_items, finish_job_run, submit_request, cancel_operation, refuse_decision_of_outsider
 }'::name[]);

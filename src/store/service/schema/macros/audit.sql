@@ -26,6 +26,16 @@ item_at($operation_id, $ordinal) :=
 -- Whether the item's row images have not been pruned or erased.
 has_images($item) := $item.before IS NOT NULL OR jsonb_typeof($item.after) <> 'null';
 
+-- The image of a row that is parked, without its body if an earlier item has that. Undo doesn't need the body,
+-- and a prune keeps that item for as long as the message waits.
+without_saved_body($image, $message_id) :=
+    coalesce((
+        SELECT $image - 'event_data' || jsonb_build_object('body_saved_by', earlier.operation_id)
+        FROM whizbang_operator.items AS earlier
+        WHERE earlier.message_id = $message_id AND earlier.before -> 'event_data' = $image -> 'event_data'
+        LIMIT 1
+    ), $image);
+
 -- The id of the row that the change left. An edit gives the message a new one.
 row_id_of($item) := coalesce(($item.after ->> 'message_id')::uuid, $item.message_id);
 
@@ -34,6 +44,10 @@ was_handed_over($item) := coalesce(($item.after ->> 'handed_over')::boolean, fal
 
 -- The schedule that the change gave to the row.
 schedule_after($item) := ($item.after ->> 'scheduled_for')::timestamptz;
+
+-- The end of a park, or infinity if it has none or recorded it in another form.
+park_end_of($park) :=
+    CASE WHEN $park.parameters ->> 'until' LIKE '____-__-__T%' THEN ($park.parameters ->> 'until')::timestamptz ELSE 'infinity' END;
 
 -- The service's name for a work table that the audit log names.
 wh_table_name($name) := CASE $name WHEN 'perspective' THEN 'wh_perspective_events' ELSE 'wh_' || $name END;
@@ -44,11 +58,9 @@ can_end_park($operation) := $operation.action IN ('park', 'unpark', 'retry', 'pr
 -- Whether an attempt at a repair has had an effect, or may have.
 may_have_effect($repair) := $repair.state <> 'refused' AND ($repair.state <> 'started' OR $repair.outside);
 
--- Whether this session's actor started the operation. Requesters can claim any name, so their changes count only for
--- their own role.
-was_started_by($operation, $actor, $is_requester) :=
-    $operation.actor = $actor
-    AND ($operation.database_role = session_user OR NOT $is_requester AND $operation.selection ->> 'runner' IS NULL);
+-- Whether this session's actor started the operation. People and jobs may share an account, and anyone can claim a
+-- name, so the role must be the same too.
+was_started_by($operation, $actor) := $operation.actor = $actor AND $operation.database_role = session_user;
 
 -- How pg_locks shows one key of an advisory lock that was taken with hashtext(name).
 lock_key_of($name) := hashtext($name)::bigint & 4294967295;
@@ -99,15 +111,22 @@ is_idle_run($operation) :=
     AND ($operation.state IN ('settled', 'refused') AND $operation.failed = 0 OR has_only_found_problems($operation))
     AND CASE
         -- The items of a runbook are its steps, so its changes are those of its children.
-        WHEN $operation.action = 'runbook' THEN $operation.operation_id NOT IN (
-            SELECT child.parent_id FROM whizbang_operator.operations AS child
-            WHERE child.parent_id IS NOT NULL AND child.done > 0
-        )
+        WHEN $operation.action = 'runbook' THEN (
+            SELECT true FROM whizbang_operator.operations AS child
+            WHERE child.parent_id = $operation.operation_id AND child.done > 0
+            LIMIT 1
+        ) IS NULL
         ELSE $operation.done = 0 AND (
             $operation.parent_id IS NOT NULL
             OR $operation.matched = $operation.skipped AND '--yes' = ANY ($operation.argv) AND $operation.selection ? 'filter'
         )
     END;
+
+-- The condition of operations_eventful_idx. All other operations are idle, except for runs whose steps changed
+-- something.
+is_eventful($operation) :=
+    $operation.failed > 0 OR $operation.state NOT IN ('settled', 'refused')
+    OR $operation.action <> 'runbook' AND ($operation.done > 0 OR $operation.parent_id IS NULL OR $operation.action = 'look');
 
 -- Whether a runbook failed only because steps found something (exit code 12). They may do so on every run of a long
 -- incident.

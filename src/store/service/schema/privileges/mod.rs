@@ -327,6 +327,9 @@ impl RequiredPrivileges {
                 "items_digest",
                 "prunes_of",
                 "notification_state",
+                "finish_job_run",
+                "watched_jobs",
+                "retire_job",
             ],
         );
         self.add_functions(

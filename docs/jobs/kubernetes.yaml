@@ -1,0 +1,114 @@
+# The jobs of `crontab`, for Kubernetes. Put the passwords into the URLs of config.toml, set your image name below, and
+# run this in this folder:
+#
+#   kubectl create secret generic whizbang-jobs --from-file=.
+#   kubectl apply -f kubernetes.yaml
+#
+# The image has no shell, so the configuration can't use commands. Have your monitoring alert if whizbang-check fails
+# or stops.
+apiVersion: v1
+kind: List
+items:
+  # The file in which transient.toml tracks the messages that it has reported.
+  - apiVersion: v1
+    kind: PersistentVolumeClaim
+    metadata: { name: whizbang-transient }
+    spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 256Mi } } }
+
+  - apiVersion: batch/v1
+    kind: CronJob
+    metadata: { name: whizbang-check }
+    spec:
+      schedule: "*/5 * * * *"
+      concurrencyPolicy: Forbid
+      jobTemplate:
+        spec:
+          backoffLimit: 0
+          activeDeadlineSeconds: 120
+          template:
+            spec:
+              <<: &pod
+                restartPolicy: Never
+                automountServiceAccountToken: false
+                securityContext: { runAsNonRoot: true, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
+                volumes: [&files { name: files, secret: { secretName: whizbang-jobs } }]
+              containers:
+                - args: [check, --profile, monitor, --timeout, 1m, --notify, team]
+                  <<: &container
+                    name: whizbang
+                    image: registry.example/whizbang:0.5.0
+                    env: [{ name: WHIZBANG_CONFIG, value: /etc/whizbang/config.toml }]
+                    volumeMounts: [&mount { name: files, mountPath: /etc/whizbang, readOnly: true }]
+                    resources: { requests: { cpu: 50m, memory: 64Mi }, limits: { memory: 512Mi } }
+                    securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
+
+  - apiVersion: batch/v1
+    kind: CronJob
+    metadata: { name: whizbang-transient }
+    spec:
+      schedule: "*/10 * * * *"
+      concurrencyPolicy: Forbid
+      jobTemplate:
+        spec:
+          backoffLimit: 0
+          activeDeadlineSeconds: 3600
+          template:
+            spec:
+              <<: *pod
+              volumes: [*files, { name: state, persistentVolumeClaim: { claimName: whizbang-transient } }]
+              containers:
+                - <<: *container
+                  args: [runbook, /etc/whizbang/transient.toml, --profile, jobs, --notify, team]
+                  workingDir: /state
+                  volumeMounts: [*mount, { name: state, mountPath: /state }]
+
+  - apiVersion: batch/v1
+    kind: CronJob
+    metadata: { name: whizbang-circuit-breaker }
+    spec:
+      schedule: "* * * * *"
+      concurrencyPolicy: Forbid
+      jobTemplate:
+        spec:
+          backoffLimit: 0
+          activeDeadlineSeconds: 600
+          template:
+            spec:
+              <<: *pod
+              containers:
+                - <<: *container
+                  args: [runbook, /etc/whizbang/circuit-breaker.toml, --profile, jobs, --notify, team]
+
+  - apiVersion: batch/v1
+    kind: CronJob
+    metadata: { name: whizbang-nightly }
+    spec:
+      schedule: "30 2 * * *"
+      concurrencyPolicy: Forbid
+      jobTemplate:
+        spec:
+          backoffLimit: 0
+          activeDeadlineSeconds: 3600
+          template:
+            spec:
+              <<: *pod
+              containers:
+                - <<: *container
+                  args: [runbook, /etc/whizbang/nightly.toml, --profile, jobs, --notify, team]
+
+  - apiVersion: batch/v1
+    kind: CronJob
+    metadata: { name: whizbang-prune }
+    spec:
+      schedule: "0 4 * * 0"
+      concurrencyPolicy: Forbid
+      jobTemplate:
+        spec:
+          backoffLimit: 0
+          activeDeadlineSeconds: 3600
+          template:
+            spec:
+              <<: *pod
+              containers:
+                - <<: *container
+                  args: [runbook, /etc/whizbang/prune.toml, --profile, jobs, --notify, team]

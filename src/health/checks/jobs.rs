@@ -1,0 +1,42 @@
+//! Checks that the runbooks that declare `expect_every` still run, and can do their work.
+
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use crate::domain::check::MeasuredValue;
+use crate::error::Result;
+use crate::invocation::suggest::{command, quote};
+use crate::store::ReadTx;
+use crate::store::operator::jobs;
+
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
+    name: "jobs",
+    measures: &[MeasureDefinition::count("stopped-jobs", "0", "")],
+    prefetch: |tx, _| vec![jobs::watched_query(tx)],
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+const COMMAND: &str = "audit list --action runbook";
+
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
+    let watched = jobs::list_watched(tx).await?;
+    if watched.is_empty() && !cache.options.requested_by_name {
+        return Ok(CheckReading::omitted());
+    }
+
+    let (names, problems): (Vec<&String>, Vec<String>) = watched
+        .iter()
+        .filter_map(|job| Some((&job.name, job.find_problem(tx.now())?)))
+        .unzip();
+    let values = [MeasuredValue::from_count(problems.len() as i64)];
+    let Some(first) = names.first() else {
+        let message = counted(watched.len() as i64, "job is watched", "jobs are watched");
+        return Ok(CheckReading::new(values, message, COMMAND));
+    };
+
+    let message = problems.join("; ");
+    let retire = command!("runbook --retire {}", quote(first));
+    Ok(CheckReading::new(values, message.clone(), COMMAND)
+        .with_advice(message, None)
+        .with_remedy(&format!(
+            "Look at the scheduler's log. If the job is no longer needed, run {retire}."
+        )))
+}
