@@ -119,6 +119,7 @@ pub struct Error {
     hints: Vec<String>,
     source: Option<anyhow::Error>,
     not_found: bool,
+    login_refused: bool,
     answered_no: bool,
 }
 
@@ -130,6 +131,7 @@ impl Error {
             hints: Vec::new(),
             source: None,
             not_found: false,
+            login_refused: false,
             answered_no: false,
         }
     }
@@ -247,6 +249,17 @@ impl Error {
         self.not_found
     }
 
+    /// Marks a failure to connect that no retry with the same credentials would cure.
+    #[must_use]
+    pub fn with_refused_login(mut self) -> Self {
+        self.login_refused = true;
+        self
+    }
+
+    pub fn is_login_refused(&self) -> bool {
+        self.login_refused
+    }
+
     pub fn hints(&self) -> &[String] {
         &self.hints
     }
@@ -281,6 +294,7 @@ impl From<anyhow::Error> for Error {
             hints,
             source: Some(error),
             not_found: false,
+            login_refused: false,
             answered_no: false,
         }
     }

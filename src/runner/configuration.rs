@@ -1,6 +1,6 @@
-//! Notices when the runner's configuration breaks.
+//! Notices when the runner's configuration or its credentials break.
 //!
-//! Each request reads the configuration again. A runner that can't do so must say that, instead of
+//! Each request reads the configuration again, and logs in. A runner that can't do so must say that, instead of
 //! looking alive while every request fails.
 
 use std::path::PathBuf;
@@ -10,9 +10,10 @@ use crate::domain::redact::Redactor;
 use crate::error::Result;
 use crate::session::launch::Launch;
 use crate::settings::{self, Env, Settings};
+use crate::store::Store;
 
 /// How often to try a broken configuration again, in case the cause was outside of the file.
-const RETRY_INTERVAL: Duration = Duration::from_secs(10);
+pub(super) const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(super) struct ConfigurationWatch {
     path: Option<PathBuf>,
@@ -48,13 +49,12 @@ impl ConfigurationWatch {
     }
 
     /// Returns why requests would fail, redacted because requesters can read it.
-    pub fn find_problem(&mut self, launch: &Launch) -> Option<String> {
+    pub async fn find_problem(&mut self, launch: &Launch, store: &Store) -> Option<String> {
         let contents = self.read_file();
         let is_retry_due = self.retry_at.is_some_and(|time| time <= Instant::now());
 
         if contents != self.contents || is_retry_due {
-            let checked = settings::resolve(&launch.globals.connection, &launch.env)
-                .and_then(|settings| Self::validate(&settings));
+            let checked = Self::try_starting(launch, store).await;
             let redactor = Redactor::with_defaults(&[]);
 
             self.contents = contents;
@@ -67,6 +67,23 @@ impl ConfigurationWatch {
                 .then(|| Instant::now() + RETRY_INTERVAL);
         }
         self.problem.clone()
+    }
+
+    /// Does what a request does first. The runner's own session outlives a change of the password,
+    /// so this needs a new one.
+    async fn try_starting(launch: &Launch, store: &Store) -> Result<()> {
+        let settings = settings::resolve(&launch.globals.connection, &launch.env)?;
+        Self::validate(&settings)?;
+
+        let mut store = store.new_connection();
+        store.switch_target(settings.target);
+        let login = store.read_without_service(async |_| Ok(())).await;
+        store.close().await;
+        match login {
+            Err(error) if error.is_login_refused() => Err(error),
+            // Requests wait for a server that is down.
+            _ => Ok(()),
+        }
     }
 
     fn read_file(&self) -> Option<Vec<u8>> {

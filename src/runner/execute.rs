@@ -57,7 +57,9 @@ pub(super) async fn answer<D: CommandDispatch>(
     loop {
         let started_at = Instant::now();
         match attempt.run::<D>(context).await {
-            Err(error) if error.status() == ExitStatus::Unavailable => {
+            Err(error)
+                if error.status() == ExitStatus::Unavailable && !error.is_login_refused() =>
+            {
                 if context.store.progress().is_stop_postponed() || !outage.may_retry(started_at) {
                     return Err(error);
                 }

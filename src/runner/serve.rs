@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use uuid::Uuid;
 
 use super::CommandDispatch;
-use super::configuration::ConfigurationWatch;
+use super::configuration::{ConfigurationWatch, RETRY_INTERVAL};
 use super::execute::adopted_environment;
 use super::threads::RequestThreads;
 use crate::commands::runner::RunnerArgs;
@@ -14,6 +14,7 @@ use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::session::launch::Launch;
+use crate::settings;
 use crate::store::operator::requests::{self, ClaimedRequest, RunnerRegistration};
 
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -109,7 +110,7 @@ impl Runner {
         let mut is_failing = false;
 
         loop {
-            self.check_on_threads(context.console);
+            self.check_on_threads(context).await;
 
             let claimed = match self.claim(context).await {
                 Ok(claimed) => claimed,
@@ -121,9 +122,7 @@ impl Runner {
                         is_failing = true;
                     }
 
-                    // After a failover, the primary is another of the configured servers.
-                    context.store.forget_connection();
-                    tokio::time::sleep(RECONNECT_DELAY).await;
+                    self.prepare_reconnect(context, &error).await;
                     continue;
                 }
             };
@@ -156,17 +155,41 @@ impl Runner {
         }
     }
 
+    async fn prepare_reconnect(&self, context: &mut Context<'_>, error: &Error) {
+        // After a failover, the primary is another of the configured servers.
+        context.store.forget_connection();
+        if !error.is_login_refused() {
+            return tokio::time::sleep(RECONNECT_DELAY).await;
+        }
+
+        // Reading the credentials may run a command, so it isn't repeated as often.
+        let launch = &self.launch;
+        match settings::resolve(&launch.globals.connection, &launch.env) {
+            Ok(settings) => context.store.switch_target(settings.target),
+            Err(error) => tracing::debug!("{}", error.message_with_causes()),
+        }
+        if context
+            .store
+            .read_without_service(async |_| Ok(()))
+            .await
+            .is_err()
+        {
+            tokio::time::sleep(RETRY_INTERVAL).await;
+        }
+    }
+
     fn is_done(&self) -> bool {
         self.runs_once && self.threads.is_empty()
     }
 
     /// Logs the requests that have ended, and finds out whether new ones could run.
-    fn check_on_threads(&mut self, console: &mut Console) {
+    async fn check_on_threads(&mut self, context: &mut Context<'_>) {
+        let Context { console, store, .. } = context;
         if self.threads.log_finished(console).any_failed_to_start {
             self.configuration.invalidate();
         }
 
-        let problem = self.configuration.find_problem(&self.launch);
+        let problem = self.configuration.find_problem(&self.launch, store).await;
         if problem != self.registration.problem {
             match &problem {
                 Some(problem) => console.warn(&format!("accepting no requests: {problem}")),

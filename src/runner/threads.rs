@@ -37,7 +37,7 @@ struct RequestThread {
 
 #[derive(Default)]
 pub(super) struct FinishedRequests {
-    /// Whether a request could not even read the configuration.
+    /// Whether a request could not even read the configuration, or log in.
     pub any_failed_to_start: bool,
 }
 
@@ -116,13 +116,15 @@ impl RequestThreads {
             .by_request
             .extract_if(.., |_, thread| thread.handle.is_finished())
         {
-            let summary = match thread.handle.join() {
+            let result = thread.handle.join();
+            let is_login_refused = matches!(&result, Ok(Err(error)) if error.is_login_refused());
+            let summary = match result {
                 Ok(Ok(summary)) => summary,
                 Ok(Err(error)) => format!("not finished: {}", error.message_with_causes()),
                 Err(_) => "panicked".to_owned(),
             };
             console.note(&format!("request {id} of role {}: {summary}", thread.role));
-            finished.any_failed_to_start |= thread.progress.get().is_none();
+            finished.any_failed_to_start |= thread.progress.get().is_none() || is_login_refused;
         }
         finished
     }

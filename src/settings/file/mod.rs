@@ -254,6 +254,7 @@ fn load_from(
     let text = match read(path, &display_path) {
         Ok(Some(text)) => text,
         Ok(None) => return LoadedFile::Missing,
+        Err(_) if is_in_foreign_home(path, env) => return LoadedFile::Missing,
         Err(error) => {
             problems.push(error);
             return LoadedFile::Invalid;
@@ -296,6 +297,21 @@ fn from_text(
             judgement: file.judgement,
         },
         display_path: Some(display_path),
+    })
+}
+
+/// Whether this is a default path in a home directory that the user can't even enter, and so can't
+/// have configured. A container that runs as another user than its image's has such a home.
+fn is_in_foreign_home(path: &Path, env: &Env) -> bool {
+    let is_named = env
+        .var("WHIZBANG_CONFIG")
+        .is_some_and(|named| env.absolute_path(named) == path);
+    let home = env
+        .home()
+        .filter(|home| path.starts_with(home) && !is_named);
+    home.is_some_and(|home| {
+        let entered = home.join(".").metadata();
+        entered.is_err_and(|cause| cause.kind() == ErrorKind::PermissionDenied)
     })
 }
 

@@ -465,6 +465,12 @@ impl Store {
         Ok(())
     }
 
+    /// Drops the connection, and makes the next one to `target`, which may have other credentials.
+    pub fn switch_target(&mut self, target: ConnectTarget) {
+        self.forget_connection();
+        self.target = target;
+    }
+
     /// Drops the connection, for example after it was lost.
     pub fn forget_connection(&mut self) {
         self.progress.mark_closed();

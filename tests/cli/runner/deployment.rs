@@ -110,3 +110,40 @@ async fn doctor_reports_a_runner_that_is_too_old_to_record_its_version() {
 
     doctor().assert_stdout_contains("on jobs-1 is older than 0.5.0");
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_runner_survives_a_change_of_its_password() {
+    let team = Team::new().await;
+    let letters = team.insert_dead_letters(2).await;
+    let role = &team.runner.name;
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("url");
+    let save_password = |password: &str| {
+        let mut url = url::Url::parse(&team.db.tcp_url()).unwrap();
+        url.set_username(role).unwrap();
+        url.set_password(Some(password)).unwrap();
+        std::fs::write(&file, url.as_str()).unwrap();
+    };
+    save_password(role);
+    let config = format!("[profile.p]\nurl_from = {{ file = {file:?} }}");
+    let command = Whizbang::without_database().config(&config);
+    let _runner = team.start(command.args(["runner", "--profile", "p"])).await;
+    let hold = |letter: &str| team.request(&["dlq", "hold", letter]);
+
+    let change_password = format!("ALTER ROLE {role} PASSWORD 'new'");
+    team.db.execute(&change_password).await;
+    let refused = hold(&letters[0]).expect_status(8);
+    refused.assert_stderr_contains("password authentication failed");
+    let check = team.command(&team.requester, &["check", "runner"]).run();
+    check.assert_stdout_contains("password authentication failed");
+
+    save_password("new");
+    let end_session =
+        format!("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{role}'");
+    team.db.execute(&end_session).await;
+    let has_recovered = "SELECT count(*) = 1 FROM whizbang_operator.runners WHERE problem IS NULL";
+    team.db.wait_until(has_recovered).await;
+    hold(&letters[1]).expect_status(0);
+    assert_eq!(team.count_held().await, 1);
+}

@@ -90,7 +90,10 @@ pub(super) fn combine(mut failures: Vec<Error>) -> Error {
     }
 
     let messages: Vec<_> = failures.iter().map(Error::message_with_causes).collect();
-    let error = Error::new(ExitStatus::Unavailable, messages.join("; "));
+    let mut error = Error::new(ExitStatus::Unavailable, messages.join("; "));
+    if failures.iter().any(Error::is_login_refused) {
+        error = error.with_refused_login();
+    }
     hints.into_iter().fold(error, Error::hint)
 }
 
@@ -142,7 +145,19 @@ pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
 
     // Keep only the inner error, because the outer one repeats its text.
     match cause {
-        SqlxError::Database(cause) => error.because(anyhow::Error::msg(cause.message().to_owned())),
+        SqlxError::Database(cause) => {
+            let error = error.because(anyhow::Error::msg(cause.message().to_owned()));
+            // A pooler has no special code for a wrong password.
+            let is_refused = matches!(
+                cause.code().as_deref(),
+                Some(INVALID_PASSWORD | INVALID_AUTHORIZATION)
+            ) || cause.message().contains("authentication failed");
+            if is_refused {
+                error.with_refused_login()
+            } else {
+                error
+            }
+        }
         SqlxError::Io(cause) => error.because(cause),
         SqlxError::Tls(cause) => error.because(anyhow::Error::from_boxed(cause)),
         cause => error.because(cause),
