@@ -73,7 +73,14 @@ pub(super) fn find_failing_row(text: &str, at: usize) -> Option<Range<usize>> {
     // A value may contain line breaks and parentheses, and the text may be truncated.
     let frames = ["\n   at ", " ---> "].map(|marker| values.find(marker));
     let detail = &values[..frames.into_iter().flatten().min().unwrap_or(values.len())];
-    let length = detail.rfind(").").unwrap_or(detail.len());
+    let ends_line = |&at: &usize| {
+        detail[at + 2..]
+            .chars()
+            .next()
+            .is_none_or(|c| "\r\n".contains(c))
+    };
+    let mut ends = detail.rmatch_indices(").").map(|(at, _)| at);
+    let length = ends.find(ends_line).unwrap_or(detail.len());
 
     let start = text.len() - values.len();
     Some(start..start + length)

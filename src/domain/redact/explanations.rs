@@ -14,53 +14,59 @@ const OPENING_WORDS: &str = "
 /// Keys whose values are never several words.
 const ONE_WORD_KEYS: [&str; 3] = ["card", "email", "token"];
 
+/// Keys whose values could be any text, or are too harmful to risk.
+const NEVER_EXPLAINED_KEYS: [&str; 6] = ["pass", "pwd", "psw", "ssn", "cvv", "cvc"];
+
 /// Whether `key` is the last word of a clause that `rest` explains.
 pub(super) fn is_explained(before: &str, key: &str, rest: &str) -> bool {
     let follows_word = before
         .strip_suffix(' ')
         .is_some_and(|clause| clause.ends_with(char::is_alphanumeric));
-    let line = rest.lines().next().unwrap_or_default();
-    let words = Vec::from_iter(line.trim_end_matches('.').split(' '));
-    if !follows_word || words.iter().any(|word| may_be_secret(word)) {
+    let key = key.to_lowercase();
+    if !follows_word || NEVER_EXPLAINED_KEYS.iter().any(|part| key.contains(part)) {
         return false;
     }
 
-    // A name or an address continues with a capitalized word or a number.
-    let continues_sentence = |word: &str| {
-        let word = word.trim_end_matches([',', ':', ';']);
-        let is_status = matches!(word.parse(), Ok(400..600_u16));
-        is_status
-            || word.starts_with(char::is_lowercase) && is_plain_word(word)
-            || word.len() > 1 && word.chars().all(|c| c.is_ascii_uppercase())
+    // A value would end at these too.
+    let line = rest.split(['\n', ';']).next().unwrap_or_default();
+    let line = line.split(" ---> ").next().unwrap_or_default();
+    let words = line.split_whitespace();
+    let words = Vec::from_iter(words.map(|word| word.trim_matches(['(', ')', '.', ',', ':'])));
+    let Some((first, others)) = words.split_first() else {
+        return false;
     };
-    match words[..] {
-        [first, ..] if first.ends_with("Exception:") => true,
-        [only] => is_opening_word(only),
-        [first, second, ..] => {
-            let may_begin =
-                is_opening_word(first) || is_plain_word(first) && ONE_WORD_KEYS.contains(&key);
-            may_begin && continues_sentence(second)
-        }
-        [] => false,
-    }
+
+    let is_phrase = !others.is_empty() && first.chars().all(char::is_lowercase);
+    let may_begin = is_opening_word(first)
+        || first.ends_with("Exception")
+        || is_phrase && ONE_WORD_KEYS.contains(&key.as_str());
+    may_begin && words.windows(2).all(|pair| is_prose(pair[1], pair[0]))
 }
 
-fn may_be_secret(word: &str) -> bool {
-    const MIN_LENGTH: usize = 12;
-    word.split(|c: char| !c.is_ascii_alphanumeric())
-        .any(|part| part.len() >= MIN_LENGTH && part.contains(|c: char| c.is_ascii_digit()))
+/// Whether a word in the middle of a sentence can't be a name, a number or a secret.
+fn is_prose(word: &str, previous: &str) -> bool {
+    const MAX_LENGTH: usize = 14;
+    const STATUS_WORDS: &str = "Bad Error Forbidden Found Gateway Internal Many Not Request Requests Server Service \
+         Timeout Too Unauthorized Unavailable";
+
+    let is_word = word.len() <= MAX_LENGTH
+        && (word.chars().all(|c| c.is_lowercase() || c == '-')
+            || word.len() <= 5 && word.chars().all(|c| c.is_ascii_uppercase())
+            || word.ends_with("n't"));
+    let is_code = word
+        .parse::<u16>()
+        .is_ok_and(|code| (400..600).contains(&code) || previous == "error");
+    let has_port = |(_, port): (&str, &str)| port.parse::<u16>().is_ok();
+
+    // An email address is redacted by its form.
+    is_word
+        || is_code
+        || STATUS_WORDS.split(' ').any(|known| known == word)
+        || word.split_once(':').is_some_and(has_port)
+        || word.contains('@')
 }
 
 fn is_opening_word(word: &str) -> bool {
     let mut openings = OPENING_WORDS.split_whitespace();
     openings.any(|opening| opening.eq_ignore_ascii_case(word))
-}
-
-fn is_plain_word(word: &str) -> bool {
-    const MAX_LENGTH: usize = 14;
-    let mut letters = word.chars();
-    word.len() <= MAX_LENGTH
-        && letters.next().is_some_and(char::is_alphabetic)
-        && letters.all(char::is_lowercase)
-        && !word.eq_ignore_ascii_case("bearer")
 }

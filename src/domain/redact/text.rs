@@ -145,7 +145,12 @@ mod tests {
                 "Failed to acquire token: the identity service answered 503",
                 "Could not read the secret: Vault.SealedException: try later",
                 "Could not send email: no mailbox for ⟦erika@example.org⟧",
-                "Could not refresh token: invalid grant, token=⟦abc⟧",
+                "Could not refresh token: invalid grant; token=⟦abc⟧",
+                "Nothing listens at that address: Connection refused (os error 111)",
+                "Invalid password: ⟦the correct horse⟧",
+                "Could not charge card: ⟦declined for Erika van Dijk⟧",
+                "Bad token: ⟦FormatException: 'a1b2' is not valid⟧",
+                "Could not reach phone: ⟦no answer from +49 170 555 0100⟧",
                 "Rejected token: ⟦invalid value k9f8a7s6d5f4 provided⟧",
                 "Invalid address: ⟦Unknown Street 5⟧",
                 "Invalid address: ⟦No. 5 Baker Street⟧",
@@ -166,7 +171,7 @@ mod tests {
             &Redactor::default(),
             &[
                 "DETAIL: Failing row contains (⟦7, Erika (a).,\nLindenweg 4⟧).\n   at A.B(c).",
-                "DETAIL: Failing row contains (⟦7, Erika Mu⟧",
+                "DETAIL: Failing row contains (⟦7, Erika (a)., Lindenw⟧",
                 "The duplicate key value is (⟦078-05-1120⟧).",
             ],
         );
