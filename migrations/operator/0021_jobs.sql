@@ -79,7 +79,7 @@ BEGIN
         p_was_stopped OR NOT is_unrecorded_run(p_run)
         OR p_failure IS NOT NULL AND p_failure IS DISTINCT FROM v_previous.failure);
 
-    IF v_previous.quiet_run_id <> coalesce(p_run, v_previous.quiet_run_id) AND is_unrecorded_run(v_previous.quiet_run_id) THEN
+    IF p_run <> v_previous.quiet_run_id AND is_unrecorded_run(v_previous.quiet_run_id) THEN
         DELETE FROM items AS i WHERE i.operation_id = v_previous.quiet_run_id;
         DELETE FROM operations AS o WHERE o.operation_id = v_previous.quiet_run_id;
     END IF;
@@ -88,7 +88,8 @@ BEGIN
     VALUES (p_service, p_name, session_user, p_expected_every, now(), now(), p_failure,
             CASE WHEN p_run IS NULL THEN v_previous.quiet_run_id WHEN NOT v_is_recorded THEN p_run END)
     ON CONFLICT (service, name) DO UPDATE SET
-        database_role = excluded.database_role, expected_every = excluded.expected_every,
+        -- Only retire_job ends the watch, because that leaves a record.
+        database_role = excluded.database_role, expected_every = coalesce(excluded.expected_every, j.expected_every),
         finished_at = excluded.finished_at, failure = excluded.failure, quiet_run_id = excluded.quiet_run_id,
         worked_at = CASE WHEN p_has_worked OR j.expected_every IS NULL THEN excluded.worked_at ELSE j.worked_at END;
 

@@ -43,18 +43,18 @@ pub struct ErrorEvidence {
 /// What a message failed to reach. One receiver can recover while another has the same error.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Receiver {
-    /// The type or projection whose code failed. `None` for the outbox, which has one transport.
-    handler: Option<String>,
+    /// The destination of an outbox message, or else the type or projection whose code failed.
+    name: Option<String>,
     /// The hosts that the error names, which its signature ignores.
     hosts: Vec<String>,
 }
 
 impl Receiver {
-    pub fn new(handler: Option<&str>, error: &str) -> Self {
+    pub fn new(name: Option<&str>, error: &str) -> Self {
         let headline = headline(error);
         let words = headline.split(|c: char| c.is_whitespace() || "()'\",".contains(c));
         Self {
-            handler: handler.map(|name| MessageType::new(name).without_version()),
+            name: name.map(|name| MessageType::new(name).without_version()),
             hosts: words.filter_map(find_host).map(str::to_owned).collect(),
         }
     }
@@ -73,19 +73,20 @@ fn find_host(word: &str) -> Option<&str> {
 
 #[derive(Debug, Default)]
 pub struct ReceiverEvidence {
-    pub has_open_letters: bool,
+    /// Whether it has open dead letters, or queued messages that have just failed.
+    pub needs_run: bool,
     /// When the messages of dead letters ran.
     pub runs: Vec<Instant>,
 }
 
 impl ErrorEvidence {
-    /// The runs after `last_failure`, or none unless every receiver with open letters has one.
+    /// The runs after `last_failure`, or none unless every receiver that needs one has one.
     fn runs_since(&self, last_failure: Option<Instant>) -> Vec<Instant> {
         let mut runs = Vec::new();
         for receiver in self.receivers.values() {
             let count_before = runs.len();
             runs.extend(receiver.runs.iter().filter(|&&at| Some(at) > last_failure));
-            if receiver.has_open_letters && runs.len() == count_before {
+            if receiver.needs_run && runs.len() == count_before {
                 return Vec::new();
             }
         }
@@ -369,7 +370,7 @@ mod tests {
     fn recent(runs: &[u64]) -> RecentErrors {
         let evidence = |error, age, runs: &[u64]| {
             let receiver = ReceiverEvidence {
-                has_open_letters: true,
+                needs_run: true,
                 runs: runs.iter().copied().map(minutes_ago).collect(),
             };
             let evidence = ErrorEvidence {
@@ -432,7 +433,7 @@ mod tests {
             let mut recent = recent(&[8]);
             let receivers = &mut evidence_of_a(&mut recent).receivers;
             let receiver = receivers.entry(Receiver::new(handler, error)).or_default();
-            receiver.has_open_letters = true;
+            receiver.needs_run = true;
             recent.activity(signature("a"))
         };
 

@@ -1,4 +1,4 @@
-//! Jobs: runbooks that run on a schedule, and that are missed if they stop.
+//! Jobs: runbooks that run on a schedule, and that are reported if they stop.
 
 use std::time::Duration;
 

@@ -52,6 +52,8 @@ pub struct StepAccess {
     pub dry_run_flag: Option<&'static str>,
     /// Whether the command would prompt for confirmation, because it has no `--yes`.
     pub lacks_yes: bool,
+    /// Whether the command is `check` or `invariant check`, whose exit code is its result.
+    pub is_check: bool,
 }
 
 impl RunbookStep {
@@ -60,6 +62,15 @@ impl RunbookStep {
         output.exit_code == 0
             || self.allowed_exit_codes.contains(&output.exit_code)
             || (self.allow_skipped && output.has_only_skipped_items())
+    }
+
+    /// Whether a step that failed has still done its work, and merely reports what it found.
+    pub fn has_found_problem(&self, output: &StepOutput) -> bool {
+        let is_flagged = [ExitStatus::Found, ExitStatus::Empty].map(|status| status as u8);
+        // `check` and `invariant check` exit with 3 if they can't tell.
+        let is_check_result =
+            self.access.is_check && output.row_count.is_some() && matches!(output.exit_code, 1 | 2);
+        is_flagged.contains(&output.exit_code) || is_check_result || output.has_only_skipped_items()
     }
 }
 
@@ -80,6 +91,8 @@ pub struct StepCondition {
 #[derive(Clone, Debug, Default)]
 pub struct StepOutput {
     pub exit_code: u8,
+    /// Whether a signal ended it, in which case it has no exit code of its own.
+    pub was_killed: bool,
     /// The number of rows in the step's report, or `None` if it made no report.
     pub row_count: Option<i64>,
     pub summary: Map<String, Value>,
@@ -88,12 +101,6 @@ pub struct StepOutput {
 }
 
 impl StepOutput {
-    /// Whether a step that failed has still done its work, and merely reports what it found.
-    pub fn reports_findings(&self) -> bool {
-        self.exit_code == ExitStatus::Found as u8
-            || self.row_count.is_some() && self.exit_code != ExitStatus::Declined as u8
-    }
-
     /// Whether the step's only problem is that it skipped items: all of them (exit code 6) or some
     /// (3).
     pub fn has_only_skipped_items(&self) -> bool {
@@ -367,7 +374,7 @@ mod tests {
             exit_code: 3,
             row_count: Some(2),
             summary: summary.as_object().cloned().unwrap(),
-            handed_over_count: 0,
+            ..StepOutput::default()
         };
 
         for (condition, expected) in [
@@ -404,7 +411,7 @@ mod tests {
             exit_code: 0,
             row_count: None,
             summary: json!({"done": 1, "x": "y"}).as_object().cloned().unwrap(),
-            handed_over_count: 0,
+            ..StepOutput::default()
         };
         assert!(
             condition(&[], Some(">0"), &[])
@@ -474,7 +481,7 @@ mod tests {
                 exit_code: exit,
                 row_count: None,
                 summary: summary.as_object().cloned().unwrap(),
-                handed_over_count: 0,
+                ..StepOutput::default()
             };
             assert_eq!(step.is_success(&output), allowed, "{exit} {summary}");
         }

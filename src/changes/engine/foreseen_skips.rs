@@ -1,35 +1,41 @@
-//! Keeps a job from recording the same skips on every run.
+//! Keeps a job from recording the messages that it skips, because it would do so on every run.
+//!
+//! As after a prompt, what the preview refuses is not part of the operation. The report still
+//! counts it.
 
-use std::collections::BTreeMap;
+use uuid::Uuid;
 
 use super::ChangeRun;
 use super::agreement::Consent;
 use super::preview::{Preview, PreviewDetail, PreviewOptions};
 use super::read_preview::ListedItems;
 use super::trial::Trial;
+use crate::domain::change::ItemOutcome;
 use crate::error::Result;
 use crate::session::context::Context;
-use crate::store::operator::jobs;
-use crate::store::{OperationResult, ReadTx};
+use crate::store::ReadTx;
+
+#[derive(Default)]
+pub(super) struct ForeseenSkips {
+    pub ids: Vec<Uuid>,
+    pub outcomes: Vec<ItemOutcome>,
+    /// Whether there are any, and nothing else is left to do.
+    pub are_all: bool,
+}
 
 impl ChangeRun<'_> {
-    /// If this step of a runbook would only skip messages again, each for the reason that is on
-    /// record, returns its result under the id of the latest operation that recorded one.
-    pub(super) async fn find_repeated_skips(
+    /// Finds the matches that a step of a runbook would skip. Other changes foresee none.
+    pub(super) async fn foresee_skips(
         &self,
         context: &mut Context<'_>,
         consent: &Consent,
-    ) -> Result<Option<OperationResult>> {
-        if !context.is_runbook_step() || self.named_ids.is_some() {
-            return Ok(None);
+    ) -> Result<ForeseenSkips> {
+        if !context.is_runbook_step() || consent.preview.is_some() || self.named_ids.is_some() {
+            return Ok(ForeseenSkips::default());
         }
         let ListedItems::Selected(members) = self.list_items(context).await? else {
-            return Ok(None);
+            return Ok(ForeseenSkips::default());
         };
-        let ids = Vec::from_iter(members.claims.iter().flat_map(|it| it.ids.iter().copied()));
-        if ids.is_empty() {
-            return Ok(None);
-        }
 
         let options = PreviewOptions {
             overrides: &consent.overrides,
@@ -38,25 +44,15 @@ impl ChangeRun<'_> {
             will_prompt: false,
             detail: PreviewDetail::Nothing,
         };
-        let compare = async |tx: &mut ReadTx<'_>| {
-            let skips = jobs::find_latest_skips(tx, self.action().name(), &ids).await?;
-            let latest = skips.iter().map(|skip| skip.operation_id).max();
-            let Some(operation_id) = latest.filter(|_| skips.len() == ids.len()) else {
-                return Ok(None);
-            };
-
-            let codes =
-                BTreeMap::from_iter(skips.into_iter().map(|it| (it.id.to_string(), it.code)));
-            let outcomes = Preview::if_all_skipped(tx, self.verb, &members, &options).await?;
-            let outcomes = outcomes.filter(|outcomes| {
-                let mut outcomes = outcomes.iter();
-                outcomes.all(|it| codes.get(&it.requested_id) == Some(&it.code))
-            });
-            Ok(outcomes.map(|outcomes| OperationResult {
-                operation_id,
-                outcomes,
-            }))
+        let find = async |tx: &mut ReadTx<'_>| {
+            Preview::find_skips(tx, self.verb, &members, &options).await
         };
-        context.store.read(compare).await
+        let (ids, outcomes) = context.store.read(find).await?;
+
+        Ok(ForeseenSkips {
+            are_all: !ids.is_empty() && ids.len() as u64 == members.count(),
+            ids,
+            outcomes,
+        })
     }
 }

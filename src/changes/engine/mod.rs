@@ -26,6 +26,7 @@ mod direct;
 mod dry_run;
 pub(super) mod exclusions;
 mod followers;
+mod foreseen_skips;
 pub mod guards;
 pub mod interference;
 pub mod items;
@@ -36,7 +37,6 @@ mod plan;
 mod precedence;
 pub mod preview;
 mod read_preview;
-mod repeated_skips;
 mod requested;
 pub mod selected;
 pub mod side_effects;
@@ -53,6 +53,7 @@ use self::bulk::pace::BulkPace;
 use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use self::direct::DirectResult;
 use self::exclusions::{ExclusionCounter, ExclusionCounts};
+use self::foreseen_skips::ForeseenSkips;
 use self::guards::SagaGuard;
 use self::outcome::exit_status;
 use super::consent::requirements::{check_count, has_implied_count, warn_about_unused_flags};
@@ -68,7 +69,9 @@ use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::terminal::ProgressIndicator;
 use crate::session::context::{ChangeRoute, Context};
 use crate::store::ReadTx;
-use crate::store::operator::bulk::{MemberSelection, count_no_ops, keep_members, select_members};
+use crate::store::operator::bulk::{
+    MemberSelection, count_no_ops, drop_members, keep_members, select_members,
+};
 use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::{AuditedTx, OperationResult, OperationSpec};
 
@@ -98,6 +101,7 @@ struct ChangeRun<'a> {
     admitted: Option<AdmittedRows>,
     /// What the filter's exclusions remove, until that is printed.
     excluded: ExclusionCounts,
+    foreseen_skips: ForeseenSkips,
 }
 
 /// What this process does with a change.
@@ -249,6 +253,7 @@ impl<'a> ChangeRun<'a> {
             no_op_note: None,
             admitted: None,
             excluded: ExclusionCounts::default(),
+            foreseen_skips: ForeseenSkips::default(),
         })
     }
 
@@ -346,8 +351,9 @@ impl<'a> ChangeRun<'a> {
     /// Applies the change in one transaction if possible, and otherwise as a stored plan.
     async fn apply(&mut self, context: &mut Context<'_>, consent: &Consent) -> Result<Conclusion> {
         self.ensure_reason(context)?;
-        if let Some(result) = self.find_repeated_skips(context, consent).await? {
-            return self.report(context, &result, consent);
+        self.foreseen_skips = self.foresee_skips(context, consent).await?;
+        if self.foreseen_skips.are_all {
+            return self.report(context, &self.to_result(Vec::new()), consent);
         }
 
         context.console.announce_change(self.spec.operation_id);
@@ -435,6 +441,9 @@ impl<'a> ChangeRun<'a> {
         }
 
         self.require_any_head(count)?;
+        if !self.foreseen_skips.ids.is_empty() {
+            count -= drop_members(tx, &self.foreseen_skips.ids).await?;
+        }
         Ok(count)
     }
 
@@ -470,6 +479,15 @@ impl<'a> ChangeRun<'a> {
         consent: &Consent,
     ) -> Result<Conclusion> {
         context.update_layout();
+        let result = &OperationResult {
+            // An operation without items is not recorded.
+            operation_id: if result.outcomes.is_empty() {
+                Uuid::nil()
+            } else {
+                result.operation_id
+            },
+            outcomes: [&result.outcomes[..], &self.foreseen_skips.outcomes].concat(),
+        };
         let report = ItemReport {
             overrides: &consent.overrides,
             previewed: consent.previewed.as_ref(),

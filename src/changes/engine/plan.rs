@@ -227,6 +227,7 @@ impl ChangeRun<'_> {
             spec,
             self.bulk.chunk,
             self.pace,
+            &self.foreseen_skips.outcomes,
         )
         .await
     }

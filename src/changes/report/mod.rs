@@ -207,7 +207,8 @@ impl<'a> ItemReport<'a> {
 
     /// A change without items is not recorded, so it has no operation id.
     fn recorded_operation(&self) -> Option<Uuid> {
-        (!self.result.outcomes.is_empty()).then_some(self.result.operation_id)
+        let id = self.result.operation_id;
+        (!self.result.outcomes.is_empty() && !id.is_nil()).then_some(id)
     }
 
     /// Prints a result item by item, or in groups if there are many.
@@ -500,6 +501,23 @@ fn sum_subtotals(groups: &[ResultGroup]) -> Subtotals {
         .iter()
         .map(|group| (group.code.as_deref(), group.count.unsigned_abs()));
     Subtotals::from_codes(codes)
+}
+
+impl RunResults {
+    /// Adds items that were left out of the operation.
+    pub fn add_skips(&mut self, outcomes: &[ItemOutcome]) {
+        self.tally.skipped += outcomes.len() as u64;
+        for added in group_outcomes(outcomes) {
+            let mut groups = self.groups.iter_mut();
+            match groups.find(|it| (&it.result, &it.code) == (&added.result, &added.code)) {
+                Some(group) => {
+                    group.count += added.count;
+                    group.is_shared &= added.is_shared && group.message == added.message;
+                }
+                None => self.groups.push(added),
+            }
+        }
+    }
 }
 
 /// Groups outcomes by result and code, in the same order as the audit log.

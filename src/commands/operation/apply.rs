@@ -169,6 +169,7 @@ impl OperationApplyArgs {
             spec,
             self.chunk,
             run.pace,
+            &[],
         )
         .await
     }

@@ -439,6 +439,10 @@ fn step_access(invocation: &Invocation) -> StepAccess {
         makes_change: invocation.command.spec().effect.is_change(),
         dry_run_flag: dry_run_flag.map(Flag::name),
         lacks_yes: invocation.is_change() && !invocation.has(Flag::Yes),
+        is_check: matches!(
+            invocation.command,
+            CommandId::Check | CommandId::InvariantCheck
+        ),
     }
 }
 

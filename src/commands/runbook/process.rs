@@ -161,6 +161,7 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
         .unwrap_or(ExitStatus::Failed as u8);
     let mut output = StepOutput {
         exit_code: exit,
+        was_killed: status.code().is_none(),
         ..StepOutput::default()
     };
 

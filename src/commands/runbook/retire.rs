@@ -33,7 +33,7 @@ pub(super) async fn run(
         });
     }
 
-    let message = "It is no longer watched, unless it runs again.";
+    let message = "If it runs again, it is watched again.";
     change
         .service(&service)
         .items(vec![ItemOutcome::new(name, ItemResult::Pending, message)])

@@ -109,8 +109,14 @@ impl RunbookRun<'_> {
     }
 
     fn summarize(&self, reports: &[StepReport], was_stopped: bool) -> JobRun {
-        let failed = reports.iter().find(|it| it.result == StepResult::Failed);
+        let mut steps = self.runbook.steps.iter().zip(reports);
+        let (step, failed) = steps
+            .find(|(_, it)| it.result == StepResult::Failed)
+            .unzip();
         let output = failed.and_then(|report| report.output.as_ref());
+        let has_found_problem = step
+            .zip(output)
+            .is_some_and(|(step, output)| step.has_found_problem(output));
         let describe = |report: &StepReport| {
             let name = abbreviate(&report.name);
             match output {
@@ -123,9 +129,8 @@ impl RunbookRun<'_> {
             name: self.runbook.name.clone(),
             expected_every: self.runbook.expect_every,
             failure: failed.map(describe),
-            has_worked: !was_stopped
-                && (failed.is_none() || output.is_some_and(StepOutput::reports_findings)),
-            was_stopped,
+            has_worked: !was_stopped && (failed.is_none() || has_found_problem),
+            was_stopped: was_stopped || output.is_some_and(|output| output.was_killed),
         }
     }
 
@@ -140,7 +145,10 @@ impl RunbookRun<'_> {
         let is_watched = run.expected_every.is_some() && !self.dry_run;
         let problem = match spec {
             Some(spec) if context.store.end_run(spec, outcomes, run).await? => None,
-            Some(_) => Some(format!("run {} first", command!("migrate run"))),
+            Some(_) => Some(format!(
+                "{} says which migration or grant is missing",
+                command!("doctor")
+            )),
             None if is_watched => {
                 let recorded = context.store.record_reading_run(run).await;
                 recorded.err().map(|error| error.message_with_causes())

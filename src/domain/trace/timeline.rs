@@ -333,7 +333,7 @@ fn operation_entries(items: &[OperationItem]) -> Vec<TimelineEntry> {
             }
             if let Some(caption) = &mut entries[*last].caption {
                 let times = counted(earlier.len(), "time", "times");
-                caption.push_str(&format!(", as {times} before"));
+                caption.push_str(&format!(" (and {times} before)"));
             }
         }
     }

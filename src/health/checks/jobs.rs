@@ -9,7 +9,7 @@ use crate::store::operator::jobs;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "jobs",
-    measures: &[MeasureDefinition::count("stopped-jobs", "0", "")],
+    measures: &[MeasureDefinition::count("jobs", "0", "")],
     prefetch: |tx, _| vec![jobs::watched_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
@@ -17,6 +17,9 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 const COMMAND: &str = "audit list --action runbook";
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
+    if cache.options.requested_by_name {
+        jobs::require_tracking(tx)?;
+    }
     let watched = jobs::list_watched(tx).await?;
     if watched.is_empty() && !cache.options.requested_by_name {
         return Ok(CheckReading::omitted());

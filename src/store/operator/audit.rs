@@ -58,7 +58,9 @@ queries! {
     FIND_UNRECORDED = ["
         SELECT o.operation_id
         FROM whizbang_operator.operations AS o
-        WHERE o.action <> 'runbook'
+        WHERE (o.action <> 'runbook' OR o.settled_at IS NOT NULL AND EXISTS (
+                  SELECT FROM whizbang_operator.operations AS step
+                  WHERE step.parent_id = o.operation_id))
           AND NOT EXISTS (SELECT FROM whizbang_operator.audit AS a
                           WHERE a.operation_id = o.operation_id)
         ORDER BY o.started_at, o.operation_id

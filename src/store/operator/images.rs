@@ -46,6 +46,7 @@ pub async fn save_work_rows(
         .param("ordinals", ordinals.to_vec())
         .param("keys", ids.to_vec())
         .param("table_name", table.name())
+        .param("service", tx.service())
         .param("is_park", tx.action == ChangeAction::Park);
 
     tx.execute("save the rows' previous state", record)

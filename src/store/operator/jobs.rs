@@ -12,13 +12,13 @@ use super::operations;
 use crate::base::instant::Instant;
 use crate::domain::change::ItemOutcome;
 use crate::domain::job::{JobRun, WatchedJob};
-use crate::error::Result;
+use crate::error::{Error, Result};
+use crate::invocation::suggest::command;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::schema::capabilities::older_schema_error;
 
 queries! {
     FINISH = ["
@@ -33,8 +33,6 @@ queries! {
         ORDER BY j.worked_at, j.name"];
 
     RETIRE = ["SELECT whizbang_operator.retire_job($operation)"];
-
-    LATEST_SKIPS = [include_str!("jobs/latest_skips.sql")];
 }
 
 const RECORDING_RUN: &str = "record the run";
@@ -83,9 +81,7 @@ impl Store {
     /// Records the run of a job that only reads. A read-only role can do this too.
     pub async fn record_reading_run(&mut self, run: &JobRun) -> Result<()> {
         let find_service = async |tx: &mut ReadTx<'_>| {
-            if !tx.capabilities().may_track_jobs {
-                return Err(older_schema_error());
-            }
+            require_tracking(tx)?;
             Ok(tx.capabilities().service.clone())
         };
         let finish = finish_query(self.read(find_service).await?, None, run);
@@ -93,6 +89,17 @@ impl Store {
             .await
             .map(drop)
     }
+}
+
+/// Fails unless the schema and this role's grants let it watch jobs.
+pub fn require_tracking(tx: &ReadTx<'_>) -> Result<()> {
+    if tx.capabilities().may_track_jobs {
+        return Ok(());
+    }
+    Err(
+        Error::schema("watching jobs needs a migration or a grant that is missing")
+            .hint(format!("run {} to see which", command!("doctor"))),
+    )
 }
 
 fn finish_query(service: String, operation: Option<Uuid>, run: &JobRun) -> Statement {
@@ -147,25 +154,4 @@ pub fn watched_query(tx: &ReadTx<'_>) -> Statement {
 pub async fn retire(tx: &mut AuditedTx<'_>) -> Result<()> {
     let retire = statement(RETIRE).param("operation", tx.operation_id());
     tx.execute("retire the job", retire).await.map(drop)
-}
-
-/// The latest time that an action came to a message, if it skipped it.
-#[derive(FromRow)]
-pub struct RecordedSkip {
-    pub id: Uuid,
-    pub code: Option<String>,
-    pub operation_id: Uuid,
-}
-
-/// Finds those of the messages or dead letters that `action` skipped when it last came to them.
-pub async fn find_latest_skips(
-    tx: &mut ReadTx<'_>,
-    action: &'static str,
-    ids: &[Uuid],
-) -> Result<Vec<RecordedSkip>> {
-    let query = statement(LATEST_SKIPS)
-        .param("service", tx.service())
-        .param("action", action)
-        .param("ids", ids);
-    tx.fetch_all("look for earlier skips", query).await
 }

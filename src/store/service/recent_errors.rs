@@ -10,7 +10,7 @@ use sqlx::FromRow;
 use super::partial_reads::{self, TablePart};
 use crate::base::instant::Instant;
 use crate::domain::backoff;
-use crate::domain::error_activity::{Receiver, RecentErrors};
+use crate::domain::error_activity::{ErrorEvidence, Receiver, RecentErrors};
 use crate::domain::signature::SignatureCache;
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
@@ -31,6 +31,8 @@ const ERROR_CONTEXT: &str = "find out whether the errors still occur";
 struct QueuedError {
     #[sqlx(try_from = "LossyText")]
     error: Option<String>,
+    /// `None` in the inbox, whose types would cost a join. No run then outweighs the failure.
+    receiver: Option<String>,
     /// The number of tries, if the messages wait for the service's retry.
     tries: Option<i32>,
     count: i64,
@@ -43,7 +45,7 @@ struct QueuedError {
 struct DeadLetterError {
     #[sqlx(try_from = "LossyText")]
     error: Option<String>,
-    handler: Option<String>,
+    receiver: Option<String>,
     count: i64,
     has_open_letters: bool,
     first_changed_at: Instant,
@@ -52,12 +54,16 @@ struct DeadLetterError {
 }
 
 pub async fn fetch(tx: &mut ReadTx<'_>) -> Result<RecentErrors> {
-    let mut recent = RecentErrors {
-        evidence: BTreeMap::new(),
-        has_all_queued: false,
-        horizon: Some(Instant::Infinity),
-        now: tx.now(),
+    let mut reader = EvidenceReader {
+        recent: RecentErrors {
+            evidence: BTreeMap::new(),
+            has_all_queued: false,
+            horizon: Some(Instant::Infinity),
+            now: tx.now(),
+        },
+        signatures: SignatureCache::default(),
     };
+
     let schema = tx.capabilities();
     let inbox = if schema.has_split_inbox() {
         "wh_inbox_state"
@@ -65,20 +71,39 @@ pub async fn fetch(tx: &mut ReadTx<'_>) -> Result<RecentErrors> {
         "wh_inbox"
     };
     let work_tables = ["wh_outbox", inbox, "wh_perspective_events"];
-    if !work_tables.iter().all(|table| schema.can_read(table)) {
-        return Ok(recent);
+    if work_tables.iter().all(|table| schema.can_read(table)) {
+        reader.read_queues(tx).await?;
+        reader.read_dead_letters(tx).await?;
     }
-    let mut signatures = SignatureCache::default();
+    Ok(reader.recent)
+}
 
-    let query = statement(QUEUED).param("limit", MAX_QUEUED_ROWS);
-    let queued: Option<Vec<QueuedError>> =
-        tx.fetch_with_timeout(TIMEOUT, ERROR_CONTEXT, query).await?;
-    if let Some(queued) = &queued {
-        recent.has_all_queued = queued.iter().map(|row| row.count).sum::<i64>() < MAX_QUEUED_ROWS;
+struct EvidenceReader {
+    recent: RecentErrors,
+    signatures: SignatureCache,
+}
+
+impl EvidenceReader {
+    fn evidence_for(&mut self, error: &str) -> Option<&mut ErrorEvidence> {
+        let signature = self.signatures.get(Some(error))?;
+        Some(self.recent.evidence.entry(signature).or_default())
     }
-    for row in queued.into_iter().flatten() {
-        if let Some(signature) = signatures.get(row.error.as_deref()) {
-            let evidence = recent.evidence.entry(signature).or_default();
+
+    async fn read_queues(&mut self, tx: &mut ReadTx<'_>) -> Result<()> {
+        let query = statement(QUEUED).param("limit", MAX_QUEUED_ROWS);
+        let rows = tx.fetch_with_timeout::<QueuedError>(TIMEOUT, ERROR_CONTEXT, query);
+        let Some(rows) = rows.await? else {
+            return Ok(());
+        };
+
+        self.recent.has_all_queued =
+            rows.iter().map(|row| row.count).sum::<i64>() < MAX_QUEUED_ROWS;
+        for row in rows {
+            let error = row.error.unwrap_or_default();
+            let Some(evidence) = self.evidence_for(&error) else {
+                continue;
+            };
+
             let delay = row.tries.map(backoff::delay).unwrap_or_default();
             let failed_by = row.latest_at.saturating_sub(delay);
             evidence.queued_failure_by = evidence.queued_failure_by.max(Some(failed_by));
@@ -86,43 +111,64 @@ pub async fn fetch(tx: &mut ReadTx<'_>) -> Result<RecentErrors> {
             if row.tries.is_some() {
                 evidence.failing_count += row.count.unsigned_abs();
             }
+            if row.tries.is_some() || row.untried_count > 0 {
+                let receiver = Receiver::new(row.receiver.as_deref(), &error);
+                evidence.receivers.entry(receiver).or_default().needs_run = true;
+            }
         }
+        Ok(())
     }
 
-    let Some(letters) = fetch_dead_letters(tx).await? else {
-        return Ok(recent);
-    };
-    let is_sample = letters.iter().map(|row| row.count).sum::<i64>() == MAX_DEAD_LETTERS;
-    let oldest = letters.iter().map(|row| row.first_changed_at).min();
-    recent.horizon = oldest.filter(|_| is_sample);
-    for row in letters {
-        if let Some(signature) = signatures.get(row.error.as_deref()) {
-            let evidence = recent.evidence.entry(signature).or_default();
+    async fn read_dead_letters(&mut self, tx: &mut ReadTx<'_>) -> Result<()> {
+        let Some(mut rows) = fetch_dead_letters(tx, false).await? else {
+            return Ok(());
+        };
+        let is_sample = rows.iter().map(|row| row.count).sum::<i64>() == MAX_DEAD_LETTERS;
+        let oldest = rows.iter().map(|row| row.first_changed_at).min();
+
+        // A large replay pushes the dead letters of the other receivers out of the sample.
+        if is_sample && rows.iter().any(|row| !row.runs.is_empty()) {
+            let Some(open) = fetch_dead_letters(tx, true).await? else {
+                return Ok(());
+            };
+            rows.extend(open);
+        }
+
+        self.recent.horizon = oldest.filter(|_| is_sample);
+        for row in rows {
+            let error = row.error.unwrap_or_default();
+            let Some(evidence) = self.evidence_for(&error) else {
+                continue;
+            };
+
             let last = &mut evidence.last_dead_lettered_at;
             *last = (*last).max(Some(row.last_dead_lettered_at));
-
-            let error = row.error.as_deref().unwrap_or_default();
-            let receiver = Receiver::new(row.handler.as_deref(), error);
+            let receiver = Receiver::new(row.receiver.as_deref(), &error);
             let receiver = evidence.receivers.entry(receiver).or_default();
-            receiver.has_open_letters |= row.has_open_letters;
+            receiver.needs_run |= row.has_open_letters;
             receiver.runs.extend(row.runs);
         }
+        Ok(())
     }
-    Ok(recent)
 }
 
 /// Returns `None` if the table is too large, because no index finds its latest changes.
-async fn fetch_dead_letters(tx: &mut ReadTx<'_>) -> Result<Option<Vec<DeadLetterError>>> {
+async fn fetch_dead_letters(
+    tx: &mut ReadTx<'_>,
+    only_open: bool,
+) -> Result<Option<Vec<DeadLetterError>>> {
     let schema = tx.capabilities();
     if !schema.has_dead_letters() || partial_reads::row_limit(tx, TablePart::DeadLetters).is_some()
     {
         return Ok(None);
     }
 
-    // In a shared table, a message that seems to have run may wait in another service's queue.
-    let is_own_table = schema.dead_letter_schema() == schema.service;
+    // In a shared table, a message that seems to have run may wait in another service's queue. And
+    // only the audit log shows that it was edited.
+    let shows_runs = schema.dead_letter_schema() == schema.service && !schema.is_audit_log_hidden();
     let query = statement(DEAD_LETTERS)
         .param("limit", MAX_DEAD_LETTERS)
-        .param("is_own_table", is_own_table);
+        .param("only_open", only_open)
+        .param("shows_runs", shows_runs);
     tx.fetch_with_timeout(TIMEOUT, ERROR_CONTEXT, query).await
 }

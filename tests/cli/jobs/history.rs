@@ -27,30 +27,43 @@ async fn only_the_latest_quiet_run_is_kept() {
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn a_skip_is_recorded_again_only_if_it_differs() {
+async fn a_step_reports_its_skips_without_recording_them() {
+    for flags in ["", ", '--canary=1', '--canary-wait=1ms'"] {
+        let job = Job::new(&HEAL.replace("\"--all\"", &format!("'--all'{flags}"))).await;
+        job.db.insert(DeadLetter::outbox()).await;
+        let run = || job.run().json()["data"][0].take();
+
+        assert_eq!(run()["exit_code"], 6);
+        let stored = job.count_stored().await;
+        job.db.insert(DeadLetter::outbox()).await;
+        let summary = &run()["summary"];
+        assert_eq!(summary["skipped"], 2);
+        assert!(summary["operation_id"].is_null(), "{summary}");
+        assert_eq!(job.count_stored().await, stored);
+
+        job.db.insert(DeadLetter::outbox_without_stream()).await;
+        let step = run();
+        assert_eq!(step["exit_code"], 3);
+        assert_eq!(step["summary"]["skipped"], 2);
+        assert_eq!(step["summary"]["done"], 1);
+        let items = "SELECT count(*) FROM whizbang_operator.items WHERE message_id IS NOT NULL";
+        assert_eq!(job.db.scalar::<i64>(items).await, 1);
+    }
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn the_history_of_a_message_folds_repeated_skips() {
     let job = Job::new(HEAL).await;
     let letter = job.db.insert(DeadLetter::outbox()).await;
-    let skip = || {
-        let step = job.run().expect_status(0).json()["data"][0].take();
-        assert_eq!(step["exit_code"], 6);
-        step["summary"]["skipped"].clone()
-    };
+    for _ in 0..3 {
+        job.change("replay --all").expect_status(6);
+    }
 
-    skip();
-    skip();
-    let stored = job.count_stored().await;
-    assert_eq!(skip(), 1);
-    assert_eq!(job.count_stored().await, stored);
-
-    job.db.insert(DeadLetter::outbox()).await;
-    assert_eq!(skip(), 2);
-    assert_ne!(job.count_stored().await, stored);
     let history = job.command(&format!("message show {letter}")).run();
-    assert_eq!(history.stdout.matches("ran `replay`").count(), 1);
 
-    // A recorded skip must not keep a message from running once it can.
-    job.rewrite(&HEAL.replace("\"--all\"", "\"--all\", \"--allow-unknown-order\""));
-    assert_eq!(job.run().json()["data"][0]["summary"]["done"], 2);
+    assert_eq!(history.stdout.matches("ran `replay`").count(), 1);
+    history.assert_stdout_contains("(and 2 times before)");
 }
 
 #[tokio::test]
@@ -163,16 +176,17 @@ async fn everyday_commands_pass_over_the_quiet_runs_of_earlier_versions() {
                    WHERE schemaname = 'whizbang_operator'";
         job.db.scalar(sql).await
     };
-    for line in [
-        "audit list",
-        "undo --dry-run",
-        "operation list",
-        "metrics",
-        "report --since 1h",
-        "find INC-1",
+    for (line, status) in [
+        ("audit list", 0),
+        ("undo --dry-run", 6),
+        ("operation list", 0),
+        ("metrics", 0),
+        ("report --since 1h", 0),
+        ("find INC-1", 0),
+        ("check parked-overdue", 0),
     ] {
         let before = rows_read().await;
-        job.command(line).run();
+        job.command(line).run().expect_status(status);
         let count = rows_read().await - before;
         assert!(count < RUNS / 4, "`{line}` read {count} rows");
     }

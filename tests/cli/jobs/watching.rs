@@ -54,6 +54,7 @@ async fn a_job_keeps_failing_only_if_it_cannot_do_its_work() {
     check.assert_stdout_contains("has been failing for 2h");
 
     // Only a job that says how often it runs is watched.
+    job.change("runbook --retire heal").expect_status(0);
     job.rewrite(&HEAL.replace("expect_every = \"10m\"", ""));
     job.run().expect_status(0);
     job.wait_two_hours().await;

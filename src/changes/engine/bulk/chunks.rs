@@ -13,7 +13,7 @@ use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::report::remarks::RunRemarks;
 use crate::changes::report::{RunResults, report_run};
-use crate::domain::change::ItemTally;
+use crate::domain::change::{ItemOutcome, ItemTally};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
@@ -29,7 +29,8 @@ use crate::store::{AuditedTx, OperationSpec, Store, UnfinishedWork};
 const MAX_RETRIES: u32 = 10;
 const RETRY_DELAY: Duration = Duration::from_millis(300);
 
-/// Applies the pending items of an operation. Other sessions may do so at the same time.
+/// Applies the pending items of an operation. Other sessions may do so at the same time. The report
+/// also counts `unrecorded_skips`.
 ///
 /// Fails with a conflict (exit code 6) if the operation has ended or rows stay locked. After any
 /// error, committed chunks stay and the operation can be resumed.
@@ -40,6 +41,7 @@ pub async fn apply(
     spec: &OperationSpec,
     requested_chunk_size: Option<u32>,
     pace: BulkPace,
+    unrecorded_skips: &[ItemOutcome],
 ) -> Result<Conclusion> {
     let operation = spec.operation_id;
     let chunks = OperationChunks {
@@ -63,19 +65,26 @@ pub async fn apply(
         .store
         .read_without_service(async |tx| fetch_results(tx, operation).await)
         .await?;
-    let run = RunResults {
+    let mut run = RunResults {
         action: spec.action,
         operation: Some(operation),
         groups: result_groups,
         tally: summary.tally,
     };
+    run.add_skips(unrecorded_skips);
     // How to continue matters more than the usual next steps.
     if let Some(stop) = &summary.early_stop {
         suggest_after_stop(context.console, operation, stop);
     }
     let conclusion = report_run(context, run, &summary.remarks);
     if let Some(stop) = &summary.early_stop {
-        context.console.warn(&format!("stopped: {}", stop.reason));
+        // A runbook decides whether that is a failure, and cron would mail a warning every time.
+        let text = format!("stopped: {}", stop.reason);
+        if context.is_runbook_step() {
+            context.console.note(&text);
+        } else {
+            context.console.warn(&text);
+        }
     }
     conclusion
 }

@@ -224,23 +224,21 @@ impl Preview {
         Ok(preview)
     }
 
-    /// Checks every member, and returns their outcomes unless one would be changed.
-    pub(super) async fn if_all_skipped(
+    /// Checks every member, and returns the ids and the outcomes of those that would be skipped.
+    pub(super) async fn find_skips(
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
         members: &MemberList,
         options: &PreviewOptions<'_>,
-    ) -> Result<Option<Vec<ItemOutcome>>> {
+    ) -> Result<(Vec<Uuid>, Vec<ItemOutcome>)> {
         let mut preview = Self::new(members.count(), options);
         for (table, ids) in batches(&members.claims) {
             let batch = verb.preview(tx, ids, table, options.terms(), &preview.state);
             let batch = batch.await?;
             preview.add_batch(batch, options, usize::MAX);
-            if preview.refused_ids.len() < preview.items.len() {
-                return Ok(None);
-            }
+            preview.items.retain(|item| item.result != ItemResult::Done);
         }
-        Ok(Some(preview.items))
+        Ok((preview.refused_ids, preview.items))
     }
 
     /// Counts the members of a change without checking them.

@@ -1,4 +1,4 @@
-//! Folds the repeated runs of a job into one row, and so the repairs of one run of `reconcile`.
+//! Folds the repeated runs of a job into one row, and likewise the repairs of one run of `reconcile`.
 //! Each is an operation of its own, and together they would bury what people did.
 
 use std::time::Duration;
@@ -111,7 +111,13 @@ pub(super) async fn list(
         for operation in chunk {
             let end = position(&operation);
             let is_full = rows.len() == max_rows;
-            match find_row(&mut rows, &operation) {
+            // The last row may only show that there is another page, which then has what follows it.
+            let first_open = if is_full {
+                max_rows.saturating_sub(1)
+            } else {
+                0
+            };
+            match find_row(&mut rows[first_open..], &operation) {
                 Some(row) => row.count += 1,
                 None if is_full => return Ok(rows),
                 None => rows.push(operation.into()),

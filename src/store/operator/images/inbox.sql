@@ -2,7 +2,7 @@
 -- does not know, so `inbox_rows` cannot serve.
 INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, message_id, stream_id, before)
 SELECT $operation, item.ordinal, item.id::text, $table_name, item.id, w.stream_id,
-       CASE WHEN $is_park THEN without_saved_body(whole.image, item.id) ELSE whole.image END
+       CASE WHEN $is_park THEN without_saved_body(whole.image, item.id, $table_name, $service) ELSE whole.image END
 FROM unnest($ordinals::int[], $keys::uuid[]) AS item (ordinal, id)
 JOIN wh_inbox AS w ON w.message_id = item.id
 LEFT JOIN wh_inbox_state AS s ON s.message_id = w.message_id

@@ -2,7 +2,7 @@
 -- json_nulls distinguishes them.
 INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, message_id, stream_id, before)
 SELECT $operation, row.ordinal, row.id::text, $table_name, row.id, row.stream_id,
-       CASE WHEN $is_park THEN without_saved_body(row.image, row.id) ELSE row.image END
+       CASE WHEN $is_park THEN without_saved_body(row.image, row.id, $table_name, $service) ELSE row.image END
 FROM (SELECT NULL::jsonb AS scope) AS absent
 CROSS JOIN LATERAL (
     SELECT item.ordinal, item.id, w.stream_id,

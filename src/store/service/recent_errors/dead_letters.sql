@@ -2,11 +2,12 @@
 WITH latest AS (
     SELECT d.dead_letter_id, greatest(d.dead_lettered_at, d.recovered_at) AS changed_at
     FROM wh_dead_letters AS d
+    WHERE NOT $only_open OR is_open(d)
     ORDER BY changed_at DESC
     LIMIT $limit
 )
 SELECT error_start(d.error_text) AS error,
-       CASE WHEN d.source_table <> 'wh_outbox' THEN coalesce(d.perspective_name, d.message_type) END AS handler,
+       CASE WHEN d.source_table = 'wh_outbox' THEN d.destination ELSE coalesce(d.perspective_name, d.message_type) END AS receiver,
        count(*) AS count, min(latest.changed_at) AS first_changed_at, max(d.dead_lettered_at) AS last_dead_lettered_at,
        bool_or(is_open(d) AND NOT is_replaced(d)) AS has_open_letters,
        array_remove(array_agg(run.at), NULL) AS runs
@@ -14,18 +15,19 @@ FROM latest
 CROSS JOIN LATERAL (dead_letter_by_id(latest.dead_letter_id)) AS d
 CROSS JOIN LATERAL (
     SELECT CASE
-        WHEN d.recovered_at IS NULL OR NOT $is_own_table OR was_settled_by_maintenance(d.operator_notes) THEN NULL
+        WHEN d.recovered_at IS NULL OR NOT $shows_runs THEN NULL
+        WHEN was_settled_by_maintenance(d.operator_notes) OR d.operator_notes COLLATE "default" LIKE '%auto-discarded%' THEN NULL
         -- An older service marks a dead letter as recovered when it requeues the message, which may fail again.
         WHEN waits_in_work_table(d) OR EXISTS (
             SELECT FROM wh_dead_letters AS newer
             WHERE newer.source_table = ANY (source_tables()) AND newer.source_id = d.source_id
               AND newer.dead_lettered_at > d.dead_lettered_at
         ) THEN NULL
-        -- A message that was edited says nothing about the others.
+        -- A message that was edited says nothing about the others, and a purge may have removed a newer failure.
         WHEN EXISTS (
             SELECT FROM readable_items AS i
             JOIN readable_operations AS o ON o.operation_id = i.operation_id
-            WHERE i.dead_letter_id = d.dead_letter_id AND i.result = 'done' AND o.action = 'edit'
+            WHERE i.message_id = d.source_id AND i.result = 'done' AND o.action IN ('edit', 'purge')
         ) THEN NULL
         ELSE d.recovered_at
     END AS at

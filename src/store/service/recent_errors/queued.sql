@@ -4,22 +4,22 @@
 -- operator has set its schedule, it failed before that.
 WITH failed AS (
     SELECT * FROM (
-        SELECT w.message_id, w.error, w.attempts AS tries, w.scheduled_for, w.instance_id, w.lease_expiry
+        SELECT w.message_id, w.error, w.destination::text AS receiver, w.attempts AS tries, w.scheduled_for, w.instance_id, w.lease_expiry
         FROM outbox_rows AS w
         WHERE has_failed(w) AND w.processed_at IS NULL AND w.published_at IS NULL
         UNION ALL
-        SELECT w.message_id, w.error, w.attempts, w.scheduled_for, w.instance_id, w.lease_expiry
+        SELECT w.message_id, w.error, NULL, w.attempts, w.scheduled_for, w.instance_id, w.lease_expiry
         FROM inbox_states AS w
         WHERE has_failed(w) AND w.processed_at IS NULL
         UNION ALL
-        SELECT w.event_work_id, w.error, w.tries, w.scheduled_for, w.instance_id, w.lease_expiry
+        SELECT w.event_work_id, w.error, w.perspective_name::text, w.tries, w.scheduled_for, w.instance_id, w.lease_expiry
         FROM perspective_rows AS w
         WHERE has_failed(w) AND w.processed_at IS NULL
     ) AS w
     ORDER BY has_retry_wait(w) DESC NULLS LAST
     LIMIT $limit
 )
-SELECT error_start(f.error) AS error, retry.tries, count(*) AS count,
+SELECT error_start(f.error) AS error, f.receiver, retry.tries, count(*) AS count,
        max(coalesce(retry.at, least(by_operator.at, f.scheduled_for, now()))) AS latest_at,
        -- Half an hour outlasts a park by the circuit breaker. A park without a record may be of any age.
        count(*) FILTER (
@@ -34,4 +34,4 @@ CROSS JOIN LATERAL (
     WHERE i.message_id = f.message_id AND schedule_after(i) = f.scheduled_for
 ) AS by_operator
 LEFT JOIN LATERAL (SELECT f.scheduled_for AS at, f.tries WHERE has_retry_wait(f) AND by_operator.at IS NULL) AS retry ON true
-GROUP BY 1, retry.tries
+GROUP BY 1, f.receiver, retry.tries

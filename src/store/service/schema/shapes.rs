@@ -152,7 +152,7 @@ const REPAIRS_WITHOUT_MESSAGES: &str =
     "SELECT r.*, '{}'::uuid[] AS message_ids FROM whizbang_operator.repairs AS r";
 const NO_ITEMS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id,
-           NULL::text AS result, NULL::text AS code, NULL::uuid AS message_id, NULL::uuid AS stream_id,
+           NULL::text AS result, NULL::uuid AS message_id, NULL::uuid AS stream_id,
            NULL::jsonb AS before, NULL::jsonb AS after
     WHERE false";
 const NO_OPERATIONS: &str = "

@@ -28,11 +28,13 @@ has_images($item) := $item.before IS NOT NULL OR jsonb_typeof($item.after) <> 'n
 
 -- The image of a row that is parked, without its body if an earlier item has that. Undo doesn't need the body,
 -- and a prune keeps that item for as long as the message waits.
-without_saved_body($image, $message_id) :=
+without_saved_body($image, $message_id, $table_name, $service_name) :=
     coalesce((
         SELECT $image - 'event_data' || jsonb_build_object('body_saved_by', earlier.operation_id)
         FROM whizbang_operator.items AS earlier
-        WHERE earlier.message_id = $message_id AND earlier.before -> 'event_data' = $image -> 'event_data'
+        JOIN whizbang_operator.operations AS saver ON saver.operation_id = earlier.operation_id
+        WHERE earlier.message_id = $message_id AND earlier.source_table = $table_name AND saver.service = $service_name
+          AND earlier.before -> 'event_data' = $image -> 'event_data'
         LIMIT 1
     ), $image);
 
