@@ -3,6 +3,8 @@
 //! As after a prompt, what the preview refuses is not part of the operation. The report still
 //! counts it.
 
+use std::collections::BTreeMap;
+
 use uuid::Uuid;
 
 use super::ChangeRun;
@@ -12,6 +14,7 @@ use super::read_preview::ListedItems;
 use super::trial::Trial;
 use crate::domain::change::ItemOutcome;
 use crate::error::Result;
+use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 
@@ -21,6 +24,24 @@ pub(super) struct ForeseenSkips {
     pub outcomes: Vec<ItemOutcome>,
     /// Whether there are any, and nothing else is left to do.
     pub are_all: bool,
+}
+
+impl ForeseenSkips {
+    /// Gives each reason once, because the audit log won't.
+    pub fn explain(&self, console: &mut Console) {
+        let mut by_code: BTreeMap<_, (u64, &ItemOutcome)> = BTreeMap::new();
+        for outcome in &self.outcomes {
+            by_code.entry(&outcome.code).or_insert((0, outcome)).0 += 1;
+        }
+
+        for (count, example) in by_code.into_values() {
+            let (id, why) = (&example.requested_id, &example.message);
+            console.note(&match count {
+                1 => format!("Skipping {id}. {why}"),
+                _ => format!("Skipping {count} like {id}. {why}"),
+            });
+        }
+    }
 }
 
 impl ChangeRun<'_> {

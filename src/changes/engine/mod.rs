@@ -352,6 +352,7 @@ impl<'a> ChangeRun<'a> {
     async fn apply(&mut self, context: &mut Context<'_>, consent: &Consent) -> Result<Conclusion> {
         self.ensure_reason(context)?;
         self.foreseen_skips = self.foresee_skips(context, consent).await?;
+        self.foreseen_skips.explain(context.console);
         if self.foreseen_skips.are_all {
             return self.report(context, &self.to_result(Vec::new()), consent);
         }

@@ -407,6 +407,10 @@ pub(super) fn report_run(
         Some(remarks),
     );
 
+    // A step of a runbook doesn't record its skips.
+    let has_recorded_refusals =
+        stored_tally.failed > 0 || stored_tally.skipped > 0 && !context.is_runbook_step();
+
     // Machine-readable formats have the warnings in the summary.
     let console = &mut *context.console;
     if console.layout().is_human_readable() {
@@ -420,7 +424,7 @@ pub(super) fn report_run(
     };
 
     print_follow_up(console, action, operation, stored_tally);
-    if stored_tally.skipped + stored_tally.failed > 0 {
+    if has_recorded_refusals {
         let details = command!("audit show {operation} --result skipped,failed");
         console.suggest_in_any_format(NextStep::new(&details, "list the unchanged ones"));
     }

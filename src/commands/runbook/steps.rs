@@ -31,8 +31,9 @@ use crate::session::context::Context;
 use crate::store::operator::runbooks;
 use crate::store::{OperationSpec, UnfinishedWork};
 
-const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped messages. To continue \
-                               anyway, set this in the step: allow_skipped = true";
+const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped messages, and \
+                               --dry-run says why. To continue anyway, set this in the step: \
+                               allow_skipped = true";
 
 const FOUND_MESSAGE: &str =
     "The step failed because --fail-if-found or --fail-if-new found a match";

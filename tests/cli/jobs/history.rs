@@ -33,6 +33,7 @@ async fn a_step_reports_its_skips_without_recording_them() {
         job.db.insert(DeadLetter::outbox()).await;
         let run = || job.run().json()["data"][0].take();
 
+        job.run().assert_stderr_contains("Newer messages");
         assert_eq!(run()["exit_code"], 6);
         let stored = job.count_stored().await;
         job.db.insert(DeadLetter::outbox()).await;
