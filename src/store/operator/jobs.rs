@@ -29,7 +29,8 @@ queries! {
     WATCHED = ["
         SELECT j.name, extract(epoch FROM j.expected_every)::bigint AS expected_seconds,
                j.finished_at, j.worked_at, j.failure
-        FROM whizbang_operator.watched_jobs($service) AS j
+        FROM whizbang_operator.jobs AS j
+        WHERE j.service = $service AND j.expected_every IS NOT NULL
         ORDER BY j.worked_at, j.name"];
 
     RETIRE = ["SELECT whizbang_operator.retire_job($operation)"];

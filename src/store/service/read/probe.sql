@@ -41,7 +41,7 @@ WHERE c.relname = ANY ('{
     wh_archive_restore_requests, wh_receptor_handled, wh_receptor_handled_coverage, wh_perspective_applied,
     wh_collective_apply_progress, wh_mixed_stream_allowances,
     wh_role_assignments, wh_published_partition_assignment, wh_perspective_registry, wh_unique_emission_claims,
-    operations, items, approvals, findings, repairs, pruned, requests, notifications,
+    operations, items, approvals, findings, repairs, pruned, requests, notifications, jobs,
     idx_outbox_stream_run, wh_dead_letters_source_lookup_idx, repairs_messages_idx
 }'::name[])
 UNION ALL

@@ -31,7 +31,8 @@ async fn role_with_release_grants<'a>(
         "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} TO PUBLIC;
          GRANT EXECUTE ON FUNCTION whizbang_operator.items_digest(uuid),
            whizbang_operator.items_digest(uuid, integer),
-             whizbang_operator.prunes_of TO PUBLIC"
+           whizbang_operator.prunes_of, whizbang_operator.finish_job_run,
+           whizbang_operator.retire_job TO PUBLIC"
     ))
     .await;
     role

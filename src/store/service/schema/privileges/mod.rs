@@ -328,7 +328,6 @@ impl RequiredPrivileges {
                 "prunes_of",
                 "notification_state",
                 "finish_job_run",
-                "watched_jobs",
                 "retire_job",
             ],
         );
