@@ -283,8 +283,10 @@ async fn check_rerun(
     };
     let runnable_dead_letter_id = |item: &PlannedItem<UndoItem>| {
         let facts = item.facts.as_ref()?;
-        // A row that returns parked still takes a place in its stream.
-        let returns = route == RerunRoute::InPlace || revived_message(facts, settings).is_some();
+        // A row that returns parked still takes a place in its stream. A dead letter that the
+        // service had held only waits for a decision again.
+        let is_revived = facts.is_due && revived_message(facts, settings).is_some();
+        let returns = route == RerunRoute::InPlace || is_revived;
         let id = facts.recorded.dead_letter_id?;
         (returns && facts.letter_exists && item.objections.is_empty()).then_some(id)
     };
