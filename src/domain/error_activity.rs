@@ -45,17 +45,21 @@ pub struct ErrorEvidence {
 pub struct Receiver {
     /// The destination of an outbox message, or else the type or projection whose code failed.
     name: Option<String>,
-    /// The hosts that the error names, which its signature ignores.
-    hosts: Vec<String>,
+    /// The hosts and the quoted names in the error, which its signature ignores.
+    places: Vec<String>,
 }
 
 impl Receiver {
     pub fn new(name: Option<&str>, error: &str) -> Self {
         let headline = headline(error);
         let words = headline.split(|c: char| c.is_whitespace() || "()'\",".contains(c));
+        // A quoted value with digits is more likely an id than the name of a queue or a bucket.
+        let quoted = headline.split('\'').skip(1).step_by(2);
+        let names = quoted.filter(|name| !name.contains(|c: char| c.is_ascii_digit() || c == ' '));
+        let places = words.filter_map(find_host).chain(names);
         Self {
             name: name.map(|name| MessageType::new(name).without_version()),
-            hosts: words.filter_map(find_host).map(str::to_owned).collect(),
+            places: places.map(str::to_owned).collect(),
         }
     }
 }
@@ -292,8 +296,7 @@ impl ActivitySummary {
                 failed.to_subject()
             ),
             (ErrorActivity::Occurring { failed }, true) => format!(
-                "{} failed with one of these errors in the last 5 minutes. Dead letters that have \
-                 the same error would probably fail again.",
+                "At least one error still occurs. {} failed in the last 5 minutes.",
                 failed.to_subject()
             ),
             (ErrorActivity::Untried { waiting }, has_several) => format!(
@@ -440,6 +443,7 @@ mod tests {
         assert!(other(None, "order 17 failed after 00:00:30").has_passed());
         assert!(!other(None, "Connection refused (mail.internal:443)").has_passed());
         assert!(!other(None, "no answer from https://mail/send").has_passed());
+        assert!(!other(None, "no queue named 'acme-orders'").has_passed());
         assert!(!other(Some("SendMail"), "a").has_passed());
     }
 

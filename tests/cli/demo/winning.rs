@@ -10,9 +10,10 @@ const ROWS: u16 = 24;
 const COLUMNS: u16 = 80;
 
 /// The changes that a person accepts if a screen suggests them, the most harmless first.
-const DECISIONS: [&str; 8] = [
+const DECISIONS: [&str; 9] = [
     "demo work",
     "replay --cause",
+    "replay --group",
     "reconcile checkout --apply",
     "saga compensate",
     "promote",
@@ -67,12 +68,9 @@ impl Player {
     fn look(&mut self, line: &str) -> Output {
         let output = self.run(line);
         let fits = output.stdout.lines().count() < usize::from(ROWS);
-        // A report is a document for a ticket.
-        assert!(
-            fits || line.starts_with("message report"),
-            "{}",
-            self.transcript
-        );
+        // A report is a document for a ticket, and a payload is as long as it is.
+        let is_document = line.starts_with("message report") || line.ends_with("--payload");
+        assert!(fits || is_document, "{}", self.transcript);
 
         for id in line.split(' ').filter(|word| is_short_id(word)) {
             assert!(output.stdout.contains(id), "{}", self.transcript);
@@ -87,7 +85,7 @@ impl Player {
         let mut suggested = vec![first.to_owned()];
 
         while !suggested.is_empty() {
-            suggested.retain(|line| line != previous);
+            suggested.retain(|line| line != previous && !is_trial(line));
             let is_suggested = |start| suggested.iter().find(|line| line.starts_with(start));
             if let Some(decision) = DECISIONS.into_iter().find_map(is_suggested) {
                 return decision.clone();
@@ -123,6 +121,11 @@ impl Player {
         }
         panic!("the incident doesn't end:\n{}", self.transcript);
     }
+}
+
+/// A dry run decides nothing, and a canary waits for a service that the demo doesn't run.
+fn is_trial(line: &str) -> bool {
+    line.contains("--dry-run") || line.contains("--canary")
 }
 
 fn answer_to(line: &str) -> Option<&'static str> {
@@ -167,16 +170,17 @@ async fn the_suggestions_lead_to_nothing_needing_attention() {
     assert_eq!(query_count(db, acknowledged_sql).await, 0);
 
     // One row stands for all repairs, and nothing offers to undo the replay that has run.
-    let log = player.look("audit list --limit 12").stdout;
+    player.run("demo work");
+    let log = player.run("audit list --limit 20").stdout;
     assert_eq!(log.matches("checkout sagas").count(), 1, "{log}");
 
-    let replay = player
+    let replays = player
         .demo
         .run_on_profile(&["audit", "list", "--action", "replay", "-o", "ids"])
         .stdout;
     for line in [
         "audit list --action replay".to_owned(),
-        format!("audit show {}", replay.trim()),
+        format!("audit show {}", replays.lines().last().unwrap()),
     ] {
         let screen = player.run(&line);
         assert!(!screen.stdout.contains("whizbang undo"), "{screen:?}");

@@ -99,10 +99,10 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     run_suggestion(&demo, &run(&demo, "poison list"), "promote").expect_status(0);
 
     let groups = "dlq groups --status undecided";
+    let suggested = run(&demo, groups).stderr;
     assert!(
-        run(&demo, groups)
-            .stderr
-            .contains("whizbang replay --cause transient --status undecided")
+        suggested.contains("whizbang replay --group 60eb09a6dde888d5 --status undecided"),
+        "{suggested}"
     );
 
     run(
@@ -111,7 +111,7 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
          --max-items 500 --reason r --yes",
     )
     .expect_status(0);
-    assert!(!run(&demo, groups).stderr.contains("replay the"));
+    assert!(!run(&demo, groups).stderr.contains("transient"));
 
     run_suggestion(&demo, &run(&demo, groups), "dlq hold").expect_status(0);
 

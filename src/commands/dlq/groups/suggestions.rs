@@ -129,7 +129,12 @@ impl<'a> GroupAdvisor<'a> {
             // Nobody can decide about the next two without reading the error.
             Some((line, group, cause @ (ErrorCause::Unknown, _))) => {
                 let candidates = self.select(ReplayReason::Trial, (line, group), cause);
-                [replay, Some(show), self.replay(context, candidates).await]
+                let trial = self.replay(context, candidates).await;
+                if replay.is_none() && self.is_newest_refused(context, group).await {
+                    [Some(show), trial, Some(self.decide(line, group, cause))]
+                } else {
+                    [replay, Some(show), trial]
+                }
             }
             Some((line, group, cause @ (ErrorCause::CheckFirst, _))) => {
                 [replay, Some(show), Some(self.decide(line, group, cause))]
@@ -253,6 +258,13 @@ impl<'a> GroupAdvisor<'a> {
             all_flags(&safe).as_suffix() + &limits
         };
         Some((command!("replay {selection}{flags}"), purpose))
+    }
+
+    /// Whether a replay would skip the newest dead letter, as it does after a trial has failed.
+    async fn is_newest_refused(&self, context: &mut Context<'_>, group: &SignatureGroup) -> bool {
+        let harmless = harmless_flag(context.console.is_interactive());
+        let previews = self.preview(context, [group.sample_id].into_iter()).await;
+        previews.is_some_and(|previews| needing_at_most(&previews, &[harmless]).is_empty())
     }
 
     /// The canary of a trial, and the flags without which the replay would be refused.
