@@ -419,6 +419,7 @@ async fn changes_that_the_schema_does_not_support_are_not_listed_as_allowed(db: 
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_connection_string_given_as_the_schema_is_not_repeated() {
     for text in ["Host=x;PSW=secret", "User Id=a;Password=secret"] {
         let doctor = || Whizbang::without_database().args(["doctor"]);

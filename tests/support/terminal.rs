@@ -96,8 +96,9 @@ impl Terminal {
         thread::spawn(move || {
             let mut buffer = [0; 4096];
             loop {
-                // Linux reports the end as EIO.
-                let length = output.read(&mut buffer).unwrap_or(0);
+                // Linux reports the end as EIO, and that can overtake the program's last output.
+                let first_try = output.read(&mut buffer);
+                let length = first_try.or_else(|_| output.read(&mut buffer)).unwrap_or(0);
                 let mut screen = shared.0.lock().unwrap();
                 screen.receive(&buffer[..length]);
                 screen.is_closed = length == 0;

@@ -27,12 +27,14 @@ async fn a_time_that_a_clock_change_skips_is_refused() {
     let offset = i64::from(now.hour()) - 12;
     let day = now.ordinal0();
     let zone = format!("AAA{offset}BBB,{day}/2,{}/2", (day + 100) % 365);
+    // The syntax of `yesterday` is checked at the start of 1970, when this zone may have a gap too.
+    let yesterday = format!("{} 02:30", now.date_naive().pred_opt().unwrap());
 
     for (time, status) in [
         ("today 02:30", 2),
         ("02:30", 2),
         ("today 03:30", 0),
-        ("yesterday 02:30", 0),
+        (&yesterday, 0),
     ] {
         for command in [
             &["dlq", "hold", "--dry-run", "--newer-than"][..],
