@@ -418,7 +418,10 @@ mod tests {
         assert!(describe(&recent, &["a"]).starts_with("Nothing shows"));
 
         evidence_of_a(&mut recent).failing_count = 12;
-        assert!(describe(&recent, &["a", "b"]).starts_with("12 messages failed with one of"));
+        assert_eq!(
+            describe(&recent, &["a", "b"]),
+            "At least one error still occurs. 12 messages failed in the last 5 minutes."
+        );
     }
 
     #[test]
