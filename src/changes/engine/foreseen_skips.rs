@@ -35,7 +35,8 @@ impl ForeseenSkips {
         }
 
         for (count, example) in by_code.into_values() {
-            let (id, why) = (&example.requested_id, &example.message);
+            let id = &example.requested_id;
+            let why = &example.message;
             console.note(&match count {
                 1 => format!("Skipping {id}. {why}"),
                 _ => format!("Skipping {count} like {id}. {why}"),
