@@ -9,11 +9,11 @@
 apiVersion: v1
 kind: List
 items:
-  # The file in which transient.toml tracks the messages that it has reported.
+  # What `check` has posted while the database is down.
   - apiVersion: v1
     kind: PersistentVolumeClaim
-    metadata: { name: whizbang-transient }
-    spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 256Mi } } }
+    metadata: { name: whizbang-check }
+    spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 16Mi } } }
 
   - apiVersion: batch/v1
     kind: CronJob
@@ -32,15 +32,17 @@ items:
                 automountServiceAccountToken: false
                 securityContext: { runAsNonRoot: true, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
                 volumes: [&files { name: files, secret: { secretName: whizbang-jobs } }]
+              volumes: [*files, { name: state, persistentVolumeClaim: { claimName: whizbang-check } }]
               containers:
                 - args: [check, --profile, monitor, --timeout, 1m, --notify, team]
                   <<: &container
                     name: whizbang
                     image: registry.example/whizbang:0.5.0
-                    env: [{ name: WHIZBANG_CONFIG, value: /etc/whizbang/config.toml }]
+                    env: [{ name: WHIZBANG_CONFIG, value: /etc/whizbang/config.toml }, { name: XDG_STATE_HOME, value: /state }]
                     volumeMounts: [&mount { name: files, mountPath: /etc/whizbang, readOnly: true }]
                     resources: { requests: { cpu: 50m, memory: 64Mi }, limits: { memory: 512Mi } }
                     securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
+                  volumeMounts: [*mount, { name: state, mountPath: /state }]
 
   - apiVersion: batch/v1
     kind: CronJob
@@ -55,12 +57,9 @@ items:
           template:
             spec:
               <<: *pod
-              volumes: [*files, { name: state, persistentVolumeClaim: { claimName: whizbang-transient } }]
               containers:
                 - <<: *container
-                  args: [runbook, /etc/whizbang/transient.toml, --profile, jobs, --notify, team]
-                  workingDir: /state
-                  volumeMounts: [*mount, { name: state, mountPath: /state }]
+                  args: [runbook, /etc/whizbang/transient.toml, --profile, jobs]
 
   - apiVersion: batch/v1
     kind: CronJob
@@ -77,7 +76,7 @@ items:
               <<: *pod
               containers:
                 - <<: *container
-                  args: [runbook, /etc/whizbang/circuit-breaker.toml, --profile, jobs, --notify, team]
+                  args: [runbook, /etc/whizbang/circuit-breaker.toml, --profile, jobs]
 
   - apiVersion: batch/v1
     kind: CronJob

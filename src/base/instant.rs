@@ -103,6 +103,16 @@ impl Instant {
         }
     }
 
+    /// Formats as `03:40 UTC`, with the date if that is more than half a day after `now`.
+    pub fn time_of_day(self, now: Self) -> String {
+        let is_soon = self <= now.saturating_add(Duration::from_hours(12));
+        match self.to_chrono() {
+            Some(time) if is_soon => time.format("%H:%M UTC").to_string(),
+            Some(time) => time.format("%Y-%m-%d %H:%M UTC").to_string(),
+            None => self.rfc3339(),
+        }
+    }
+
     /// Like [`Instant::rfc3339`], but with the offset of the local time zone. Years outside
     /// 0001..=9999 stay in UTC.
     pub fn rfc3339_local(self) -> String {

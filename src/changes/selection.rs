@@ -17,7 +17,7 @@ use crate::invocation::suggest::command;
 use crate::invocation::unquoted_reason;
 use crate::session::context::Context;
 use crate::settings::Settings;
-use crate::store::operator::bulk::MemberSelection;
+use crate::store::operator::bulk::{BreakerRows, MemberSelection};
 
 /// Filter flags that can select the items of a change.
 pub trait ItemFilter: Args {
@@ -249,22 +249,27 @@ impl SelectionArgs<DeadLetterFilterArgs> {
 }
 
 impl SelectionArgs<WorkFilterArgs> {
-    /// Runs the verb on the rows that pass the filter, if their types have `min_failures` recent
-    /// failures.
-    pub async fn run_on_failing_types<V: Verb>(
+    /// Runs the verb on those of a circuit breaker's rows that pass the filter.
+    pub async fn run_on_breaker_rows<V: Verb>(
         mut self,
         context: &mut Context<'_>,
         verb: &V,
         change_args: &ChangeArgs,
-        min_failures: u32,
+        rows: BreakerRows,
     ) -> Result<Conclusion> {
-        // The failures are a selection of their own.
+        // They are a selection of their own.
         self.all |= !self.filter.is_selective();
 
         let bulk = self.bulk.clone();
         let mut items = self.resolve(context, verb)?;
-        items.members = items.members.of_failing_types(min_failures);
-        items.selection["filter"]["failing-types"] = min_failures.into();
+        items.members = items.members.narrowed_to(rows);
+
+        // The macro `is_pause` recognizes a pause by the first of these.
+        let recorded = &mut items.selection["filter"];
+        match rows {
+            BreakerRows::OfFailingTypes(count) => recorded["failing-types"] = count.into(),
+            BreakerRows::Paused => recorded["paused"] = true.into(),
+        }
         changes::run(context, verb, &items, change_args, &bulk).await
     }
 

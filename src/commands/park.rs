@@ -14,6 +14,7 @@ use crate::flags::filters::WorkFilterArgs;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::time::FutureTime;
 use crate::session::context::Context;
+use crate::store::operator::bulk::BreakerRows;
 
 #[derive(Args, Clone, Debug)]
 pub struct ParkArgs {
@@ -21,8 +22,8 @@ pub struct ParkArgs {
     /// Park until this time, such as +2h or 2026-01-31T08:00:00Z [default: until unparked]
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
-    /// Park the types of which at least N messages have just failed, as a circuit breaker; messages
-    /// that someone has postponed are left alone
+    /// Pause the types of which at least N messages have just failed with an error that may pass,
+    /// as a circuit breaker; messages that someone has postponed are left alone
     #[arg(
         long,
         value_name = "N",
@@ -58,8 +59,9 @@ impl ParkArgs {
 
         match self.failing_types {
             Some(count) => {
+                let rows = BreakerRows::OfFailingTypes(count);
                 self.selection
-                    .run_on_failing_types(context, &verb, &self.change, count)
+                    .run_on_breaker_rows(context, &verb, &self.change, rows)
                     .await
             }
             None => self.selection.run(context, &verb, &self.change).await,

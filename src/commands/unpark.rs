@@ -13,9 +13,14 @@ use crate::error::Result;
 use crate::flags::filters::WorkFilterArgs;
 use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
+use crate::store::operator::bulk::BreakerRows;
 
 #[derive(Args, Clone, Debug)]
 pub struct UnparkArgs {
+    // Must come before the flattened flags, whose help heading carries over to later fields.
+    /// Resume only what a circuit breaker has paused, and leave other parked messages alone
+    #[arg(long, conflicts_with = "ids")]
+    paused: bool,
     #[command(flatten)]
     selection: SelectionArgs<WorkFilterArgs>,
     #[command(flatten)]
@@ -34,6 +39,13 @@ impl UnparkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let guards = self.guards.with_table(self.selection.table());
         let verb = UnparkVerb::new(self.cap, self.retention, guards.with_rerun(self.rerun));
-        self.selection.run(context, &verb, &self.change).await
+
+        if self.paused {
+            self.selection
+                .run_on_breaker_rows(context, &verb, &self.change, BreakerRows::Paused)
+                .await
+        } else {
+            self.selection.run(context, &verb, &self.change).await
+        }
     }
 }

@@ -9,6 +9,7 @@ pub mod campaign;
 pub mod cause;
 pub mod change;
 pub mod check;
+pub mod circuit_breaker;
 pub mod claim_window;
 pub mod conclusion;
 pub mod consent;

@@ -13,7 +13,7 @@ use crate::output::format::{Column, Field, NestedRows};
 use crate::store::service::partial_reads::TablePart;
 
 /// The order in which to deal with equally severe checks.
-const CHECKS_BY_URGENCY: [&str; 29] = [
+const CHECKS_BY_URGENCY: [&str; 30] = [
     "standby",
     "instances",
     "stopped-queue",
@@ -23,6 +23,7 @@ const CHECKS_BY_URGENCY: [&str; 29] = [
     "damaged-messages",
     "lossy-recovery",
     "event-bodies",
+    "paused-types",
     "blocked-streams",
     "schedules",
     "dead-letters",

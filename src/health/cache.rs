@@ -7,6 +7,7 @@ use super::checks::InvariantGaps;
 use crate::base::amount::Amount;
 use crate::domain::diagnosis::ServiceCircumstances;
 use crate::domain::invariant::Invariant;
+use crate::domain::redact::Redactor;
 use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
@@ -40,6 +41,8 @@ pub struct CheckOptions {
     pub count_followers: bool,
     /// Whether to count dead letters per hour.
     pub dead_letters_by_hour: bool,
+    /// Hides the secrets in the errors that a check quotes.
+    pub redactor: Redactor,
     /// The configured sagas, or the error from loading them.
     pub saga_definitions: CacheEntry<Vec<SagaDefinition>>,
     /// The invariants, or the error from loading them.
@@ -66,6 +69,7 @@ impl CheckOptions {
             max_streams: 1,
             count_followers: false,
             dead_letters_by_hour: false,
+            redactor: context.settings.redactor(),
             saga_definitions: CacheEntry::from(sagas),
             invariants: CacheEntry::from(context.invariants()),
         }

@@ -11,6 +11,12 @@ use crate::domain::check::{
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::operator::checks::Acknowledgement;
 
+/// The name of the result for a profile whose database did not answer.
+const CONNECTION: &str = "connection";
+
+/// The measures that every short outage raises for a while.
+const PASSING_MEASURES: [&str; 4] = ["oldest", "backlog", "blocked-streams", "paused-types"];
+
 /// The threshold ranges from the command line, by the label of their measure.
 #[derive(Clone, Debug, Default)]
 pub struct ThresholdOverrides(BTreeMap<&'static str, Thresholds>);
@@ -157,7 +163,7 @@ impl CheckResult {
         Self {
             profile: Some(profile.to_owned()),
             service: String::new(),
-            name: "connection",
+            name: CONNECTION,
             subject: String::new(),
             failed_messages: None,
             state,
@@ -169,6 +175,22 @@ impl CheckResult {
             acknowledgement: None,
             is_partial: false,
         }
+    }
+
+    pub fn is_failed_profile(&self) -> bool {
+        self.name == CONNECTION
+    }
+
+    /// Whether this is only a warning of a kind that often passes without an operator.
+    pub fn may_pass(&self) -> bool {
+        let mut exceeded = self
+            .measurements
+            .iter()
+            .filter(|measurement| measurement.state() != CheckState::Ok);
+
+        self.state == CheckState::Warning
+            && !self.is_failed_profile()
+            && exceeded.all(|measurement| PASSING_MEASURES.contains(&measurement.label.as_str()))
     }
 
     /// Judges the numbers again as lower bounds, because only a part of a table was counted.

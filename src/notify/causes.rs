@@ -14,7 +14,7 @@ use crate::store::service::causes::{self, CauseDetail};
 /// Why the causes are read.
 #[derive(Clone, Copy)]
 pub(super) enum CausePurpose {
-    /// To compare them with those of the previous run.
+    /// To compare them with those that were posted.
     Compare,
     /// To post them, with their tenants and verdicts.
     Post,

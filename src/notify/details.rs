@@ -7,9 +7,12 @@ use std::time::Duration;
 use super::Notifier;
 use super::causes::{self, CausePurpose};
 use crate::base::time_window::TimeWindow;
-use crate::domain::alert::{Alert, AlertPlace, PostedAlerts};
+use crate::domain::alert::{Alert, AlertHistory, AlertPlace};
+use crate::domain::cause::FailedMessages;
 use crate::error::Result;
 use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::service::causes::has_retried_row;
 use crate::store::service::health::incident;
 
 /// The timeout for finding the causes of one problem.
@@ -19,6 +22,9 @@ const TENANTS_TIMEOUT: Duration = Duration::from_secs(2);
 /// How far back dead letters count toward the affected tenants.
 const TENANTS_PERIOD: Duration = Duration::from_secs(24 * 3600);
 const MAX_TENANTS: i64 = 20;
+/// From how many attempts a retried message delays the all-clear. A requeued dead letter gets there
+/// in seven minutes, and few others ever do.
+const MIN_RETRIED_ATTEMPTS: i32 = 4;
 
 impl Notifier<'_> {
     /// Adds its causes to each problem that has some.
@@ -51,10 +57,26 @@ impl Notifier<'_> {
         }
     }
 
+    /// Finds out whether the failed messages that the job has posted are only being retried.
+    pub(super) fn look_for_retries(&self, alert: &mut Alert, history: &AlertHistory) {
+        for failures in &mut alert.quiet_failures {
+            if !history.has_posted(&failures.key) {
+                continue;
+            }
+
+            let found = self.with_profile(failures.profile.as_deref(), async |context| {
+                let look =
+                    async |tx: &mut ReadTx<'_>| has_retried_row(tx, MIN_RETRIED_ATTEMPTS).await;
+                context.store.read_service(&failures.service, look).await
+            });
+            // A role that can't read the queues must still get its all-clear.
+            failures.are_being_retried = found.unwrap_or(false);
+        }
+    }
+
     /// Adds what only a post needs, because finding it out takes time.
-    pub(super) fn add_details(&mut self, alert: &mut Alert, previous: &PostedAlerts) {
+    pub(super) fn add_details(&mut self, alert: &mut Alert) {
         self.read_causes(alert, CausePurpose::Post);
-        previous.mark_new_causes(alert);
 
         if self.launch.globals.connection.fleet.is_some() {
             return;
@@ -73,8 +95,8 @@ impl Notifier<'_> {
         let is_about_dead_letters = alert
             .problems
             .iter()
-            .flat_map(|problem| &problem.key)
-            .any(|key| key.ends_with("dead-letters"));
+            .flat_map(|problem| &problem.cause_search)
+            .any(|search| matches!(search.messages, FailedMessages::DeadLetters { .. }));
         if is_about_dead_letters && alert.source == "check" {
             alert.tenants = self
                 .with_connection(fetch_affected_tenants)

@@ -5,6 +5,7 @@
 
 mod causes;
 mod details;
+mod history;
 mod message;
 mod post;
 
@@ -12,14 +13,14 @@ use std::time::Duration;
 
 use self::causes::CausePurpose;
 use self::post::PostFailure;
-use crate::domain::alert::{Alert, AlertEvent, AlertProblem, PostedAlerts};
+use crate::domain::alert::{Alert, AlertEvent, AlertHistory, AlertProblem, PostDecision, decide};
 use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
 use crate::session::context::Context;
-use crate::session::launch::Launch;
+use crate::session::launch::{Launch, StartClock};
 use crate::settings::{Webhook, load_fleet_profiles, load_redactor};
 
 /// The timeout for each connection to the database.
@@ -42,31 +43,27 @@ pub fn send(
     launch: &Launch,
     console: &mut Console,
 ) {
-    let Some(mut alert) = alert_for(options, result, launch, console) else {
+    let Some(alert) = alert_for(options, result, launch, console) else {
         return;
     };
     let mut notifier = Notifier {
         webhook: &options.webhook,
         launch,
         console,
-        state_key: None,
     };
 
-    let update = match &options.job {
-        None => AlertUpdate::untracked(Some(AlertEvent::Report)),
+    match &options.job {
+        None => notifier.post_report(alert),
         Some(job) => {
-            let previous = match result {
-                Err(error) if error.status() == ExitStatus::Unavailable => Err(Error::new(
-                    ExitStatus::Unavailable,
-                    "the database is unavailable",
-                )),
-                _ => notifier.load_state(options.source, job),
-            };
-            notifier.read_causes(&mut alert, CausePurpose::Compare);
-            notifier.prepare_update(&mut alert, previous)
+            let status = result.as_ref().err().map(Error::status);
+            let is_database_down = status == Some(ExitStatus::Unavailable);
+            notifier.post_news(
+                alert,
+                &format!("{} {job}", options.source),
+                is_database_down,
+            );
         }
-    };
-    notifier.deliver(alert, update);
+    }
 }
 
 /// Builds the alert for a command's result. Returns `None` if there is nothing to post, or if the
@@ -112,24 +109,9 @@ fn failure_alert(options: &NotifyOptions, error: &Error, launch: &Launch) -> Ale
 
     Alert {
         problems: vec![problem],
+        // Every key begins with this.
+        unchecked: vec![String::new()],
         ..Alert::new(options.source, subject.unwrap_or("the database").to_owned())
-    }
-}
-
-/// What to post, given what the job has posted before.
-struct AlertUpdate {
-    /// The event to post, or `None` if nothing has changed since the last post.
-    event: Option<AlertEvent>,
-    previous: PostedAlerts,
-}
-
-impl AlertUpdate {
-    /// An update for a run that keeps no state.
-    fn untracked(event: Option<AlertEvent>) -> Self {
-        Self {
-            event,
-            previous: PostedAlerts::default(),
-        }
     }
 }
 
@@ -137,95 +119,84 @@ struct Notifier<'n> {
     webhook: &'n str,
     launch: &'n Launch,
     console: &'n mut Console,
-    /// The key of the stored state, once that has been read.
-    state_key: Option<String>,
 }
 
 impl Notifier<'_> {
-    fn load_state(&mut self, source: &str, job: &str) -> Result<PostedAlerts> {
-        let webhook = self.webhook;
-        let flags = &self.launch.globals.connection;
-        let fleet = flags.fleet.as_deref().unwrap_or_default();
-
-        let (key, posted) = self.with_connection(async |context| {
-            let schemas = context.settings.schemas.value.key();
-            let key = format!("{webhook} {source} {job} {fleet} {schemas}");
-            let posted = context.store.load_notification_state(&key).await?;
-            Ok((key, posted))
-        })?;
-        self.state_key = Some(key);
-        Ok(posted)
+    fn post_report(&mut self, mut alert: Alert) {
+        self.add_details(&mut alert);
+        self.redact(&mut alert);
+        // The failure has been reported, and no later run repeats a report.
+        let _ = self.post(&alert, AlertEvent::Report, None);
     }
 
-    fn save_state(&mut self, posted: &PostedAlerts) {
-        let Some(key) = &self.state_key else { return };
-        let result = self.with_connection(async |context| {
-            context.store.save_notification_state(key, posted).await
-        });
-        if let Err(error) = result {
+    /// Posts what the job's history says is news, and saves the new history.
+    fn post_news(&mut self, mut alert: Alert, job: &str, is_database_down: bool) {
+        self.read_causes(&mut alert, CausePurpose::Compare);
+        let (history, copies) = match self.load_history(job, is_database_down) {
+            Ok((history, copies)) => (history, Some(copies)),
+            Err(error) => {
+                self.explain_missing_history(&mut alert, &error);
+                (AlertHistory::default(), None)
+            }
+        };
+        self.look_for_retries(&mut alert, &history);
+
+        let mut decision = self.decide(&history, alert.clone());
+        if decision.event.is_some() {
+            // The details may have further causes, which the history has to record.
+            self.add_details(&mut alert);
+            decision = self.decide(&history, alert);
+        }
+
+        let next = self.carry_out(decision);
+        if let Some(copies) = copies
+            && let Err(error) = self.save_history(copies, &next)
+        {
             self.console.warn(&format!(
-                "the next run may post again, because this post can't be recorded: {}",
+                "the next run may post again, because this one can't be recorded: {}",
                 error.message_with_causes()
             ));
         }
     }
 
-    /// Determines what is new since the last post. If that post is unknown, every problem counts as
-    /// new, and a note in the alert explains why.
-    fn prepare_update(&mut self, alert: &mut Alert, previous: Result<PostedAlerts>) -> AlertUpdate {
-        match previous {
-            Ok(previous) => {
-                previous.mark_new_causes(alert);
-                AlertUpdate {
-                    event: previous.event_for(alert),
-                    previous,
-                }
-            }
-            Err(error) => {
-                let webhook = self.webhook;
-                let cause = error.message_with_causes();
-                self.console.warn(&format!(
-                    "problems are posted to {webhook} on every run, because whizbang can't record \
-                     what it sent: {cause}"
-                ));
-                alert.notes.push(format!(
-                    "This is posted on every run, because whizbang can't record that it was sent: \
-                     {cause}"
-                ));
-
-                AlertUpdate::untracked(PostedAlerts::default().event_for(alert))
-            }
-        }
+    fn explain_missing_history(&mut self, alert: &mut Alert, error: &Error) {
+        let webhook = self.webhook;
+        let cause = error.message_with_causes();
+        self.console.warn(&format!(
+            "problems are posted to {webhook} on every run, because whizbang can't record what it \
+             sent: {cause}"
+        ));
+        alert.notes.push(format!(
+            "This is posted on every run, because whizbang can't record that it was sent: {cause}"
+        ));
     }
 
-    /// Posts the alert if there is an event, and saves the new state.
-    fn deliver(&mut self, mut alert: Alert, update: AlertUpdate) {
-        let AlertUpdate { event, previous } = update;
-        let webhook = self.webhook;
+    fn decide(&self, history: &AlertHistory, mut alert: Alert) -> PostDecision {
+        // The history keeps some of the texts.
+        self.redact(&mut alert);
+        // A runbook may have started long ago.
+        let clock = StartClock::from_env(&self.launch.env).unwrap_or(self.launch.clock);
+        decide(history, &alert, clock.now)
+    }
 
-        let next = match event.map(|event| self.post(&mut alert, event, &previous)) {
-            None => {
-                self.validate_webhook();
-                previous.after(&alert, event)
-            }
-            Some(Ok(())) => {
-                self.console.note(&format!("posted to {webhook}"));
-                previous.after(&alert, event)
-            }
-            Some(Err(PostFailure { error, not_before })) => {
-                let cause = error.message_with_causes();
-                self.console
-                    .warn(&format!("could not post to {webhook}: {cause}"));
-                // The next run still sees the old state, so it tries again.
-                PostedAlerts {
-                    not_before,
-                    ..previous.clone()
-                }
-            }
+    fn redact(&self, alert: &mut Alert) {
+        alert.redact(&load_redactor(&self.launch.env).unwrap_or_default());
+    }
+
+    /// Posts the alert if there is an event, and returns the history to save.
+    fn carry_out(&mut self, decision: PostDecision) -> AlertHistory {
+        let Some(event) = decision.event else {
+            self.validate_webhook();
+            return decision.history;
         };
 
-        if next != previous {
-            self.save_state(&next);
+        let mut history_if_unsent = decision.history_if_unsent;
+        match self.post(&decision.alert, event, history_if_unsent.not_before) {
+            Ok(()) => decision.history,
+            Err(failure) => {
+                history_if_unsent.not_before = failure.not_before;
+                history_if_unsent
+            }
         }
     }
 
@@ -241,22 +212,33 @@ impl Notifier<'_> {
         }
     }
 
+    /// Posts the alert, and says on the console whether that worked.
     fn post(
         &mut self,
-        alert: &mut Alert,
+        alert: &Alert,
         event: AlertEvent,
-        previous: &PostedAlerts,
+        not_before: Option<i64>,
     ) -> Result<(), PostFailure> {
         let env = &self.launch.env;
-        let webhook = Webhook::load(self.webhook, env)?;
+        let name = self.webhook;
+        let send = || {
+            let webhook = Webhook::load(name, env)?;
+            let endpoint = webhook.resolve_endpoint(env)?;
+            let body = message::render_body(webhook.format(), alert, event);
+            let policy = post::RetryPolicy::for_alert(alert, event);
+            post::post(&endpoint, &body, not_before, policy)
+        };
 
-        self.add_details(alert, previous);
-        alert.redact(&load_redactor(env).unwrap_or_default());
-
-        let endpoint = webhook.resolve_endpoint(env)?;
-        let body = message::render_body(webhook.format(), alert, event);
-        let policy = post::RetryPolicy::for_alert(alert, event);
-        post::post(&endpoint, &body, previous.not_before, policy)
+        let result = send();
+        match &result {
+            Ok(()) => self.console.note(&format!("posted to {name}")),
+            Err(failure) => {
+                let cause = failure.error.message_with_causes();
+                self.console
+                    .warn(&format!("could not post to {name}: {cause}"));
+            }
+        }
+        result
     }
 
     /// Runs `work` on a new connection. For a fleet, this connects to the first profile, whose

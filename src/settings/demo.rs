@@ -11,7 +11,6 @@ use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
 use super::target::{self, ConnectTarget};
 use crate::error::{Error, Result};
-use crate::platform::environment::STATE_DIR;
 
 /// The demo's operator and approver. The user's configuration may not use these names.
 pub(super) const DEMO_PROFILES: [&str; 2] = ["demo", "demo-approver"];
@@ -25,10 +24,7 @@ pub(super) fn is_demo(profile: &str) -> bool {
 pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
     let dir = match env.var("WHIZBANG_DEMO_DIR") {
         Some(dir) => env.absolute_path(dir),
-        None => env
-            .xdg_dir("XDG_STATE_HOME", STATE_DIR)?
-            .join("whizbang")
-            .join("demo"),
+        None => env.state_dir()?.join("demo"),
     };
 
     Some(dir.join("config.toml"))

@@ -179,6 +179,12 @@ impl Env {
             .or_else(|| self.user_path(fallback))
     }
 
+    /// The directory for what whizbang keeps between runs, if the user has one.
+    pub fn state_dir(&self) -> Option<PathBuf> {
+        let base = self.xdg_dir("XDG_STATE_HOME", environment::STATE_DIR)?;
+        Some(base.join("whizbang"))
+    }
+
     /// The directory for temporary files.
     pub fn temp_dir(&self) -> PathBuf {
         self.var("TMPDIR")

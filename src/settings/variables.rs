@@ -95,7 +95,7 @@ pub const VARIABLES: &[Variable] = &[
     variable("XDG_CONFIG_HOME", "Base directory for whizbang/config.toml"),
     variable(
         "XDG_STATE_HOME",
-        "Base directory for state; the demo uses whizbang/demo",
+        "Base directory for the demo and for what --notify has posted",
     ),
     variable("VISUAL", "Editor for message bodies; overrides EDITOR"),
     variable("EDITOR", "Editor for message bodies"),

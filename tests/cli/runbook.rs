@@ -292,7 +292,7 @@ async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: 
     help.assert_stdout_contains(EXAMPLE.trim_end());
 
     let folder = tempfile::tempdir().unwrap();
-    let example = EXAMPLE.replace("\"paged\"", &format!("{:?}", folder.path().join("paged")));
+    let example = with_paging_step(EXAMPLE, folder.path());
     // No service processes the canary.
     let example = example.replace("\"--canary\",", "\"--canary-wait=1s\", \"--canary\",");
     let runbook = Runbook::new(&example);
@@ -646,4 +646,12 @@ async fn all_steps_use_the_same_server_if_the_url_names_several() {
         .count();
 
     assert_eq!(used, 1);
+}
+
+/// Enables the last step of the example, which keeps its file in `folder`.
+pub fn with_paging_step(example: &str, folder: &std::path::Path) -> String {
+    let (steps, paging) = example.rsplit_once("#[[step]]").unwrap();
+    let paging = paging.replace("\n#", "\n");
+    let paging = paging.replace("\"paged\"", &format!("{:?}", folder.join("paged")));
+    format!("{steps}[[step]]{paging}")
 }

@@ -8,7 +8,8 @@ use std::sync::LazyLock;
 use regex_lite::{Captures, Regex, escape};
 
 /// What differs between runs and machines, apart from ids, times and ages, with its placeholder.
-const ENVIRONMENT: [(&str, &str); 11] = [
+const ENVIRONMENT: [(&str, &str); 12] = [
+    (r"\buntil \d\d:\d\d UTC", "until 00:00 UTC"),
     (r"\btest_[0-9a-f]{32}\b", "[database]"),
     (r"\brole_[0-9a-f]{32}\b", "[role]"),
     (r"(?:/|%2F)[\w/%.-]*whizbang-tests-[\w/%.-]+", "[socket]"),
@@ -44,7 +45,7 @@ const TIME: &str =
 
 /// Replaces ids, times and the details of the test's environment, without moving any column.
 pub fn redact(text: &str) -> String {
-    static PATTERNS: LazyLock<[(Regex, &str); 11]> = LazyLock::new(|| {
+    static PATTERNS: LazyLock<[(Regex, &str); 12]> = LazyLock::new(|| {
         let host = nix::unistd::gethostname().unwrap();
         ENVIRONMENT.map(|(pattern, placeholder)| {
             let pattern = pattern

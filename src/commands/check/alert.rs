@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::report::{describe_result, origin_prefix, whole_number};
-use crate::domain::alert::{Alert, AlertProblem, CauseSearch};
+use crate::domain::alert::{Alert, AlertProblem, CauseSearch, QuietFailures};
 use crate::domain::check::{CheckState, MeasurementUnit};
 use crate::health::evaluate::CheckResult;
 use crate::invocation::suggest::SuggestedCommand;
@@ -31,13 +31,39 @@ pub(super) fn build(scope: &CheckedScope<'_>, results: &[CheckResult]) -> Alert 
                 .push(describe_result(result, scope.has_several_services));
         } else if result.state != CheckState::Ok {
             alert.problems.push(to_problem(result, scope));
+        } else if result.failed_messages.is_some() {
+            add_quiet_failures(&mut alert, result, scope);
+        }
+
+        if result.is_failed_profile() {
+            alert.unchecked.push(origin_prefix(result, false, '/'));
+        } else if result.state == CheckState::Unknown {
+            alert.unchecked.push(key(result, scope));
         }
     }
     alert
 }
 
+/// Identifies a check's problem across runs.
 fn key(result: &CheckResult, scope: &CheckedScope<'_>) -> String {
-    origin_prefix(result, scope.has_several_services, '/') + result.name
+    // A poison message becomes a dead letter, and a requeued dead letter a poison message again.
+    let name = match result.failed_messages {
+        Some(_) => "dead-letters",
+        None => result.name,
+    };
+    origin_prefix(result, scope.has_several_services, '/') + name
+}
+
+fn add_quiet_failures(alert: &mut Alert, result: &CheckResult, scope: &CheckedScope<'_>) {
+    let key = key(result, scope);
+    if alert.quiet_failures.iter().all(|known| known.key != key) {
+        alert.quiet_failures.push(QuietFailures {
+            key,
+            profile: result.profile.clone(),
+            service: result.service.clone(),
+            are_being_retried: false,
+        });
+    }
 }
 
 /// Says where a result is from, if the run covers several places: `[staging] orders: `.
@@ -80,17 +106,29 @@ fn to_problem(result: &CheckResult, scope: &CheckedScope<'_>) -> AlertProblem {
         .in_profile(profile)
         .line();
 
-    let mut problem = AlertProblem {
-        key: Some(key(result, scope)),
+    let problem = AlertProblem::new(result.state, text, Some(command));
+    let key = key(result, scope);
+    if result.state == CheckState::Unknown {
+        // This is a problem of its own, so that it can't hide what the check finds later.
+        return AlertProblem {
+            key: Some(format!("unknown {key}")),
+            ..problem
+        };
+    }
+
+    let advice = result.advice.as_ref();
+    AlertProblem {
+        key: Some(key),
         count,
-        ..AlertProblem::new(result.state, text, Some(command))
-    };
-    if result.state != CheckState::Unknown {
-        problem.cause_search = result.failed_messages.map(|messages| CauseSearch {
+        may_pass: result.may_pass(),
+        names: advice
+            .map(|advice| advice.names.clone())
+            .unwrap_or_default(),
+        cause_search: result.failed_messages.map(|messages| CauseSearch {
             profile: profile.map(str::to_owned),
             service: result.service.clone(),
             messages,
-        });
+        }),
+        ..problem
     }
-    problem
 }

@@ -1,6 +1,7 @@
 //! `whizbang runbook`: runs the commands of a file, one after the other.
 
 mod args;
+mod earlier_runs;
 mod file;
 mod process;
 pub mod report;

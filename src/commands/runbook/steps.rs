@@ -6,12 +6,12 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::args::create_launcher;
+use super::earlier_runs::{self, WaitingSteps};
 use super::process::{FinishedStep, StepLauncher};
 use super::report::{KIND, StepReport};
 use super::screen;
 use crate::base::ids::IdSpace;
 use crate::base::text::{abbreviate, counted};
-use crate::changes::engine::bulk::attribution;
 use crate::domain::alert::{Alert, AlertProblem};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::check::CheckState;
@@ -28,7 +28,6 @@ use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::invocation::{Flag, TypedCommand};
 use crate::output::format::{NextStep, Summary};
 use crate::session::context::Context;
-use crate::store::operator::runbooks;
 use crate::store::{OperationSpec, UnfinishedWork};
 
 const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped messages, and \
@@ -75,15 +74,16 @@ impl RunbookRun<'_> {
             None
         };
         let progress = context.store.progress();
+        let mut waiting = WaitingSteps::new();
         if let Some(spec) = &spec {
-            self.cancel_leftovers(context, spec).await?;
+            waiting = earlier_runs::settle(context, self.runbook, spec).await?;
             progress.set_unfinished(Some(UnfinishedWork::Runbook(spec.operation_id)));
             context.store.begin_run(spec).await?;
         }
 
         let operation_id = spec.as_ref().map(|spec| spec.operation_id);
         let launcher = create_launcher(context, self.runbook, operation_id);
-        let (reports, status) = self.run_steps(context, &launcher).await;
+        let (reports, status) = self.run_steps(context, &launcher, &waiting).await;
 
         // Print the report even if the result can't be recorded.
         let outcomes: Vec<ItemOutcome> = reports.iter().map(to_item_outcome).collect();
@@ -164,44 +164,13 @@ impl RunbookRun<'_> {
         Ok(())
     }
 
-    /// Cancels what earlier runs have left open. This run has the lock, so they have ended, and its
-    /// steps select their remaining messages again.
-    async fn cancel_leftovers(
-        &self,
-        context: &mut Context<'_>,
-        spec: &OperationSpec,
-    ) -> Result<()> {
-        let name = &self.runbook.name;
-        let leftovers = context
-            .store
-            .read(async |tx| runbooks::list_leftovers(tx, name, None).await)
-            .await?;
-
-        let by = attribution(&OperationSpec {
-            reason: format!("a new run of the runbook {name} has taken its place"),
-            ..spec.clone()
-        });
-        for leftover in leftovers {
-            let id = leftover.operation_id;
-            match context.store.cancel_leftover(&leftover, spec, &by).await {
-                Ok(()) => context.console.note(&format!(
-                    "Cancelled operation {id}, which an earlier run left unfinished."
-                )),
-                Err(error) => context.console.warn(&format!(
-                    "could not cancel operation {id} of an earlier run: {}",
-                    error.message_with_causes()
-                )),
-            }
-        }
-        Ok(())
-    }
-
     /// Runs the steps until one fails or the runbook is stopped. Returns a report for each step,
     /// and the worst exit status.
     async fn run_steps(
         &self,
         context: &mut Context<'_>,
         launcher: &StepLauncher,
+        waiting: &WaitingSteps,
     ) -> (Vec<StepReport>, ExitStatus) {
         let mut reports: Vec<StepReport> = Vec::with_capacity(self.runbook.steps.len());
         let mut statuses = Vec::new();
@@ -216,7 +185,7 @@ impl RunbookRun<'_> {
                     ExitStatus::Ok,
                 )
             } else {
-                self.run_step(context, launcher, step, number, &reports)
+                self.run_step(context, launcher, waiting, step, number, &reports)
                     .await
             };
             reports.push(report);
@@ -234,6 +203,8 @@ impl RunbookRun<'_> {
                 alert
                     .problems
                     .push(self.build_problem(context, step, report));
+            } else if report.result == StepResult::NotRun {
+                alert.unchecked.push(report.name.clone());
             } else if has_acknowledged_checks(report) {
                 let name = &report.name;
                 alert.acknowledged.push(name.clone());
@@ -335,6 +306,7 @@ impl RunbookRun<'_> {
         &self,
         context: &mut Context<'_>,
         launcher: &StepLauncher,
+        waiting: &WaitingSteps,
         step: &RunbookStep,
         number: usize,
         earlier_reports: &[StepReport],
@@ -361,10 +333,14 @@ impl RunbookRun<'_> {
             .note(&format!("Step {number}/{total}: {}", step.name));
 
         let started_at = Instant::now();
+        let finished = match waiting.get(&step.name) {
+            Some(plan) => Ok(still_awaiting_approval(*plan)),
+            None => self.launch(launcher, step).await,
+        };
         let FinishedStep {
             output,
             message: printed,
-        } = match self.launch(launcher, step).await {
+        } = match finished {
             Ok(finished) => finished,
             Err(error) => {
                 let report = self.step_report(step, StepResult::Failed, Some(error.to_string()));
@@ -500,6 +476,21 @@ impl RunbookRun<'_> {
             context.console.suggest_in_any_format(step);
         }
         Ok(())
+    }
+}
+
+/// The result that a step would have if it asked for approval again.
+fn still_awaiting_approval(plan: Uuid) -> FinishedStep {
+    let approve = command!("operation approve {plan}");
+    FinishedStep {
+        output: StepOutput {
+            exit_code: ExitStatus::Declined as u8,
+            summary: Summary::from_iter([("operation_id".to_owned(), json!(plan))]),
+            ..StepOutput::default()
+        },
+        message: Some(format!(
+            "Its last request still waits for approval: {approve}"
+        )),
     }
 }
 

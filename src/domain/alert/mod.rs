@@ -1,13 +1,21 @@
 //! The alerts that `--notify` posts.
 
-mod posted;
+mod decision;
+mod history;
+#[cfg(test)]
+mod tests;
 
-pub use self::posted::PostedAlerts;
+pub use self::decision::{PostDecision, decide};
+pub use self::history::AlertHistory;
 use super::cause::FailedMessages;
 use super::check::CheckState;
 use super::judgement::Verdict;
 use super::redact::Redactor;
 use super::signature::ErrorGroupKey;
+use crate::base::instant::Instant;
+use crate::base::text::first_chars;
+
+const MAX_HEADLINE_CHARS: usize = 120;
 
 /// The problems that one run of a command found.
 #[derive(Clone, Debug, Default)]
@@ -20,6 +28,12 @@ pub struct Alert {
     pub problems: Vec<AlertProblem>,
     /// The keys of the problems that are not listed, because someone acknowledged them.
     pub acknowledged: Vec<String>,
+    /// The beginnings of the keys of the problems that this run couldn't look for.
+    pub unchecked: Vec<String>,
+    /// The problems that are absent, but would be if the service were only retrying the messages.
+    pub quiet_failures: Vec<QuietFailures>,
+    /// The headlines of the problems that have cleared since the last post.
+    pub cleared: Vec<String>,
     /// Tenants with their number of unrecovered dead letters.
     pub tenants: Vec<(String, i64)>,
     pub notes: Vec<String>,
@@ -34,14 +48,34 @@ pub struct AlertPlace {
     pub server: Option<String>,
 }
 
+/// A service in which a run found no dead letters or poison messages.
+#[derive(Clone, Debug)]
+pub struct QuietFailures {
+    /// The key that the problem would have.
+    pub key: String,
+    pub profile: Option<String>,
+    pub service: String,
+    /// Whether the service is retrying messages that have failed repeatedly.
+    pub are_being_retried: bool,
+}
+
 #[derive(Clone, Debug)]
 pub struct AlertProblem {
-    /// Identifies the problem across runs. `None` for a problem that is reported only once, so that
-    /// its absence from the next run doesn't mean that it has cleared.
+    /// Identifies the problem across runs. Problems that share a key are tracked as one. `None` for
+    /// a problem that is reported only once, so that its absence from the next run doesn't mean
+    /// that it has cleared.
     pub key: Option<String>,
     pub state: CheckState,
+    /// Whether it often passes without an operator, so that it is only posted if it lasts.
+    pub may_pass: bool,
+    /// Whether it is a reason for the post.
+    pub is_news: bool,
+    /// When an earlier run found it, if that run's post failed and this run didn't find it.
+    pub unsent_since: Option<Instant>,
     /// How many things are affected, or 0 if that isn't counted.
     pub count: i64,
+    /// The names of what is affected, if each further one is news, as a paused type is.
+    pub names: Vec<String>,
     pub text: String,
     /// A command that helps to investigate or fix the problem.
     pub command: Option<String>,
@@ -62,7 +96,7 @@ pub struct CauseSearch {
 #[derive(Clone, Debug)]
 pub struct AlertCause {
     pub key: ErrorGroupKey,
-    /// Whether the job's previous run didn't find this error.
+    /// Whether the job has posted the problem without this error.
     pub is_new: bool,
     pub count: i64,
     /// The error, with everything masked that doesn't identify the cause.
@@ -84,7 +118,11 @@ impl AlertProblem {
         Self {
             key: None,
             state,
+            may_pass: false,
+            is_news: false,
+            unsent_since: None,
             count: 0,
+            names: Vec::new(),
             text,
             command,
             cause_search: None,
@@ -92,11 +130,10 @@ impl AlertProblem {
         }
     }
 
-    /// Whether the messages are still being tried. Their errors may then alternate, which is not
-    /// news each time.
-    fn has_changing_errors(&self) -> bool {
-        let messages = self.cause_search.as_ref().map(|search| search.messages);
-        matches!(messages, Some(FailedMessages::PoisonCandidates { .. }))
+    /// The first sentence of the text, without its full stop.
+    pub fn headline(&self) -> &str {
+        let sentence = self.text.split(". ").next().unwrap_or_default();
+        first_chars(sentence.trim_end_matches('.'), MAX_HEADLINE_CHARS)
     }
 
     pub fn has_new_cause(&self) -> bool {
@@ -111,6 +148,8 @@ pub enum AlertEvent {
     Problem,
     Worse,
     Acknowledged,
+    /// Some problems have cleared, but others remain.
+    Cleared,
     Resolved,
     Report,
 }
@@ -138,6 +177,9 @@ impl Alert {
             problem.text = redactor.redact_text(&problem.text);
             if let Some(command) = &mut problem.command {
                 *command = redactor.redact_text(command);
+            }
+            for name in &mut problem.names {
+                *name = redactor.redact_text(name);
             }
             for cause in problem.causes.iter_mut().flatten() {
                 for (name, _) in cause.message_types.iter_mut().chain(&mut cause.tenants) {

@@ -7,6 +7,8 @@ mod range;
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 pub use acknowledgement::{AcknowledgedCheck, AcknowledgedProblem};
 pub use perfdata::{escape_plugin_output, format_perfdata};
 pub use range::ThresholdRange;
@@ -15,7 +17,20 @@ pub use range::ThresholdRange;
 ///
 /// UNKNOWN outranks WARNING because it may hide something critical. CRITICAL outranks both because
 /// it is certain.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Deserialize,
+    Serialize,
+    strum::IntoStaticStr,
+)]
+#[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub enum CheckState {
     #[default]

@@ -185,6 +185,8 @@ pub struct ParkedBy {
     pub actor: String,
     pub reason: String,
     pub at: Instant,
+    /// Whether it was a circuit breaker, which pauses the whole type.
+    pub is_pause: bool,
 }
 
 /// A work row with its context.
@@ -209,6 +211,13 @@ pub struct RowFacts {
     pub occurrence: Option<ScheduleOccurrence>,
     /// The operation that parked the row, if whizbang did.
     pub parked_by: Option<ParkedBy>,
+}
+
+impl RowFacts {
+    /// Whether a circuit breaker has parked the row.
+    pub fn is_paused(&self) -> bool {
+        self.parked_by.as_ref().is_some_and(|park| park.is_pause)
+    }
 }
 
 impl ServiceCircumstances {

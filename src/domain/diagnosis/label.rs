@@ -21,6 +21,7 @@ impl WaitLabel {
             _ if is_claimed_next && has_no_attempts_left(facts, circumstances) => {
                 ("no attempts left", None)
             }
+            WaitCause::RetryScheduled(at) if facts.is_paused() => ("paused, runs", Some(*at)),
             WaitCause::RetryScheduled(at) if facts.row.is_untried_watchdog_tick() => {
                 ("saga watchdog, runs", Some(*at))
             }

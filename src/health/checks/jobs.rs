@@ -39,6 +39,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let retire = command!("runbook --retire {}", quote(first));
     Ok(CheckReading::new(values, message.clone(), COMMAND)
         .with_advice(message, None)
+        .with_names(names.iter().copied().cloned())
         .with_remedy(&format!(
             "Look at the scheduler's log. If the job is no longer needed, run {retire}."
         )))

@@ -14,6 +14,7 @@ mod library_sagas;
 mod old_plans;
 mod oldest;
 mod parked_overdue;
+mod paused_types;
 mod pending_approvals;
 mod poison;
 mod recovery;
@@ -49,6 +50,7 @@ pub const CHECKS: &[HealthCheck] = &[
     poison::CHECK,
     blocked_streams::CHECK,
     stopped_queue::CHECK,
+    paused_types::CHECK,
     backlog::CHECK,
     parked_overdue::CHECK,
     compensation_failed::CHECK,
@@ -181,7 +183,7 @@ pub struct CheckReading {
 }
 
 /// A short description of what needs attention, and the command to start with.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct CheckAdvice {
     /// The description, such as `2 streams are stuck`.
     pub text: String,
@@ -195,6 +197,8 @@ pub struct CheckAdvice {
     pub remedy: Option<String>,
     /// A longer description for an alert, if `text` leaves out the number that the check reports.
     pub alert_text: Option<String>,
+    /// The names of what is affected, if an alert should announce each further one.
+    pub names: Vec<String>,
     /// The check whose place it takes in the order of urgency, if not its own.
     pub ranks_with: Option<&'static str>,
 }
@@ -237,11 +241,8 @@ impl CheckReading {
             advice: Some(CheckAdvice {
                 text: problem.summary,
                 command: problem.command,
-                short_command: None,
-                cause: None,
                 remedy,
-                alert_text: None,
-                ranks_with: None,
+                ..CheckAdvice::default()
             }),
             ..reading
         }
@@ -254,11 +255,7 @@ impl CheckReading {
             advice: Some(CheckAdvice {
                 text: text.into(),
                 command,
-                short_command: None,
-                cause: None,
-                remedy: None,
-                alert_text: None,
-                ranks_with: None,
+                ..CheckAdvice::default()
             }),
             ..self
         }
@@ -284,6 +281,13 @@ impl CheckReading {
     fn with_remedy(mut self, remedy: &str) -> Self {
         if let Some(advice) = &mut self.advice {
             advice.remedy = Some(remedy.to_owned());
+        }
+        self
+    }
+
+    fn with_names(mut self, names: impl IntoIterator<Item = String>) -> Self {
+        if let Some(advice) = &mut self.advice {
+            advice.names = Vec::from_iter(names);
         }
         self
     }

@@ -16,8 +16,14 @@ pub(super) fn render_json(alert: &Alert, event: AlertEvent, limits: MessageLimit
             "command": problem.command.as_deref().map(to_short_line),
             "causes": causes.collect::<Vec<_>>(),
             "omitted_causes": limits.omitted_causes(problem),
+            "unsent_since": problem.unsent_since,
         })
     });
+    let cleared = alert
+        .cleared
+        .iter()
+        .take(limits.entries)
+        .map(|headline| to_short_line(headline));
     let tenants = alert
         .tenants
         .iter()
@@ -41,6 +47,7 @@ pub(super) fn render_json(alert: &Alert, event: AlertEvent, limits: MessageLimit
         "state": alert.state().json_name(),
         "title": format_title(alert, event),
         "problems": problems.collect::<Vec<_>>(),
+        "cleared": cleared.collect::<Vec<_>>(),
         "tenants": tenants.collect::<Vec<_>>(),
         "notes": notes.collect::<Vec<_>>(),
         "omitted": count_omitted(alert, limits.entries),

@@ -36,7 +36,9 @@ enum MessageBlock {
 /// Renders the request body, with as many problems and notes as the size limit allows.
 pub(super) fn render_body(format: WebhookFormat, alert: &Alert, event: AlertEvent) -> String {
     let mut alert = alert.clone();
-    alert.problems.sort_by_key(|problem| Reverse(problem.state));
+    alert
+        .problems
+        .sort_by_key(|problem| Reverse((problem.is_news, problem.state)));
     alert.tenants.retain(|(_, count)| *count > 0);
     alert.tenants.sort_by_key(|(_, count)| Reverse(*count));
 
@@ -91,16 +93,13 @@ fn format_title(alert: &Alert, event: AlertEvent) -> String {
     let subject = &alert.subject;
     let source = alert.source;
     let problems = counted(alert.problems.len(), "problem", "problems");
-    let state = alert.state().name();
-    let has_new_cause = alert.problems.iter().any(AlertProblem::has_new_cause);
 
     let title = match event {
-        AlertEvent::Problem | AlertEvent::Worse if has_new_cause => {
-            format!("{state}, new error: {problems} in {subject} (whizbang {source})")
-        }
-        AlertEvent::Problem => format!("{state}: {problems} in {subject} (whizbang {source})"),
-        AlertEvent::Worse => {
-            format!("{state}, getting worse: {problems} in {subject} (whizbang {source})")
+        AlertEvent::Problem | AlertEvent::Worse => describe_news(alert, event),
+        AlertEvent::Cleared => {
+            let cleared = alert.cleared.first().map_or("", String::as_str);
+            let remaining = counted(alert.problems.len(), "problem remains", "problems remain");
+            format!("Partly resolved in {subject}, but {remaining}. No longer true: {cleared}")
         }
         AlertEvent::Acknowledged => {
             let silenced = counted(alert.acknowledged.len(), "problem", "problems");
@@ -127,6 +126,28 @@ fn format_title(alert: &Alert, event: AlertEvent) -> String {
     }
 }
 
+/// Names the first problem, which is the most severe piece of news.
+fn describe_news(alert: &Alert, event: AlertEvent) -> String {
+    let Some(problem) = alert.problems.first() else {
+        return alert.subject.clone();
+    };
+    let change = if problem.has_new_cause() {
+        ", new error"
+    } else if event == AlertEvent::Worse {
+        ", getting worse"
+    } else {
+        ""
+    };
+    let others = match alert.problems.len() - 1 {
+        0 => String::new(),
+        count => format!(" (and {})", counted(count, "more problem", "more problems")),
+    };
+
+    let state = alert.state().name();
+    let headline = problem.headline();
+    format!("{state} in {}{change}: {headline}{others}", alert.subject)
+}
+
 /// Escapes control characters, and truncates the text to [`MAX_TEXT_CHARS`].
 fn to_short_line(text: &str) -> String {
     to_line(text, MAX_TEXT_CHARS)
@@ -146,6 +167,11 @@ fn build_blocks(alert: &Alert, limits: MessageLimits) -> Vec<MessageBlock> {
     let mut blocks = Vec::new();
     for problem in alert.problems.iter().take(limits.entries) {
         blocks.extend(problem_blocks(problem, limits));
+    }
+
+    if !alert.cleared.is_empty() {
+        let text = format!("No longer true: {}.", alert.cleared.join("; "));
+        blocks.push(MessageBlock::Text(to_short_line(&text)));
     }
 
     // Causes name their own tenants.
@@ -174,6 +200,12 @@ fn build_blocks(alert: &Alert, limits: MessageLimits) -> Vec<MessageBlock> {
 fn problem_blocks(problem: &AlertProblem, limits: MessageLimits) -> Vec<MessageBlock> {
     let text = format!("{}: {}", problem.state.name(), problem.text);
     let mut blocks = vec![MessageBlock::Text(to_short_line(&text))];
+    if let Some(time) = problem.unsent_since {
+        blocks.push(MessageBlock::Text(format!(
+            "This was found at {}, when it couldn't be posted. It may have passed.",
+            time.rfc3339_seconds()
+        )));
+    }
 
     let causes = limits.causes_of(problem);
     for cause in causes {

@@ -52,7 +52,7 @@ impl From<Error> for PostFailure {
 /// Which run tries again after a failure that may be temporary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RetryPolicy {
-    /// No later run would post the same message.
+    /// No later run would find the same problems, so one could only post them if it has a history.
     InThisRun,
     /// The next run finds the same problems, and sees that they weren't posted.
     InNextRun,
@@ -69,8 +69,7 @@ impl RetryPolicy {
     }
 }
 
-/// Posts `body`, no earlier than `not_before` if a later run can post it instead. Any run retries
-/// after a short `Retry-After`.
+/// Posts `body`, no earlier than `not_before`. Any run retries after a short `Retry-After`.
 pub(super) fn post(
     endpoint: &WebhookEndpoint,
     body: &str,
@@ -78,10 +77,7 @@ pub(super) fn post(
     policy: RetryPolicy,
 ) -> Result<(), PostFailure> {
     let mut wait = not_before.map_or(Duration::ZERO, time_until);
-    if wait > MAX_WAIT && policy == RetryPolicy::InThisRun {
-        // An early attempt may be refused, but without one the message is certainly lost.
-        wait = Duration::ZERO;
-    } else if wait > MAX_WAIT {
+    if wait > MAX_WAIT {
         let message = "the webhook asked an earlier run to try again later";
         return Err(PostFailure {
             error: Error::new(ExitStatus::Failed, message),

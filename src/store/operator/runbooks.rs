@@ -4,6 +4,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::bulk::Attribution;
+use crate::base::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::OperationSpec;
 use crate::store::postgres::read::ReadTx;
@@ -12,6 +13,7 @@ use crate::store::postgres::statement::statement;
 
 queries! {
     LEFTOVERS = [include_str!("runbooks/leftovers.sql")];
+    REQUESTS = [include_str!("runbooks/requests.sql")];
 }
 
 /// An open operation that is the run of a runbook, or belongs to one of its steps.
@@ -33,6 +35,28 @@ pub async fn list_leftovers(
         .param("runbook", runbook.to_owned())
         .param("run", run);
     tx.fetch_all("look for stopped runs", query).await
+}
+
+/// A plan that an earlier run of a step has left waiting for an approver.
+#[derive(FromRow)]
+pub struct ApprovalRequest {
+    #[sqlx(flatten)]
+    pub plan: RunbookLeftover,
+    pub argv: Vec<String>,
+    pub started_at: Instant,
+    /// Whether the same change would still need approval.
+    pub needs_approval: bool,
+}
+
+pub async fn list_approval_requests(
+    tx: &mut ReadTx<'_>,
+    runbook: &str,
+) -> Result<Vec<ApprovalRequest>> {
+    tx.capabilities().require_approvals()?;
+    let query = statement(REQUESTS)
+        .param("service", tx.service())
+        .param("runbook", runbook.to_owned());
+    tx.fetch_all("look for requests for approval", query).await
 }
 
 impl Store {

@@ -25,6 +25,7 @@ queries! {
     DEAD_LETTER_CAUSES = [FILTERED_DEAD_LETTERS, SCOPED, include_str!("causes/dead_letters.sql")],
         needs: ["wh_dead_letters"];
     WORK_ROW_CAUSES = on_work_rows(include_str!("causes/work_rows.sql"));
+    RETRIED_ROW = on_work_rows("SELECT true FROM passing AS p WHERE NOT has_long_wait(p) LIMIT 1");
 }
 
 /// How much to find out about each cause.
@@ -98,6 +99,19 @@ pub async fn find(
         }
     }
     Ok(causes)
+}
+
+/// Whether the service is retrying a message that has failed at least `min_attempts` times.
+pub async fn has_retried_row(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<bool> {
+    let mut filter = WorkFilter {
+        failed_only: true,
+        ..WorkFilter::default()
+    };
+    filter.messages.attempts.min = Some(min_attempts);
+
+    let query = filters::bind_work_filter(RETRIED_ROW, &filter, &AdmittedRows::ANY, tx.now());
+    let rows: Vec<(bool,)> = tx.fetch_all("look for retried messages", query).await?;
+    Ok(!rows.is_empty())
 }
 
 async fn count_verdicts(

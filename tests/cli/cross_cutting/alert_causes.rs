@@ -75,6 +75,7 @@ async fn a_new_cause_is_posted_with_the_command_that_deals_with_it() {
     assert_eq!(run_posted(&db, &new["command"]), 2);
     assert_eq!(run_posted(&db, &old["command"]), 3);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 3);
+    webhook.pass_minutes(30);
     assert_eq!(
         check(&db, &webhook, &["dead-letters"])[0]["event"],
         "resolved"

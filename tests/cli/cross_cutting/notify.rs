@@ -1,10 +1,12 @@
 //! `--notify`, against a listener on loopback.
 
+use std::cell::Cell;
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::sync::{Arc, Mutex};
 
+use chrono::{TimeDelta, Utc};
 use serde_json::{Value, json};
 
 use crate::support::command::{Output, Whizbang};
@@ -19,6 +21,8 @@ pub struct Webhook {
     posts: Arc<Mutex<Vec<Value>>>,
     /// The status lines and headers of the next responses. Once they run out, the response is 200.
     answers: Arc<Mutex<VecDeque<&'static str>>>,
+    /// How far the clock of the commands is ahead.
+    minutes_passed: Cell<i64>,
 }
 
 impl Webhook {
@@ -29,6 +33,7 @@ impl Webhook {
             url,
             posts: Arc::default(),
             answers: Arc::default(),
+            minutes_passed: Cell::new(0),
         };
         let posts = Arc::clone(&webhook.posts);
         let answers = Arc::clone(&webhook.answers);
@@ -72,8 +77,10 @@ impl Webhook {
             "[notify.team]\nurl_command = 'echo {}'\nformat = '{format}'",
             self.url
         );
+        let now = Utc::now() + TimeDelta::minutes(self.minutes_passed.get());
         let output = program
             .config(&config)
+            .with_clock(&now.to_rfc3339())
             .args(args)
             .args(["--notify", "team", "-vv"])
             .run();
@@ -84,6 +91,11 @@ impl Webhook {
         );
 
         (output, self.take_posts())
+    }
+
+    /// Advances the clock by which the following runs decide whether to post.
+    pub fn pass_minutes(&self, minutes: i64) {
+        self.minutes_passed.update(|passed| passed + minutes);
     }
 
     pub fn take_posts(&self) -> Vec<Value> {
@@ -146,9 +158,12 @@ async fn a_read_only_job_posts_once_again_if_worse_and_once_when_it_clears() {
     );
 
     add_dead_letters(&db, 1).await;
+    webhook.pass_minutes(180);
     assert_eq!(webhook.check(reader()), (1, vec![json!("worse")]));
 
     db.execute("DELETE FROM wh_dead_letters").await;
+    assert_eq!(webhook.check(reader()), (0, vec![]));
+    webhook.pass_minutes(30);
     assert_eq!(webhook.check(reader()), (0, vec![json!("resolved")]));
     assert_eq!(webhook.check(reader()), (0, vec![]));
     assert_eq!(
@@ -247,6 +262,7 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
 
     assert_eq!(webhook.check(Whizbang::new(&db)), (0, vec![]));
     db.execute("DELETE FROM wh_dead_letters").await;
+    webhook.pass_minutes(30);
     assert_eq!(webhook.check(Whizbang::new(&db)).1, [json!("resolved")]);
 }
 
@@ -282,15 +298,63 @@ async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
         );
     }
 
+    webhook.pass_minutes(60);
     assert_eq!(run(), Vec::<Value>::new());
 
-    // No later run would post the message, so a stored `Retry-After` doesn't hold it back.
-    db.execute(
-        "UPDATE whizbang_operator.notifications SET posted = '{\"not_before\": 99999999999}'",
-    )
-    .await;
+    // The step won't find this dead letter again, so the history has to keep its page.
+    webhook.answers.lock().unwrap().push_back("403 Forbidden");
     add_dead_letters(&db, 1).await;
-    assert_eq!(run().len(), 1);
+    assert!(run()[0]["problems"][0]["unsent_since"].is_null());
+    assert!(run()[0]["problems"][0]["unsent_since"].is_string());
+    assert_eq!(run(), Vec::<Value>::new());
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn overlapping_runs_on_different_machines_post_once() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    add_dead_letters(&db, 1).await;
+    let webhook = Webhook::start();
+    // The slow command keeps each run between reading and writing its history.
+    let config = format!(
+        "[notify.team]\nurl_command = 'sleep 1; echo {}'\nformat = 'json'",
+        webhook.url
+    );
+
+    let machines = [(); 3].map(|()| {
+        let program = Whizbang::new(&db).config(&config);
+        program.args(["check", "dead-letters", "--notify", "team"])
+    });
+    for run in machines.each_ref().map(Whizbang::spawn) {
+        run.wait().expect_status(1);
+    }
+    assert_eq!(webhook.take_posts().len(), 1);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_local_file_keeps_the_history_if_the_database_cannot() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    add_dead_letters(&db, 1).await;
+    db.execute("DROP FUNCTION whizbang_operator.notification_state")
+        .await;
+    let other = TestDatabase::new(Era::EPlus).await;
+    add_dead_letters(&other, 1).await;
+
+    let webhook = Webhook::start();
+    let state = tempfile::tempdir().unwrap();
+    let check = |db| {
+        webhook
+            .check(Whizbang::new(db).env("XDG_STATE_HOME", state.path()))
+            .1
+    };
+    assert_eq!(check(&db), ["problem"]);
+    assert_eq!(check(&db), [""; 0]);
+    assert_eq!(check(&other), ["problem"], "each database has its own file");
+
+    db.execute("DELETE FROM wh_dead_letters").await;
+    webhook.pass_minutes(30);
+    assert_eq!(check(&db), ["resolved"]);
 }
 
 #[tokio::test]
@@ -312,6 +376,7 @@ async fn without_stored_state_every_run_posts_and_says_so() {
         (unreachable_server(), 3),
         (unreachable_server(), 3),
     ] {
+        let program = program.env("XDG_STATE_HOME", "/dev/null");
         let (output, posts) = webhook.run(program, "json", &["check", "dead-letters"]);
         assert!(output.expect_status(status).stderr.contains("on every run"));
         assert!(
@@ -404,6 +469,7 @@ async fn a_runbook_posts_the_step_that_failed() {
     assert_eq!(run(), Vec::<Value>::new());
 
     db.execute("DELETE FROM wh_dead_letters").await;
+    webhook.pass_minutes(30);
     assert_eq!(run()[0]["event"], "resolved");
 }
 

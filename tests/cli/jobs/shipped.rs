@@ -56,8 +56,10 @@ async fn each_crontab_line_is_silent_on_a_healthy_service() {
     let gate = gate.split_once("- run: ").unwrap().1.trim();
     let gate = gate.replace(" || ", " --profile monitor >/dev/null || ");
     for line in crontab_entries().into_iter().map(|it| it.1).chain([gate]) {
+        let line = line.replace("/etc/whizbang", FOLDER);
+        let line = line.replace(" >/dev/null 2>&1", "");
         let output = Command::new("/bin/sh")
-            .args(["-c", &line.replace("/etc/whizbang", FOLDER)])
+            .args(["-c", &line])
             .current_dir(home.path())
             .env_clear()
             .env("PATH", programs)
@@ -93,7 +95,7 @@ fn kubernetes_runs_the_same_jobs() {
 
 #[test]
 #[ignore = "full suite"]
-fn the_step_that_is_commented_out_is_valid() {
+fn the_steps_that_are_commented_out_are_valid() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("transient.toml");
     let enabled = regex_lite::Regex::new("(?m)^#([^ ]|  )").unwrap();

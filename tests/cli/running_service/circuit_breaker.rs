@@ -1,152 +1,157 @@
-//! The circuit breaker's runbook, beside a worker whose receiver is down for two hours.
+//! What the circuit breaker pauses, and how a pause shows. `week.rs` runs it through an outage.
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
+use serde_json::json;
 use uuid::Uuid;
 
 use super::change;
 use crate::cross_cutting::notify::Webhook;
 use crate::on_eras;
 use crate::support::command::Whizbang;
-use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
-use crate::support::message::{Message, MessageKind};
 use crate::support::row::Row;
-use crate::support::worker::{RowOutcome, Worker};
+use crate::support::screens::Screens;
 
 on_eras!([D] it_changes_no_schedule_that_someone_else_has_set);
+on_eras!([EPlus]
+    it_trips_only_if_waiting_can_help,
+    a_pause_is_shown_and_can_be_ended_alone,
+    a_freeze_leaves_one_request_and_does_not_outlast_itself,
+    a_message_whose_pause_has_just_ended_is_not_late,
+);
 
-const RUNBOOK: &str = concat!(
+pub const BREAKER: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/docs/jobs/circuit-breaker.toml"
 );
 
-/// The simulation advances five minutes at a time.
-const OUTAGE_STEPS: usize = 24;
-const RECOVERY_STEPS: usize = 8;
+const TIMEOUT: &str = "Azure.ServiceBusException: The operation timed out. (ServiceTimeout)";
 
-/// A service that sends commands to a receiver that is down, and events to one that works.
-struct Drill {
-    db: TestDatabase,
-    worker: Worker,
-    commands: BTreeSet<Uuid>,
-    delivered: Vec<Uuid>,
+fn message(name: &str, tenant: &str) -> Row {
+    Row::outbox().message_type(name).scope(json!({"t": tenant}))
 }
 
-impl Drill {
-    async fn start() -> Self {
-        let db = TestDatabase::new(Era::EPlus).await;
-        let worker = Worker::start(&db).await;
-        Self {
-            db,
-            worker,
-            commands: BTreeSet::new(),
-            delivered: Vec::new(),
-        }
-    }
-
-    async fn send(&self, kind: MessageKind) -> Uuid {
-        let message = Message::new(kind, Uuid::now_v7(), 1);
-        message.send(&self.db).await;
-        message.id
-    }
-
-    /// Sends new messages, and lets the worker try everything that is due.
-    async fn work(&mut self, new_commands: usize, is_down: bool) {
-        for _ in 0..new_commands {
-            let command = self.send(MessageKind::Command).await;
-            self.commands.insert(command);
-        }
-        let event = self.send(MessageKind::Event).await;
-
-        let mut deliver = |id| {
-            if is_down && self.commands.contains(&id) {
-                return RowOutcome::Failed("System.TimeoutException: no answer".to_owned());
-            }
-            self.delivered.push(id);
-            RowOutcome::Done
-        };
-        for _ in 0..3 {
-            self.worker
-                .process_batch(WorkTable::Outbox, &mut deliver)
-                .await;
-        }
-        assert!(self.delivered.contains(&event));
-    }
-
-    /// Moves every recorded time back, as if five minutes had passed.
-    async fn wait(&self) {
-        let sql = "
-            SET session_replication_role = replica;
-            UPDATE wh_outbox SET scheduled_for = scheduled_for - interval '5 min';
-            UPDATE whizbang_operator.operations SET started_at = started_at - interval '5 min',
-                settled_at = settled_at - interval '5 min';
-            UPDATE whizbang_operator.items
-            SET after = after || jsonb_build_object(
-                'scheduled_for', (after ->> 'scheduled_for')::timestamptz - interval '5 min')
-            WHERE after ? 'scheduled_for';
-            RESET session_replication_role";
-        self.db.execute(sql).await;
-    }
-
-    /// Runs the outage and the recovery, and calls `cron` at each step.
-    async fn run(&mut self, mut cron: impl FnMut(&TestDatabase)) {
-        for step in 0..OUTAGE_STEPS + RECOVERY_STEPS {
-            let is_down = step < OUTAGE_STEPS;
-            let new_commands = match step {
-                0 => 12,
-                _ if is_down => 2,
-                _ => 0,
-            };
-
-            self.work(new_commands, is_down).await;
-            cron(&self.db);
-            self.wait().await;
-        }
-    }
-
-    async fn count(&self, table: &str) -> i64 {
-        let sql = format!("SELECT count(*) FROM {table}");
-        self.db.scalar(&sql).await
+async fn add_failures(db: &TestDatabase, count: usize, row: impl Fn(usize) -> Row, error: &str) {
+    for index in 0..count {
+        db.insert(row(index).attempts(1).failed(error).scheduled_in("4m"))
+            .await;
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
-async fn far_fewer_messages_die_and_one_alert_is_posted() {
-    let mut unprotected = Drill::start().await;
-    unprotected.run(|_| {}).await;
-    let dead = unprotected.count("wh_dead_letters").await;
-    assert!(dead > 30, "{dead}");
+async fn add_outage(db: &TestDatabase) {
+    let parcel = |index| message("Shop.ShipParcel, Shop", &format!("tenant-{}", index % 2));
+    add_failures(db, 12, parcel, TIMEOUT).await;
+}
 
-    let webhook = Webhook::start();
-    let mut posts: Vec<Value> = Vec::new();
-    let mut drill = Drill::start().await;
-    drill
-        .run(|db| {
-            let (output, posted) = webhook.run(Whizbang::new(db), "json", &["runbook", RUNBOOK]);
-            assert!([0, 12].contains(&output.status), "{output:?}");
-            posts.extend(posted);
-        })
+async fn it_trips_only_if_waiting_can_help(db: TestDatabase) {
+    let invalid = "System.ComponentModel.DataAnnotations.ValidationException: Street is required.";
+    let rejected = "Shop.PaymentException: status 422";
+    add_failures(&db, 10, |_| message("Invalid", "a"), invalid).await;
+    add_failures(&db, 10, |_| message("Rejected", "a"), rejected).await;
+    add_failures(&db, 10, |_| message("OneTenant", "a"), TIMEOUT).await;
+    let versioned = |index: usize| {
+        let name = format!("Versioned, Shop, Version=1.{}.0.0", index % 2);
+        message(&name, &format!("tenant-{}", index % 3))
+    };
+    add_failures(&db, 10, versioned, TIMEOUT).await;
+
+    for name in [
+        "Invalid",
+        "Rejected",
+        "OneTenant",
+        "Versioned, Shop, Version=2.0.0.0",
+    ] {
+        db.insert(message(name, "a")).await;
+        db.insert(message(name, "b")).await;
+    }
+    let breaker = Whizbang::new(&db).args(["runbook", BREAKER]);
+    breaker.run().expect_status(0);
+
+    let paused: Vec<String> = db
+        .scalar(
+            "SELECT array_agg(type || ' ' || count ORDER BY type) FROM (
+                 SELECT split_part(message_type, ',', 1) AS type, count(*) FROM wh_outbox
+                 WHERE scheduled_for > now() + '10 min' GROUP BY 1) AS paused",
+        )
+        .await;
+    assert_eq!(paused, ["OneTenant 11", "Versioned 12"]);
+}
+
+async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let command = |line: &str| Whizbang::new(&db).args(line.split(' '));
+    db.insert(Row::live_instance()).await;
+    add_outage(&db).await;
+    let untried = db.insert(message("Shop.ShipParcel, Shop", "c")).await;
+    let by_hand = db.insert(message("Shop.ShipParcel, Shop", "c")).await;
+    let park = change(&db, &format!("park {by_hand} --until +1h"));
+    park.run().expect_status(0);
+    command("check paused-types").run().expect_status(0);
+
+    command("runbook").args([BREAKER]).run().expect_status(0);
+    for line in [
+        "overview",
+        "stream blocked --limit 2",
+        &format!("stream blocked {untried}"),
+    ] {
+        screens.add(&command(line).run_on_terminal());
+    }
+    let (check, posts) = Webhook::start().run(Whizbang::new(&db), "json", &["check"]);
+    assert_eq!(check.status, 1);
+    screens.add_text("post", &posts[0]["problems"][0]["text"]);
+
+    db.execute("UPDATE wh_outbox SET attempts = 8 WHERE attempts = 1")
+        .await;
+    command("check paused-types").run().expect_status(2);
+    db.execute("UPDATE wh_outbox SET attempts = 1 WHERE attempts = 8")
         .await;
 
-    assert_eq!(drill.count("wh_dead_letters").await, 0);
-    assert_eq!(drill.count("wh_outbox").await, 0);
-    let distinct = BTreeSet::from_iter(drill.delivered.iter().copied());
-    assert_eq!(distinct.len(), drill.delivered.len());
-    assert!(distinct.is_superset(&drill.commands));
+    let resumed = change(&db, "unpark --paused --type ShipParcel").run();
+    assert_eq!(resumed.expect_status(0).json()["summary"]["done"], 13);
+    command("check paused-types").run().expect_status(0);
+    let parked =
+        "SELECT array_agg(message_id) FROM wh_outbox WHERE scheduled_for > now() + '10 min'";
+    assert_eq!(db.scalar::<Vec<Uuid>>(parked).await, [by_hand]);
+}
 
-    // The second post says that the problem has cleared.
-    assert_eq!(posts.len(), 2, "{posts:#?}");
+async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabase) {
+    let set_policy = |rule: &str| {
+        let policy = change(&db, &format!("policy set any {rule}")).by_owner();
+        policy.run().expect_status(0);
+    };
+    let run_breaker = async || {
+        let breaker = Whizbang::new(&db).args(["runbook", BREAKER]);
+        breaker.run().expect_status(0);
+        let states = "SELECT array_agg(state ORDER BY started_at) FROM whizbang_operator.operations
+                      WHERE action = 'park'";
+        db.scalar::<Vec<String>>(states).await
+    };
+    add_outage(&db).await;
+    set_policy("--over 0");
 
-    let parks = drill
-        .count("whizbang_operator.operations WHERE action = 'park'")
-        .await;
-    let listed = Whizbang::new(&drill.db).args(["audit", "list"]).run();
-    let runs = listed.stdout.matches("runbook circuit-breaker").count();
-    assert!((1..=parks as usize).contains(&runs), "{listed:?}");
+    assert_eq!(run_breaker().await, ["awaiting-approval"]);
+    assert_eq!(run_breaker().await, ["awaiting-approval"]);
+
+    db.execute(
+        "SET session_replication_role = replica;
+         UPDATE whizbang_operator.operations SET started_at = started_at - interval '16 min';
+         RESET session_replication_role",
+    )
+    .await;
+    assert_eq!(run_breaker().await, ["cancelled", "awaiting-approval"]);
+
+    set_policy("--never");
+    assert_eq!(run_breaker().await, ["cancelled", "cancelled", "settled"]);
+}
+
+async fn a_message_whose_pause_has_just_ended_is_not_late(db: TestDatabase) {
+    let check = Whizbang::new(&db).args(["check", "oldest"]);
+    db.insert(Row::outbox().at("-2h").scheduled_in("-1s")).await;
+    check.run().expect_status(0);
+
+    db.insert(Row::outbox().at("-2h").scheduled_in("-1h")).await;
+    check.run().expect_status(2);
 }
 
 async fn it_changes_no_schedule_that_someone_else_has_set(db: TestDatabase) {

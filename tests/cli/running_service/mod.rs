@@ -14,6 +14,7 @@ mod previews;
 mod scan;
 mod set_aside;
 mod stopped_queue;
+mod week;
 
 use chrono::{DateTime, Duration, Utc};
 use uuid::Uuid;

@@ -10,6 +10,7 @@ use uuid::Uuid;
 
 use super::change;
 use crate::on_eras;
+use crate::runbook::with_paging_step;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -325,12 +326,10 @@ async fn the_example_runbook_heals_an_outage_beside_held_dead_letters(db: TestDa
 
 fn example_runbook(db: &TestDatabase, folder: &Path, canary_wait: &str) -> Whizbang {
     let example = command(db, "runbook --example").run().stdout;
-    let example = example
-        .replace("\"paged\"", &format!("{:?}", folder.join("paged")))
-        .replace(
-            "\"--canary\",",
-            &format!("\"--canary-wait={canary_wait}\", \"--canary\","),
-        );
+    let example = with_paging_step(&example, folder).replace(
+        "\"--canary\",",
+        &format!("\"--canary-wait={canary_wait}\", \"--canary\","),
+    );
     let file = folder.join("night.toml");
     std::fs::write(&file, example).unwrap();
     command(db, "runbook").args([&file])

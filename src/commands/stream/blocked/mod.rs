@@ -21,6 +21,7 @@ use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::base::sentences::{as_clause, as_sentence};
 use crate::base::time_input::parse_duration;
+use crate::domain::circuit_breaker::PausedType;
 use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{
     LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, WaitLabel, diagnose_row,
@@ -32,11 +33,13 @@ use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::classes::ClassFilterArgs;
 use crate::flags::filters::{judge_for, with_tenant};
+use crate::health::pauses;
 use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, ReportKind, ReportShape,
     Summary,
 };
+use crate::output::terminal::Console;
 use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
@@ -45,6 +48,7 @@ use crate::session::context::Context;
 use crate::store::Store;
 use crate::store::service::health::{self, CheckupExtent};
 use crate::store::service::streams::{self, LanePosition};
+use crate::store::service::work_rows;
 use crate::store::{DecodedRow, ReadTx};
 
 /// The maximum number of `--where` matches whose streams are looked up.
@@ -148,6 +152,7 @@ impl StreamBlockedArgs {
 
         let status = listing::run(context, &mut list, &self.page).await?;
         list.report_crowded_queues(context);
+        list.report_pauses(context);
         list.suggest_next_steps(context);
         Ok(status)
     }
@@ -200,6 +205,11 @@ impl BlockedStreams {
         }
     }
 
+    fn take_paused_types(&mut self, service: &str) -> Vec<PausedType> {
+        let survey = self.by_service.remove(service);
+        survey.map(|survey| survey.paused_types).unwrap_or_default()
+    }
+
     fn survey(&self) -> LaneSurvey {
         self.by_service.values().map(|service| service.survey).sum()
     }
@@ -210,17 +220,35 @@ impl BlockedStreams {
             for queue in &service.crowded_queues {
                 let console = &mut *context.console;
                 console.abbreviate(IdSpace::Messages, [queue.largest_stream]);
-
-                let description = as_clause(&queue.describe());
-                if self.by_service.len() > 1 {
-                    console.warn(&format!("{name}: {description}"));
-                } else {
-                    console.warn(&description);
-                }
+                self.warn_about(name, &as_clause(&queue.describe()), console);
             }
             if !service.crowded_queues.is_empty() {
                 context.console.suggest([queue::way_out_step(name)]);
             }
+        }
+    }
+
+    /// Warns about the types that a circuit breaker has paused.
+    fn report_pauses(&self, context: &mut Context<'_>) {
+        let redactor = context.settings.redactor();
+        let now = context.console.layout().now;
+        for (name, service) in &self.by_service {
+            for paused in &service.paused_types {
+                let pause = pauses::describe_pause(paused, now);
+                let cause = pauses::describe_cause(paused, &redactor);
+                self.warn_about(name, &format!("{pause}, because {cause}"), context.console);
+                context
+                    .console
+                    .suggest([pauses::resume_step(&paused.name, name)]);
+            }
+        }
+    }
+
+    fn warn_about(&self, service: &str, warning: &str, console: &mut Console) {
+        if self.by_service.len() > 1 {
+            console.warn(&format!("{service}: {warning}"));
+        } else {
+            console.warn(warning);
         }
     }
 
@@ -260,6 +288,7 @@ struct ServiceSurvey {
     /// The reason why the service claims no work at all, if there is one.
     standstill: Option<&'static str>,
     crowded_queues: Vec<CrowdedQueue>,
+    paused_types: Vec<PausedType>,
     /// Notes about the service as a whole.
     notes: Vec<String>,
 }
@@ -386,6 +415,11 @@ impl listing::PagedList for BlockedStreams {
             gaps: blocked.gaps,
             standstill: circumstances.standstill_reason(),
             crowded_queues: circumstances.crowded_queues.clone(),
+            paused_types: match after {
+                None => work_rows::pauses::list_types(tx).await?,
+                // An earlier page has found them.
+                Some(_) => self.take_paused_types(&service),
+            },
             notes,
         };
         self.by_service.insert(service.clone(), service_survey);
@@ -472,7 +506,9 @@ impl listing::PagedList for BlockedStreams {
                 continue;
             }
             // The totals would promise that nothing needs attention.
-            if survey.stalled == 0 && !service.crowded_queues.is_empty() {
+            let has_warning =
+                !service.crowded_queues.is_empty() || !service.paused_types.is_empty();
+            if survey.stalled == 0 && has_warning {
                 continue;
             }
 

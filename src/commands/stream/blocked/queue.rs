@@ -79,6 +79,10 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     if matches!(cause, WaitCause::Unknown) && !layout.wide {
         screen.line("Use --wide to see the columns of its row.");
     }
+    if facts.is_paused() && is_scheduled(cause) {
+        screen
+            .line("A circuit breaker has paused its type, because many of those messages failed.");
+    }
     screen.lines(error_cause.map(ErrorCause::advice));
     screen.lines(advise_waiting(lane, cause));
 
@@ -143,6 +147,7 @@ pub fn subject_entry(lane: &LaneDiagnosis, layout: &Layout) -> Option<Entry> {
     let parking = facts.parked_by.as_ref().filter(|_| is_scheduled(cause));
 
     let state = match (parking, cause) {
+        (Some(_), _) if facts.is_paused() => label,
         (Some(parking), _) => {
             let parked = format!(
                 "parked {} by {}",

@@ -12,7 +12,7 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::Statement;
 use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::service::filters::{self, FilterContext, verdict_filter};
-use crate::store::service::work_rows::failing_types;
+use crate::store::service::work_rows::{failing_types, pauses};
 
 /// The source of an operation's members.
 #[derive(Clone, Debug)]
@@ -52,15 +52,15 @@ impl MemberSelection {
         Self::WorkRows(Box::new(MatchingRows {
             filter,
             no_ops: Vec::new(),
-            min_type_failures: None,
+            breaker_rows: None,
         }))
     }
 
-    /// Makes a filter on work rows select only the types with this many recent failures.
+    /// Makes a filter on work rows select only those that concern a circuit breaker.
     #[must_use]
-    pub fn of_failing_types(mut self, min_failures: u32) -> Self {
+    pub fn narrowed_to(mut self, breaker_rows: BreakerRows) -> Self {
         if let Self::WorkRows(rows) = &mut self {
-            rows.min_type_failures = Some(min_failures);
+            rows.breaker_rows = Some(breaker_rows);
         }
         self
     }
@@ -162,14 +162,25 @@ impl MatchingDeadLetters {
 pub struct MatchingRows {
     filter: WorkFilter,
     no_ops: Vec<NoOp>,
-    min_type_failures: Option<u32>,
+    breaker_rows: Option<BreakerRows>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum BreakerRows {
+    /// The rows of the types that have this many recent failures.
+    OfFailingTypes(u32),
+    /// The rows that a circuit breaker has parked.
+    Paused,
 }
 
 impl MatchingRows {
     async fn find_admitted(&self, tx: &mut ReadTx<'_>) -> Result<AdmittedRows> {
         let admitted = verdict_filter::admitted_work_rows(tx, &self.filter).await?;
-        match self.min_type_failures {
-            Some(count) => failing_types::admit(tx, &self.filter, &admitted, count).await,
+        match self.breaker_rows {
+            Some(BreakerRows::OfFailingTypes(count)) => {
+                failing_types::admit(tx, &self.filter, &admitted, count).await
+            }
+            Some(BreakerRows::Paused) => pauses::admit(tx, &self.filter, &admitted).await,
             None => Ok(admitted),
         }
     }

@@ -26,7 +26,7 @@ pub use self::canary::{
 };
 pub use self::cancel::require_no_effect;
 pub use self::member_list::MemberList;
-pub use self::members::MemberSelection;
+pub use self::members::{BreakerRows, MemberSelection};
 pub use self::no_ops::count_no_ops;
 pub use self::progress::{
     OperationProgress, OperationStanding, ResultGroup, fetch_changed_paces, fetch_middle_ordinal,

@@ -83,6 +83,7 @@ pub async fn fetch_rows_with_context(
                 actor: park.actor.clone(),
                 reason: park.reason.clone(),
                 at: park.started_at,
+                is_pause: park.is_pause,
             });
         }
     }

@@ -6,6 +6,7 @@ pub mod failing_types;
 pub mod followers;
 pub mod overview;
 pub mod parks;
+pub mod pauses;
 pub mod poison;
 
 use std::collections::BTreeSet;
@@ -16,6 +17,7 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use super::writes::{claimable, rows, stream_holds};
+use crate::domain::change::ItemRow;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::message;
 use crate::domain::status::MessageStatus;
@@ -91,6 +93,18 @@ pub async fn lock_lone_rows(
 ) -> Result<BTreeSet<Uuid>> {
     claimable::stop_trial_at_rows(tx, table, ids).await?;
     rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
+}
+
+/// A row's `source_table` and `message_id`.
+struct WorkItemRow(ItemRow);
+
+impl FromRow<'_, PgRow> for WorkItemRow {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        Ok(Self(ItemRow {
+            table: Some(decode_table(row)?),
+            id: row.try_get("message_id")?,
+        }))
+    }
 }
 
 /// Decodes the `source_table` column.

@@ -44,7 +44,7 @@ pub struct WorkCounts {
     /// grouping is overdue.
     pub hidden: i64,
     pub oldest: Option<Instant>,
-    /// The oldest waiting row that is not [`idle`](Self::idle).
+    /// Since when the longest-waiting row has been due, among those that are not [`idle`](Self::idle).
     pub oldest_waiting: Option<Instant>,
     /// Waiting rows that a running service postpones on purpose.
     pub idle: i64,

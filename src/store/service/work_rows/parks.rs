@@ -28,6 +28,8 @@ pub struct RecordedPark {
     pub actor: String,
     pub reason: String,
     pub started_at: Instant,
+    /// Whether a circuit breaker made it.
+    pub is_pause: bool,
     pub scheduled_before: Option<Instant>,
     pub attempts_before: Option<i32>,
     /// The schedule that the park set.

@@ -51,7 +51,10 @@ impl AdmittedRows {
     pub(in crate::store) const ANY: Self = Self(None);
 
     pub(in crate::store) fn has_dead_letter(&self, id: Uuid) -> bool {
-        let row = ItemRow { table: None, id };
+        self.has(ItemRow { table: None, id })
+    }
+
+    pub(in crate::store) fn has(&self, row: ItemRow) -> bool {
         let rows = self.0.as_ref();
         rows.is_none_or(|rows| rows.binary_search(&row).is_ok())
     }
@@ -203,7 +206,16 @@ pub(in crate::store) async fn admitted_work_rows(
         return Ok(AdmittedRows::ANY);
     }
 
-    let (admitted, _) = judge_work_rows(tx, filter, VerdictCounting::Skip).await?;
+    admitted_among(tx, filter, &AdmittedRows::ANY).await
+}
+
+/// Like [`admitted_work_rows`], but judges only the `candidates`.
+pub(in crate::store) async fn admitted_among(
+    tx: &mut ReadTx<'_>,
+    filter: &WorkFilter,
+    candidates: &AdmittedRows,
+) -> Result<AdmittedRows> {
+    let (admitted, _) = judge_candidates(tx, filter, candidates, VerdictCounting::Skip).await?;
     Ok(admitted)
 }
 
@@ -211,6 +223,15 @@ pub(in crate::store) async fn admitted_work_rows(
 pub(in crate::store) async fn judge_work_rows(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
+    counting: VerdictCounting,
+) -> Result<(AdmittedRows, VerdictCounts)> {
+    judge_candidates(tx, filter, &AdmittedRows::ANY, counting).await
+}
+
+async fn judge_candidates(
+    tx: &mut ReadTx<'_>,
+    filter: &WorkFilter,
+    candidates: &AdmittedRows,
     counting: VerdictCounting,
 ) -> Result<(AdmittedRows, VerdictCounts)> {
     let options = JudgingOptions {
@@ -221,8 +242,7 @@ pub(in crate::store) async fn judge_work_rows(
 
     let now = tx.now();
     let cutoff = partial_reads::scan_cutoff(tx, TablePart::Outbox);
-    let query =
-        filters::bind_work_filter_with_cutoff(WORK_ROWS, filter, &AdmittedRows::ANY, now, cutoff);
+    let query = filters::bind_work_filter_with_cutoff(WORK_ROWS, filter, candidates, now, cutoff);
 
     let mut tally = VerdictTally::new(&options, now);
     tx.for_each_row("read the errors", query, |row: FailureRow| {

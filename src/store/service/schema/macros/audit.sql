@@ -47,6 +47,8 @@ was_handed_over($item) := coalesce(($item.after ->> 'handed_over')::boolean, fal
 -- The schedule that the change gave to the row.
 schedule_after($item) := ($item.after ->> 'scheduled_for')::timestamptz;
 
+-- Whether a circuit breaker made this park.
+is_pause($operation) := $operation.action = 'park' AND $operation.selection -> 'filter' ? 'failing-types';
 -- The end of a park, or infinity if it has none or recorded it in another form.
 park_end_of($park) :=
     CASE WHEN $park.parameters ->> 'until' LIKE '____-__-__T%' THEN ($park.parameters ->> 'until')::timestamptz ELSE 'infinity' END;

@@ -14,7 +14,7 @@ SELECT count(*) AS total,
               OR w.coalesce_group IS NOT NULL AND is_overdue_for_grouping(w)
        ) AS hidden,
        min(w.created_at) AS oldest,
-       min(w.created_at) FILTER (WHERE NOT held AND NOT delayed AND w.coalesce_group IS NULL AND NOT w.is_idle) AS oldest_waiting,
+       min(due_since(w)) FILTER (WHERE NOT held AND NOT delayed AND w.coalesce_group IS NULL AND NOT w.is_idle) AS oldest_waiting,
        count(*) FILTER (WHERE w.is_idle AND NOT held AND NOT delayed) AS idle,
        min(w.created_at) FILTER (WHERE w.is_idle AND NOT held AND NOT delayed) AS oldest_idle
 FROM unprocessed AS w,

@@ -2,6 +2,7 @@
 -- schedule, or moves the row away or back, ends an earlier park. Undone operations are ignored. Broker dead letters
 -- return to the inbox.
 SELECT latest.message_id, latest.source_table, latest.operation_id, park.ran_by AS actor, park.reason, park.ran_at AS started_at,
+    is_pause(park) IS TRUE AS is_pause,
     (latest.before ->> 'scheduled_for')::timestamptz AS scheduled_before,
     (latest.before ->> 'attempts')::int AS attempts_before,
     schedule_after(latest) AS parked_for

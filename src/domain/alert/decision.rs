@@ -1,0 +1,378 @@
+//! Decides whether a run posts, from what it found, the job's history and the time.
+//!
+//! The service's retries empty and refill the counts, so a run is never compared with the previous
+//! one. It is compared with what has been posted since the last all-clear.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::history::{PostStatus, Severity, TrackedProblem, UnixTime, UnsentProblem};
+use super::{Alert, AlertCause, AlertEvent, AlertHistory, AlertProblem};
+use crate::base::instant::Instant;
+use crate::base::text::first_chars;
+
+/// How long a problem that may pass has to last. One pause of a circuit breaker is shorter.
+const GRACE_PERIOD: Duration = Duration::from_mins(30);
+/// How long such a problem may be absent before its grace period starts again.
+const MAX_GAP: Duration = Duration::from_mins(10);
+/// How long a problem has to stay away.
+const CLEAR_PERIOD: Duration = Duration::from_mins(30);
+/// How long after any post the growth of a problem is not worth another.
+const UPDATE_INTERVAL: Duration = Duration::from_hours(3);
+/// How long a peak or an error is remembered after it was last seen. A requeued dead letter takes
+/// about 45 minutes to return.
+const MEMORY: Duration = Duration::from_hours(1);
+
+// These limits keep the history within its size.
+const MAX_TRACKED_CAUSES: usize = 1_000;
+const MAX_UNSENT_PROBLEMS: usize = 14;
+const STORED_DIGITS: usize = 8;
+
+pub struct PostDecision {
+    /// Why to post, or `None` if there is no reason.
+    pub event: Option<AlertEvent>,
+    /// What to post: the run's findings with the news marked, and what is left from failed posts.
+    pub alert: Alert,
+    /// The history to store, unless the post fails.
+    pub history: AlertHistory,
+    pub history_if_unsent: AlertHistory,
+}
+
+pub fn decide(history: &AlertHistory, findings: &Alert, time: Instant) -> PostDecision {
+    let now = UnixTime::new(time);
+    let mut history = history.upgraded(now);
+    let mut alert = findings.clone();
+    add_unsent(&mut alert, std::mem::take(&mut history.unsent));
+
+    let sightings = Sighting::by_key(&alert);
+    mark_news(&mut alert, &history, &sightings, now);
+    observe(&mut history, &alert, &sightings, now);
+    history.revision += 1;
+
+    let cleared = find_cleared(&history, &alert, now);
+    let event = choose_event(&history, &alert, &sightings, &cleared);
+
+    let mut history_if_unsent = history.clone();
+    history_if_unsent.unsent = alert
+        .problems
+        .iter()
+        .filter(|problem| problem.is_news)
+        .take(MAX_UNSENT_PROBLEMS)
+        .map(|problem| UnsentProblem::new(problem, time))
+        .collect();
+
+    if event.is_some() {
+        alert.cleared = cleared
+            .iter()
+            .filter_map(|key| Some(history.tracked.remove(key)?.headline))
+            .collect();
+        record_post(&mut history, &alert, &sightings, now);
+    }
+    PostDecision {
+        event,
+        alert,
+        history,
+        history_if_unsent,
+    }
+}
+
+/// What a run found under one key.
+struct Sighting {
+    severity: Severity,
+    may_pass: bool,
+    headline: String,
+    /// The errors and names. `None` if some could not be read.
+    causes: Option<BTreeSet<String>>,
+}
+
+impl Sighting {
+    fn by_key(alert: &Alert) -> BTreeMap<String, Self> {
+        let mut sightings = BTreeMap::new();
+        for problem in &alert.problems {
+            let Some(key) = &problem.key else { continue };
+            let sighting = sightings.entry(key.clone()).or_insert_with(|| Self {
+                severity: Severity::default(),
+                may_pass: true,
+                headline: problem.headline().to_owned(),
+                causes: Some(BTreeSet::new()),
+            });
+            sighting.add(problem);
+        }
+        sightings
+    }
+
+    fn add(&mut self, problem: &AlertProblem) {
+        self.severity.state = self.severity.state.max(problem.state);
+        self.severity.count = self.severity.count.saturating_add(problem.count);
+        self.may_pass &= problem.may_pass;
+
+        let errors = problem.causes.iter().flatten().map(stored_signature);
+        let found = Vec::from_iter(errors.chain(problem.names.iter().cloned()));
+        match &mut self.causes {
+            Some(causes) if !found.is_empty() => causes.extend(found),
+            _ => self.causes = None,
+        }
+    }
+}
+
+fn stored_signature(cause: &AlertCause) -> String {
+    first_chars(&cause.key.to_string(), STORED_DIGITS).to_owned()
+}
+
+/// Makes the problems of failed posts news again, and adds those that this run didn't find.
+fn add_unsent(alert: &mut Alert, unsent: Vec<UnsentProblem>) {
+    let mut earlier = Vec::new();
+    for problem in unsent {
+        let mut is_known = false;
+        if let Some(key) = &problem.key {
+            is_known = alert.acknowledged.contains(key);
+            for found in &mut alert.problems {
+                if found.key == problem.key {
+                    found.is_news = true;
+                    is_known = true;
+                }
+            }
+        }
+        if !is_known {
+            earlier.push(problem.into_problem());
+        }
+    }
+    alert.problems.extend(earlier);
+}
+
+/// Marks the problems that are worth a post, and moves their new causes to the front.
+fn mark_news(
+    alert: &mut Alert,
+    history: &AlertHistory,
+    sightings: &BTreeMap<String, Sighting>,
+    now: UnixTime,
+) {
+    for problem in &mut alert.problems {
+        let Some((key, sighting)) = problem
+            .key
+            .as_ref()
+            .and_then(|key| sightings.get_key_value(key))
+        else {
+            problem.is_news = true;
+            continue;
+        };
+        let tracked = history.tracked.get(key);
+        problem.is_news |= is_new_or_worse(history, tracked, sighting, now);
+
+        if let Some(known) = tracked.and_then(|tracked| tracked.causes.as_ref()) {
+            if let Some(causes) = &mut problem.causes {
+                for cause in causes.iter_mut() {
+                    cause.is_new = !known.contains_key(&stored_signature(cause));
+                }
+                causes.sort_by_key(|cause| !cause.is_new);
+            }
+            let has_new_name = problem.names.iter().any(|name| !known.contains_key(name));
+            problem.is_news |= has_new_name || problem.has_new_cause();
+        }
+    }
+}
+
+fn is_new_or_worse(
+    history: &AlertHistory,
+    tracked: Option<&TrackedProblem>,
+    sighting: &Sighting,
+    now: UnixTime,
+) -> bool {
+    let is_update_due = !has_open_problem(history)
+        || history
+            .last_post
+            .is_none_or(|time| time.is_older_than(UPDATE_INTERVAL, now));
+
+    match tracked.map(|tracked| (tracked.status, tracked)) {
+        Some((PostStatus::Acknowledged, _)) => true,
+        Some((PostStatus::Posted, TrackedProblem { peak, .. })) => {
+            let Severity { state, count } = sighting.severity;
+            state > peak.state || is_update_due && count / 2 >= peak.count.max(1)
+        }
+        Some((PostStatus::NotPosted, tracked)) => {
+            !sighting.may_pass
+                || is_update_due && tracked.first_seen.is_older_than(GRACE_PERIOD, now)
+        }
+        // A job that can't keep its history has only first runs, and could wait forever.
+        None => !sighting.may_pass || history.revision == 0,
+    }
+}
+
+fn has_open_problem(history: &AlertHistory) -> bool {
+    let mut problems = history.tracked.values();
+    problems.any(|problem| problem.status == PostStatus::Posted)
+}
+
+/// Records what the run saw, and forgets what has been gone for long enough.
+fn observe(
+    history: &mut AlertHistory,
+    alert: &Alert,
+    sightings: &BTreeMap<String, Sighting>,
+    now: UnixTime,
+) {
+    for (key, sighting) in sightings {
+        let new = || TrackedProblem::new(&sighting.headline, now);
+        history.tracked.entry(key.clone()).or_insert_with(new);
+    }
+
+    let no_causes = BTreeSet::new();
+    for (key, tracked) in &mut history.tracked {
+        let is_unchecked = alert.acknowledged.contains(key)
+            || alert.unchecked.iter().any(|start| key.starts_with(start));
+        match sightings.get(key) {
+            Some(sighting) => {
+                tracked.last_seen = now;
+                update_peak(tracked, sighting.severity, now);
+                update_causes(tracked, sighting.causes.as_ref(), now);
+            }
+            None if is_unchecked => {
+                tracked.last_seen = now;
+                tracked.last_near_peak = now;
+                update_causes(tracked, None, now);
+            }
+            None => {
+                update_peak(tracked, Severity::default(), now);
+                update_causes(tracked, Some(&no_causes), now);
+            }
+        }
+    }
+
+    history.tracked.retain(|_, tracked| {
+        tracked.status != PostStatus::NotPosted || !tracked.last_seen.is_older_than(MAX_GAP, now)
+    });
+    limit_causes(history);
+}
+
+fn update_peak(tracked: &mut TrackedProblem, current: Severity, now: UnixTime) {
+    let peak = &mut tracked.peak;
+    let is_lower = current.state < peak.state || current.count.saturating_mul(2) < peak.count;
+    if is_lower && !tracked.last_near_peak.is_older_than(MEMORY, now) {
+        return;
+    }
+
+    if is_lower {
+        peak.state = peak.state.min(current.state);
+        peak.count = peak.count.min(current.count);
+    }
+    tracked.last_near_peak = now;
+}
+
+/// Forgets the posted causes that have stayed away. If the causes are unknown, they all remain.
+fn update_causes(tracked: &mut TrackedProblem, found: Option<&BTreeSet<String>>, now: UnixTime) {
+    match (&mut tracked.causes, found) {
+        (Some(known), _) => known.retain(|cause, last_seen| {
+            if found.is_none_or(|found| found.contains(cause)) {
+                *last_seen = now;
+            }
+            !last_seen.is_older_than(MEMORY, now)
+        }),
+        // The problem was posted without its causes, so nothing says which of them are new.
+        (None, Some(found)) if tracked.status == PostStatus::Posted && !found.is_empty() => {
+            remember_causes(tracked, found, now);
+        }
+        (None, _) => {}
+    }
+}
+
+fn remember_causes(tracked: &mut TrackedProblem, found: &BTreeSet<String>, now: UnixTime) {
+    let known = tracked.causes.get_or_insert_default();
+    known.extend(found.iter().map(|cause| (cause.clone(), now)));
+}
+
+/// Stops tracking the causes of the problems for which the history has no room.
+fn limit_causes(history: &mut AlertHistory) {
+    let mut room = MAX_TRACKED_CAUSES;
+    for tracked in history.tracked.values_mut() {
+        let count = tracked.causes.as_ref().map_or(0, BTreeMap::len);
+        match room.checked_sub(count) {
+            Some(left) => room = left,
+            None => tracked.causes = None,
+        }
+    }
+}
+
+/// Lists the keys of the posted problems that have stayed away.
+fn find_cleared(history: &AlertHistory, alert: &Alert, now: UnixTime) -> Vec<String> {
+    let is_being_retried = |key: &str| {
+        let mut failures = alert.quiet_failures.iter();
+        failures.any(|failures| failures.key == key && failures.are_being_retried)
+    };
+
+    history
+        .tracked
+        .iter()
+        .filter(|(key, tracked)| {
+            tracked.last_seen.is_older_than(CLEAR_PERIOD, now) && !is_being_retried(key)
+        })
+        .map(|(key, _)| key.clone())
+        .collect()
+}
+
+fn choose_event(
+    history: &AlertHistory,
+    alert: &Alert,
+    sightings: &BTreeMap<String, Sighting>,
+    cleared: &[String],
+) -> Option<AlertEvent> {
+    let open: Vec<&String> = history
+        .tracked
+        .iter()
+        .filter(|(key, tracked)| tracked.status == PostStatus::Posted && !cleared.contains(key))
+        .map(|(key, _)| key)
+        .collect();
+    let is_present = |key: &&String| sightings.contains_key(*key);
+    let is_newly_acknowledged =
+        |key: &&String| !is_present(key) && alert.acknowledged.contains(key);
+
+    if alert.problems.iter().any(|problem| problem.is_news) {
+        Some(if open.is_empty() {
+            AlertEvent::Problem
+        } else {
+            AlertEvent::Worse
+        })
+    } else if open.iter().any(is_newly_acknowledged) {
+        Some(AlertEvent::Acknowledged)
+    } else if cleared.is_empty() {
+        None
+    } else if open.is_empty() && alert.problems.is_empty() {
+        Some(AlertEvent::Resolved)
+    } else if open.iter().any(is_present) {
+        Some(AlertEvent::Cleared)
+    } else {
+        // The other problems are probably about to clear, and one post can say it for all.
+        None
+    }
+}
+
+/// Records a post, which names all problems of the run, and not only the news.
+fn record_post(
+    history: &mut AlertHistory,
+    alert: &Alert,
+    sightings: &BTreeMap<String, Sighting>,
+    now: UnixTime,
+) {
+    history.last_post = Some(now);
+    history.not_before = None;
+
+    for key in &alert.acknowledged {
+        if !sightings.contains_key(key) {
+            let new = || TrackedProblem::new(key, now);
+            let tracked = history.tracked.entry(key.clone()).or_insert_with(new);
+            tracked.status = PostStatus::Acknowledged;
+            tracked.peak = Severity::default();
+        }
+    }
+
+    for (key, tracked) in &mut history.tracked {
+        if let Some(sighting) = sightings.get(key) {
+            tracked.status = PostStatus::Posted;
+            tracked.headline.clone_from(&sighting.headline);
+            tracked.peak.state = tracked.peak.state.max(sighting.severity.state);
+            tracked.peak.count = tracked.peak.count.max(sighting.severity.count);
+            if let Some(found) = &sighting.causes {
+                remember_causes(tracked, found, now);
+            }
+        }
+    }
+    limit_causes(history);
+}

@@ -1,0 +1,107 @@
+//! Decides which messages a circuit breaker pauses, and describes a pause.
+
+use std::collections::BTreeMap;
+
+use super::cause::CountsByValue;
+use super::judgement::ErrorCause;
+use super::tables::WorkTable;
+use crate::base::instant::Instant;
+
+/// The errors that may pass while their messages wait.
+pub const CURABLE_CAUSES: [ErrorCause; 3] = [
+    ErrorCause::Transient,
+    ErrorCause::CheckFirst,
+    ErrorCause::Unknown,
+];
+
+/// The share of a type's failures, in percent, above which they are one tenant's problem. A few
+/// messages of the other tenants always fail.
+const ONE_TENANT_PERCENT: i64 = 80;
+
+/// A message type, without its version, in one queue.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct QueuedType {
+    pub table: WorkTable,
+    pub name: String,
+}
+
+/// Whose messages of a type are paused.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PauseScope {
+    AllTenants,
+    /// `None` stands for the messages without a tenant.
+    Tenant(Option<String>),
+}
+
+/// Chooses what to pause, given the type and tenant of each message that has just failed.
+pub fn choose_pauses(
+    failures: impl IntoIterator<Item = (QueuedType, Option<String>)>,
+    min_failures: u32,
+) -> Vec<(QueuedType, PauseScope)> {
+    let mut by_type: BTreeMap<QueuedType, CountsByValue<Option<String>>> = BTreeMap::new();
+    for (queued_type, tenant) in failures {
+        by_type.entry(queued_type).or_default().add(Some(tenant), 1);
+    }
+
+    let choose_scope = |by_tenant: CountsByValue<Option<String>>| {
+        let counts = by_tenant.most_frequent_first();
+        let total: i64 = counts.iter().map(|(_, count)| count).sum();
+        let (tenant, count) = counts.into_iter().next()?;
+
+        if total < i64::from(min_failures) {
+            None
+        } else if count * 100 > total * ONE_TENANT_PERCENT {
+            Some(PauseScope::Tenant(tenant))
+        } else {
+            Some(PauseScope::AllTenants)
+        }
+    };
+    by_type
+        .into_iter()
+        .filter_map(|(queued_type, by_tenant)| Some((queued_type, choose_scope(by_tenant)?)))
+        .collect()
+}
+
+/// A type whose messages a circuit breaker has parked.
+#[derive(Clone, Debug)]
+pub struct PausedType {
+    /// The type without its version, or the name of a projection.
+    pub name: String,
+    /// The tenant, if all messages have the same one.
+    pub tenant: Option<String>,
+    pub parked_count: i64,
+    /// When the last of the messages runs again.
+    pub until: Instant,
+    pub max_attempts: i32,
+    /// The most frequent error, and how many of the messages have it.
+    pub error: Option<(String, i64)>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_tenant_is_paused_alone_even_if_another_has_a_stray_failure() {
+        let scope = |tenants: &[(Option<&str>, usize)]| {
+            let queued_type = QueuedType {
+                table: WorkTable::Outbox,
+                name: "ShipParcel".to_owned(),
+            };
+            let failures = tenants.iter().flat_map(|&(tenant, count)| {
+                vec![(queued_type.clone(), tenant.map(str::to_owned)); count]
+            });
+            choose_pauses(failures, 10).pop().map(|(_, scope)| scope)
+        };
+        let only_a = Some(PauseScope::Tenant(Some("a".to_owned())));
+
+        assert_eq!(scope(&[(Some("a"), 9)]), None);
+        assert_eq!(scope(&[(Some("a"), 10)]), only_a);
+        assert_eq!(scope(&[(Some("a"), 10), (Some("b"), 1)]), only_a);
+        assert_eq!(scope(&[(None, 10)]), Some(PauseScope::Tenant(None)));
+        assert_eq!(
+            scope(&[(Some("a"), 7), (Some("b"), 3)]),
+            Some(PauseScope::AllTenants)
+        );
+    }
+}

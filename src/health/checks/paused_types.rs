@@ -1,0 +1,70 @@
+//! Checks for types that a circuit breaker has paused.
+
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use crate::base::sentences::{Sentences, list_in_prose};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::check::MeasuredValue;
+use crate::error::Result;
+use crate::health::pauses::{describe_cause, describe_pause, resume_command, short_name};
+use crate::store::ReadTx;
+use crate::store::service::work_rows::pauses;
+
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
+    name: "paused-types",
+    measures: &[
+        MeasureDefinition::count("paused-types", "0", ""),
+        // Each pause uses up an attempt, so this leaves two pauses in which to act.
+        MeasureDefinition::count("paused-attempts", "", "7"),
+    ],
+    prefetch: |tx, _| vec![pauses::any_pause_query(tx)],
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+const COMMAND: &str = "stream blocked";
+/// From how many attempts the advice mentions them.
+const MANY_ATTEMPTS: i32 = DEFAULT_MAX_ATTEMPTS - 2;
+
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
+    let options = &cache.options;
+    if options.requested_by_name {
+        tx.capabilities().forbid_hidden_audit_log()?;
+    }
+
+    let types = pauses::list_types(tx).await?;
+    let attempts = types.first().map_or(0, |worst| worst.max_attempts);
+    let values = [types.len() as i64, attempts.into()].map(MeasuredValue::from_count);
+    let Some((worst, others)) = types.split_first() else {
+        return Ok(CheckReading {
+            is_omitted: !options.requested_by_name,
+            ..CheckReading::new(values, "no type is paused".to_owned(), COMMAND)
+        });
+    };
+
+    let pause = describe_pause(worst, tx.now());
+    let cause = describe_cause(worst, &options.redactor);
+    let parked = counted(worst.parked_count, "message is", "messages are");
+    let resume = resume_command(&worst.name, &tx.capabilities().service);
+
+    let mut remedy = Sentences::default();
+    remedy.push(format!("{parked} parked."));
+    if attempts >= MANY_ATTEMPTS {
+        remedy.push(format!(
+            "Each pause uses up an attempt, and some have used {attempts}. By default, the service \
+             gives up after {DEFAULT_MAX_ATTEMPTS}."
+        ));
+    }
+    if !others.is_empty() {
+        let names = list_in_prose(&Vec::from_iter(others.iter().map(short_name)));
+        let verb = if others.len() == 1 { "is" } else { "are" };
+        remedy.push(format!("{names} {verb} paused too."));
+    }
+    remedy.push(format!("To resume sooner, run {resume}."));
+
+    let pauses = Vec::from_iter(types.iter().map(|paused| describe_pause(paused, tx.now())));
+    Ok(CheckReading::new(values, pauses.join("; "), COMMAND)
+        .with_advice(&pause, None)
+        .with_alert_text(format!("{pause}. {cause}"))
+        .with_cause(cause)
+        .with_remedy(&remedy.to_string())
+        .with_names(types.iter().map(short_name)))
+}

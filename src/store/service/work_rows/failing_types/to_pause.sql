@@ -1,0 +1,9 @@
+-- The rows of the types and tenants to pause, if they are due or are among those that have just failed.
+SELECT p.source_table, p.message_id
+FROM passing AS p
+JOIN unnest($paused_tables::text[], $paused_types::text[], $for_all_tenants::boolean[], $paused_tenants::text[])
+    AS pause (source_table, type, is_for_all_tenants, tenant)
+    ON pause.source_table = p.source_table AND pause.type = queued_type_of(p)
+WHERE p.source_table = ANY ($paused_tables)
+  AND (pause.is_for_all_tenants OR p.tenant IS NOT DISTINCT FROM pause.tenant)
+  AND (NOT has_own_wait(p) OR has_retry_wait(p) AND p.message_id IN (SELECT unnest($failed_ids::uuid[])))
