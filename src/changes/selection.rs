@@ -267,7 +267,9 @@ impl SelectionArgs<WorkFilterArgs> {
         // The macro `is_pause` recognizes a pause by the first of these.
         let recorded = &mut items.selection["filter"];
         match rows {
-            BreakerRows::OfFailingTypes(count) => recorded["failing-types"] = count.into(),
+            BreakerRows::OfFailingTypes(limits) => {
+                recorded["failing-types"] = limits.min_failures.into();
+            }
             BreakerRows::Paused => recorded["paused"] = true.into(),
         }
         changes::run(context, verb, &items, change_args, &bulk).await

@@ -7,6 +7,8 @@ use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
+use crate::domain::change::ChangeAction;
+use crate::domain::circuit_breaker::BreakerLimits;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::at_least::at_least;
@@ -14,6 +16,8 @@ use crate::flags::filters::WorkFilterArgs;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::time::FutureTime;
 use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::approvals;
 use crate::store::operator::bulk::BreakerRows;
 
 #[derive(Args, Clone, Debug)]
@@ -58,8 +62,13 @@ impl ParkArgs {
         );
 
         match self.failing_types {
-            Some(count) => {
-                let rows = BreakerRows::OfFailingTypes(count);
+            Some(min_failures) => {
+                let max_rows = find_approval_limit(context).await?;
+                let rows = BreakerRows::OfFailingTypes(BreakerLimits {
+                    min_failures,
+                    // A lower limit is a freeze, under which the whole pause asks for approval.
+                    max_rows: max_rows.filter(|limit| *limit >= min_failures),
+                });
                 self.selection
                     .run_on_breaker_rows(context, &verb, &self.change, rows)
                     .await
@@ -67,4 +76,17 @@ impl ParkArgs {
             None => self.selection.run(context, &verb, &self.change).await,
         }
     }
+}
+
+/// Finds how many messages can be parked without an approver. A circuit breaker that waited for one
+/// would pause nothing, so it leaves the rest of a larger backlog to its next runs.
+async fn find_approval_limit(context: &mut Context<'_>) -> Result<Option<u32>> {
+    let environment = context.settings.environment.as_ref();
+    let environment = environment.map(|environment| environment.value.clone());
+
+    let find = async |tx: &mut ReadTx<'_>| {
+        approvals::find_limit(tx, ChangeAction::Park, environment.as_deref()).await
+    };
+    let limit = context.store.read(find).await?;
+    Ok(limit.and_then(|limit| limit.try_into().ok()))
 }

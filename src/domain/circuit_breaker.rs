@@ -3,20 +3,20 @@
 use std::collections::BTreeMap;
 
 use super::cause::CountsByValue;
-use super::judgement::ErrorCause;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
-
-/// The errors that may pass while their messages wait.
-pub const CURABLE_CAUSES: [ErrorCause; 3] = [
-    ErrorCause::Transient,
-    ErrorCause::CheckFirst,
-    ErrorCause::Unknown,
-];
 
 /// The share of a type's failures, in percent, above which they are one tenant's problem. A few
 /// messages of the other tenants always fail.
 const ONE_TENANT_PERCENT: i64 = 80;
+
+#[derive(Clone, Copy, Debug)]
+pub struct BreakerLimits {
+    /// How many messages of a type must have just failed.
+    pub min_failures: u32,
+    /// How many messages one run may pause.
+    pub max_rows: Option<u32>,
+}
 
 /// A message type, without its version, in one queue.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

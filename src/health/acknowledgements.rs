@@ -36,6 +36,7 @@ pub(super) async fn apply(
         result.advice = None;
         result.message.insert_str(0, "acknowledged, but ");
     } else if terms.is_in_effect(tx.now(), result.state, &result.measurements)
+        && terms.covers_names(result.names())
         && has_same_causes(tx, result, &terms).await
     {
         result.acknowledgement = Some((record.clone(), terms));
@@ -65,7 +66,9 @@ pub(super) fn find_cleared<'a>(
     now: Instant,
 ) -> Option<&'a Acknowledgement> {
     let (record, terms) = find_current(acknowledgements, result.name, now)?;
+    // A run can fall between two pauses of the same outage.
     let has_cleared = result.state == CheckState::Ok
+        && result.name != "paused-types"
         && !result.is_partial
         && terms.is_cleared_by(&result.subject, &result.measurements);
     has_cleared.then_some(record)

@@ -177,6 +177,11 @@ impl CheckResult {
         }
     }
 
+    /// See [`CheckAdvice::names`].
+    pub fn names(&self) -> &[String] {
+        self.advice.as_ref().map_or(&[], |advice| &advice.names)
+    }
+
     pub fn is_failed_profile(&self) -> bool {
         self.name == CONNECTION
     }

@@ -173,7 +173,8 @@ async fn acknowledge(
         _ => None,
     };
     let measurements = &result.measurements;
-    let problem = AcknowledgedProblem::new(result.subject.clone(), measurements, causes.as_deref());
+    let problem = AcknowledgedProblem::new(result.subject.clone(), measurements, causes.as_deref())
+        .with_names(result.names());
     let terms = AcknowledgedCheck::new(result.state, measurements, problem, now..until);
 
     let state = result.state.name();

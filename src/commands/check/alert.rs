@@ -116,14 +116,11 @@ fn to_problem(result: &CheckResult, scope: &CheckedScope<'_>) -> AlertProblem {
         };
     }
 
-    let advice = result.advice.as_ref();
     AlertProblem {
         key: Some(key),
         count,
         may_pass: result.may_pass(),
-        names: advice
-            .map(|advice| advice.names.clone())
-            .unwrap_or_default(),
+        names: result.names().to_vec(),
         cause_search: result.failed_messages.map(|messages| CauseSearch {
             profile: profile.map(str::to_owned),
             service: result.service.clone(),

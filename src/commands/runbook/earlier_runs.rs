@@ -57,7 +57,7 @@ pub(super) async fn settle(
             request.needs_approval && request.started_at > now.saturating_sub(REQUEST_LIFETIME);
         if is_current && !waiting.contains_key(&step.name) {
             waiting.insert(step.name.clone(), request.plan.operation_id);
-        } else {
+        } else if !request.is_approved {
             outdated.push(request.plan);
         }
     }

@@ -481,7 +481,7 @@ impl RunbookRun<'_> {
 
 /// The result that a step would have if it asked for approval again.
 fn still_awaiting_approval(plan: Uuid) -> FinishedStep {
-    let approve = command!("operation approve {plan}");
+    let show = command!("operation show {plan}");
     FinishedStep {
         output: StepOutput {
             exit_code: ExitStatus::Declined as u8,
@@ -489,7 +489,7 @@ fn still_awaiting_approval(plan: Uuid) -> FinishedStep {
             ..StepOutput::default()
         },
         message: Some(format!(
-            "Its last request still waits for approval: {approve}"
+            "Its last request still has to be approved and applied: {show}"
         )),
     }
 }

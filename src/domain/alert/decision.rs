@@ -93,7 +93,7 @@ impl Sighting {
             let sighting = sightings.entry(key.clone()).or_insert_with(|| Self {
                 severity: Severity::default(),
                 may_pass: true,
-                headline: problem.headline().to_owned(),
+                headline: problem.headline().into_owned(),
                 causes: Some(BTreeSet::new()),
             });
             sighting.add(problem);
@@ -190,8 +190,10 @@ fn is_new_or_worse(
             state > peak.state || is_update_due && count / 2 >= peak.count.max(1)
         }
         Some((PostStatus::NotPosted, tracked)) => {
-            !sighting.may_pass
-                || is_update_due && tracked.first_seen.is_older_than(GRACE_PERIOD, now)
+            let has_lasted = tracked.first_seen.is_older_than(GRACE_PERIOD, now);
+            // Without a cause of its own, it is probably a symptom of what was posted.
+            let has_cause = sighting.causes.is_some();
+            !sighting.may_pass || has_lasted && (has_cause || is_update_due)
         }
         // A job that can't keep its history has only first runs, and could wait forever.
         None => !sighting.may_pass || history.revision == 0,

@@ -5,6 +5,8 @@ mod history;
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
+
 pub use self::decision::{PostDecision, decide};
 pub use self::history::AlertHistory;
 use super::cause::FailedMessages;
@@ -13,9 +15,9 @@ use super::judgement::Verdict;
 use super::redact::Redactor;
 use super::signature::ErrorGroupKey;
 use crate::base::instant::Instant;
-use crate::base::text::first_chars;
+use crate::base::text::truncate_width;
 
-const MAX_HEADLINE_CHARS: usize = 120;
+const MAX_HEADLINE_WIDTH: usize = 120;
 
 /// The problems that one run of a command found.
 #[derive(Clone, Debug, Default)]
@@ -131,9 +133,9 @@ impl AlertProblem {
     }
 
     /// The first sentence of the text, without its full stop.
-    pub fn headline(&self) -> &str {
+    pub fn headline(&self) -> Cow<'_, str> {
         let sentence = self.text.split(". ").next().unwrap_or_default();
-        first_chars(sentence.trim_end_matches('.'), MAX_HEADLINE_CHARS)
+        truncate_width(sentence.trim_end_matches('.'), MAX_HEADLINE_WIDTH)
     }
 
     pub fn has_new_cause(&self) -> bool {

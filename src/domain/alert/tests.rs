@@ -143,6 +143,24 @@ fn a_problem_that_may_pass_is_posted_if_it_lasts_or_turns_critical() {
 }
 
 #[test]
+fn an_open_problem_delays_a_symptom_but_not_a_pause() {
+    let letter = || failed(1, &["invalid"]);
+    let symptom = || AlertProblem {
+        may_pass: true,
+        ..problem("backlog", Warning, 1)
+    };
+
+    let mut job = Job::new();
+    assert_eq!(job.run(&found([letter()])), Some(Problem));
+    assert_eq!(job.run_for(35, &found([letter(), pause("A")])), [Worse]);
+
+    let mut job = Job::new();
+    assert_eq!(job.run(&found([letter()])), Some(Problem));
+    assert_eq!(job.run_for(120, &found([letter(), symptom()])), NOTHING);
+    assert_eq!(job.run_for(120, &found([letter(), symptom()])), [Worse]);
+}
+
+#[test]
 fn a_job_without_a_history_posts_every_problem_at_once() {
     let alert = found([pause("A")]);
     assert_eq!(Job::with_history("{}").run(&alert), Some(Problem));
@@ -364,17 +382,17 @@ proptest! {
                     let post = &job.last_post;
                     let recent = last_six_runs.iter().flat_map(|run| &run.problems);
                     for problem in recent {
-                        prop_assert!(!post.cleared.iter().any(|it| it == problem.headline()));
+                        prop_assert!(!post.cleared.iter().any(|it| *it == problem.headline()));
                     }
 
                     believed.retain(|(headline, _)| !post.cleared.contains(headline));
-                    believed.extend(post.problems.iter().map(|it| (it.headline().to_owned(), it.state)));
+                    believed.extend(post.problems.iter().map(|it| (it.headline().into_owned(), it.state)));
                     prop_assert_eq!(event == Resolved, believed.is_empty());
                 }
 
                 for problem in findings.problems.iter().filter(|_| !period.is_webhook_down) {
                     let is_known = believed.iter().any(|(headline, state)| {
-                        headline == problem.headline() && *state >= problem.state
+                        *headline == problem.headline() && *state >= problem.state
                     });
                     prop_assert!(is_known, "{problem:?} was swallowed");
                 }

@@ -34,6 +34,9 @@ pub struct AcknowledgedProblem {
     ranges: BTreeMap<String, Vec<String>>,
     /// The number of messages by error signature, if the check counts failed messages.
     causes: Option<BTreeMap<String, i64>>,
+    /// What was affected, such as the paused types, if the check names that.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    names: Vec<String>,
 }
 
 impl AcknowledgedProblem {
@@ -57,6 +60,15 @@ impl AcknowledgedProblem {
             subject,
             ranges: ranges.collect(),
             causes: causes.map(count_by_key),
+            names: Vec::new(),
+        }
+    }
+
+    #[must_use]
+    pub fn with_names(self, names: &[String]) -> Self {
+        Self {
+            names: names.to_vec(),
+            ..self
         }
     }
 
@@ -123,6 +135,12 @@ impl AcknowledgedCheck {
                     .iter()
                     .all(|measurement| problem.would_be_ok(measurement))
         })
+    }
+
+    /// Whether everything with these names was affected at the time of the acknowledgement.
+    pub fn covers_names(&self, names: &[String]) -> bool {
+        let problem = self.problem.as_ref();
+        problem.is_none_or(|problem| names.iter().all(|name| problem.names.contains(name)))
     }
 
     /// Whether these causes of `messages` are all part of the acknowledged outage.

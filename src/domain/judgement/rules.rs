@@ -116,15 +116,19 @@ impl BuiltInRule {
     fn cause(&self, case: &FailureCase<'_>, verdict: Verdict) -> ErrorCause {
         // The service's retries take about half an hour, and many outages last longer. So repeats
         // alone say nothing about the cause.
-        let shows_mistake = || {
-            matches!(case.status, Some(400 | 405 | 406 | 411 | 413..=415 | 422))
-                || case.find_exception(&BUG_EXCEPTIONS).is_some()
-        };
         match self.name {
             LAST_RULE => ErrorCause::Unknown,
-            REPEATED_RULE if !shows_mistake() => ErrorCause::Unknown,
+            REPEATED_RULE if !case.shows_mistake() => ErrorCause::Unknown,
             _ => ErrorCause::of_recognized(verdict),
         }
+    }
+}
+
+impl FailureCase<'_> {
+    /// Whether the error looks like a mistake in the code or the request.
+    pub fn shows_mistake(&self) -> bool {
+        matches!(self.status, Some(400 | 405 | 406 | 411 | 413..=415 | 422))
+            || self.find_exception(&BUG_EXCEPTIONS).is_some()
     }
 }
 

@@ -197,7 +197,8 @@ pub struct CheckAdvice {
     pub remedy: Option<String>,
     /// A longer description for an alert, if `text` leaves out the number that the check reports.
     pub alert_text: Option<String>,
-    /// The names of what is affected, if an alert should announce each further one.
+    /// The names of what is affected, if each further one is a new problem for an alert or an
+    /// acknowledgement.
     pub names: Vec<String>,
     /// The check whose place it takes in the order of urgency, if not its own.
     pub ranks_with: Option<&'static str>,

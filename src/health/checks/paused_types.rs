@@ -4,6 +4,7 @@ use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted}
 use crate::base::sentences::{Sentences, list_in_prose};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::MeasuredValue;
+use crate::domain::circuit_breaker::PausedType;
 use crate::error::Result;
 use crate::health::pauses::{describe_cause, describe_pause, resume_command, short_name};
 use crate::store::ReadTx;
@@ -66,5 +67,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         .with_alert_text(format!("{pause}. {cause}"))
         .with_cause(cause)
         .with_remedy(&remedy.to_string())
-        .with_names(types.iter().map(short_name)))
+        .with_names(types.iter().flat_map(names_of)))
+}
+
+/// Gives a pause a second name once it has spread beyond one tenant, because that is news too.
+fn names_of(paused: &PausedType) -> Vec<String> {
+    let name = short_name(paused);
+    match paused.tenant {
+        Some(_) => vec![name],
+        None => vec![format!("{name} for all tenants"), name],
+    }
 }

@@ -84,6 +84,24 @@ pub async fn list_rules(tx: &mut ReadTx<'_>) -> Result<Vec<ApprovalRule>> {
     tx.fetch_all("read the policy", statement(LIST_RULES)).await
 }
 
+/// Finds how many messages an action may change without approval, if a rule limits that.
+pub async fn find_limit(
+    tx: &mut ReadTx<'_>,
+    action: ChangeAction,
+    environment: Option<&str>,
+) -> Result<Option<i64>> {
+    if !tx.capabilities().has_approvals {
+        return Ok(None);
+    }
+
+    let applies = |rule: &ApprovalRule| {
+        [action.name(), "any"].contains(&rule.action.as_str())
+            && [environment, Some("any")].contains(&Some(&rule.environment))
+    };
+    let rules = list_rules(tx).await?.into_iter().filter(applies);
+    Ok(rules.map(|rule| rule.over_items).min())
+}
+
 #[derive(FromRow)]
 struct ApprovalNeeded {
     needed: bool,

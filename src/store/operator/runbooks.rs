@@ -46,6 +46,7 @@ pub struct ApprovalRequest {
     pub started_at: Instant,
     /// Whether the same change would still need approval.
     pub needs_approval: bool,
+    pub is_approved: bool,
 }
 
 pub async fn list_approval_requests(

@@ -19,6 +19,8 @@ on_eras!([EPlus]
     a_pause_is_shown_and_can_be_ended_alone,
     a_freeze_leaves_one_request_and_does_not_outlast_itself,
     a_message_whose_pause_has_just_ended_is_not_late,
+    it_pauses_as_much_of_a_backlog_as_needs_no_approval,
+    an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused,
 );
 
 pub const BREAKER: &str = concat!(
@@ -49,6 +51,16 @@ async fn it_trips_only_if_waiting_can_help(db: TestDatabase) {
     let rejected = "Shop.PaymentException: status 422";
     add_failures(&db, 10, |_| message("Invalid", "a"), invalid).await;
     add_failures(&db, 10, |_| message("Rejected", "a"), rejected).await;
+    let bug =
+        "System.NullReferenceException: Object reference not set to an instance of an object.";
+    add_failures(&db, 10, |_| message("Bug", "a"), bug).await;
+    add_failures(
+        &db,
+        10,
+        |_| message("Unknown", "a"),
+        "Shop.CarrierException: closed",
+    )
+    .await;
     add_failures(&db, 10, |_| message("OneTenant", "a"), TIMEOUT).await;
     let versioned = |index: usize| {
         let name = format!("Versioned, Shop, Version=1.{}.0.0", index % 2);
@@ -75,7 +87,7 @@ async fn it_trips_only_if_waiting_can_help(db: TestDatabase) {
                  WHERE scheduled_for > now() + '10 min' GROUP BY 1) AS paused",
         )
         .await;
-    assert_eq!(paused, ["OneTenant 11", "Versioned 12"]);
+    assert_eq!(paused, ["OneTenant 11", "Unknown 10", "Versioned 12"]);
 }
 
 async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
@@ -143,6 +155,56 @@ async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabas
 
     set_policy("--never");
     assert_eq!(run_breaker().await, ["cancelled", "cancelled", "settled"]);
+}
+
+async fn it_pauses_as_much_of_a_backlog_as_needs_no_approval(db: TestDatabase) {
+    let untried = || message("Shop.ShipParcel, Shop", "c");
+    let oldest = db.insert(untried().at("-2h")).await;
+    let left = db.insert(untried().at("-1h")).await;
+    add_outage(&db).await;
+    let policy = change(&db, "policy set park --over 13").by_owner();
+    policy.run().expect_status(0);
+
+    let breaker = Whizbang::new(&db).args(["runbook", BREAKER]);
+    breaker.run().expect_status(0);
+    let unpaused = "SELECT array_agg(message_id) FROM wh_outbox
+                    WHERE (scheduled_for > now() + '10 min') IS NOT TRUE";
+    assert_eq!(
+        db.scalar::<Vec<Uuid>>(unpaused).await,
+        [left],
+        "not {oldest}"
+    );
+}
+
+async fn an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused(db: TestDatabase) {
+    let pause = async |name: &str, tenant: &str| {
+        add_failures(&db, 1, |_| message(name, tenant), TIMEOUT).await;
+        let park = change(&db, "park --failing-types 1 --until +20m");
+        park.run().expect_status(0);
+    };
+    let resume = || change(&db, "unpark --paused --all").run().expect_status(0);
+    let check = || {
+        Whizbang::new(&db)
+            .args(["check", "paused-types"])
+            .run()
+            .status
+    };
+
+    pause("Ship", "a").await;
+    let acknowledge = change(&db, "check --ack paused-types --until +4h");
+    acknowledge.run().expect_status(0);
+    resume();
+    db.execute("DELETE FROM wh_outbox").await;
+    assert_eq!(check(), 0);
+
+    pause("Ship", "a").await;
+    assert_eq!(check(), 0, "the gap between two pauses doesn't end it");
+    pause("Ship", "b").await;
+    assert_eq!(check(), 1);
+
+    db.execute("DELETE FROM wh_outbox").await;
+    pause("Charge", "a").await;
+    assert_eq!(check(), 1);
 }
 
 async fn a_message_whose_pause_has_just_ended_is_not_late(db: TestDatabase) {

@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use crate::domain::circuit_breaker::BreakerLimits;
 use crate::domain::exclusion::Exclusions;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::no_op::NoOp;
@@ -167,8 +168,8 @@ pub struct MatchingRows {
 
 #[derive(Clone, Copy, Debug)]
 pub enum BreakerRows {
-    /// The rows of the types that have this many recent failures.
-    OfFailingTypes(u32),
+    /// The rows of the types that keep failing.
+    OfFailingTypes(BreakerLimits),
     /// The rows that a circuit breaker has parked.
     Paused,
 }
@@ -177,8 +178,8 @@ impl MatchingRows {
     async fn find_admitted(&self, tx: &mut ReadTx<'_>) -> Result<AdmittedRows> {
         let admitted = verdict_filter::admitted_work_rows(tx, &self.filter).await?;
         match self.breaker_rows {
-            Some(BreakerRows::OfFailingTypes(count)) => {
-                failing_types::admit(tx, &self.filter, &admitted, count).await
+            Some(BreakerRows::OfFailingTypes(limits)) => {
+                failing_types::admit(tx, &self.filter, &admitted, limits).await
             }
             Some(BreakerRows::Paused) => pauses::admit(tx, &self.filter, &admitted).await,
             None => Ok(admitted),

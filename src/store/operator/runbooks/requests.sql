@@ -1,10 +1,12 @@
--- The plans that steps of a runbook have left waiting for an approver, the newest first. One that a step only stores is
--- meant to wait, and a repair has its own way to end.
+-- The plans that steps of a runbook have left waiting for an approver, or for someone to apply them, the newest first.
+-- One that a step only stores is meant to wait, and a repair has its own way to end.
 SELECT o.operation_id, o.action, o.argv, o.started_at,
-       whizbang_operator.needs_approval(o.action, o.environment, o.matched) AS needs_approval
+       whizbang_operator.needs_approval(o.action, o.environment, o.matched) AS needs_approval,
+       o.state = 'planned' AS is_approved
 FROM whizbang_operator.operations AS o
 JOIN whizbang_operator.operations AS run ON run.operation_id = o.parent_id
-WHERE o.service = $service AND o.settled_at IS NULL AND o.state = 'awaiting-approval'
+WHERE o.service = $service AND o.settled_at IS NULL
+  AND o.state IN ('awaiting-approval', 'planned') AND whizbang_operator.is_approved(o) IS NOT NULL
   AND NOT is_repair(o) AND '--plan-only' <> ALL (o.argv) AND o.database_role = session_user
   AND run.action = 'runbook' AND run.selection ->> 'runbook' = $runbook
 ORDER BY o.started_at DESC

@@ -5,18 +5,25 @@ use sqlx::{FromRow, Row};
 
 use super::WorkItemRow;
 use crate::domain::change::ItemRow;
-use crate::domain::circuit_breaker::{CURABLE_CAUSES, PauseScope, QueuedType, choose_pauses};
+use crate::domain::circuit_breaker::{BreakerLimits, PauseScope, QueuedType, choose_pauses};
 use crate::domain::filter::WorkFilter;
-use crate::domain::judgement::ClassFilter;
+use crate::domain::judgement::{ClassFilter, ErrorCause, FailureCase};
 use crate::error::Result;
+use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 use crate::store::service::filters::bind_work_filter;
 use crate::store::service::filters::verdict_filter::{self, AdmittedRows};
-use crate::store::service::fragments::on_work_rows;
+use crate::store::service::fragments::{around_work_rows, on_work_rows};
 
 queries! {
     JUST_FAILED = on_work_rows(include_str!("failing_types/just_failed.sql"));
-    TO_PAUSE = on_work_rows(include_str!("failing_types/to_pause.sql"));
+
+    // If not all rows fit, those that have failed come first, because they have fewer attempts left.
+    TO_PAUSE = around_work_rows(
+        "SELECT source_table, message_id FROM (",
+        include_str!("failing_types/to_pause.sql"),
+        ") AS to_pause ORDER BY tries DESC, created_at LIMIT $max_rows::bigint",
+    );
 }
 
 const ERROR_CONTEXT: &str = "find the failing types";
@@ -25,6 +32,7 @@ struct FailedRow {
     row: ItemRow,
     queued_type: QueuedType,
     tenant: Option<String>,
+    error: Option<String>,
 }
 
 impl FromRow<'_, PgRow> for FailedRow {
@@ -36,17 +44,21 @@ impl FromRow<'_, PgRow> for FailedRow {
                 name: row.try_get("type")?,
             },
             tenant: row.try_get("tenant")?,
+            error: row.try_get::<LossyText, _>("error")?.into(),
         })
     }
 }
 
-/// Narrows the `admitted` rows to the types of which at least `min_failures` have just failed with
-/// an error that may pass, and to the rows that nobody has postponed.
+/// Narrows the `admitted` rows to the types of which enough have just failed with an error that may
+/// pass, and to the rows that nobody has postponed.
 pub(in crate::store) async fn admit(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
     admitted: &AdmittedRows,
-    min_failures: u32,
+    BreakerLimits {
+        min_failures,
+        max_rows,
+    }: BreakerLimits,
 ) -> Result<AdmittedRows> {
     tx.capabilities().forbid_hidden_audit_log()?;
 
@@ -76,7 +88,8 @@ pub(in crate::store) async fn admit(
         .param("paused_types", names)
         .param("for_all_tenants", for_all_tenants)
         .param("paused_tenants", tenants)
-        .param("failed_ids", failed_ids);
+        .param("failed_ids", failed_ids)
+        .param("max_rows", max_rows.map(i64::from));
     let rows: Vec<WorkItemRow> = tx.fetch_all(ERROR_CONTEXT, query).await?;
     Ok(rows.into_iter().map(|row| row.0).collect())
 }
@@ -94,17 +107,26 @@ async fn find_curable_failures(
         return Ok(failed);
     }
 
-    let mut is_curable = WorkFilter {
-        failed_only: true,
-        ..filter.clone()
-    };
-    is_curable.messages.classes = ClassFilter {
-        causes: CURABLE_CAUSES.into(),
-        ..ClassFilter::default()
-    };
+    let now = tx.now();
     let candidates = failed.iter().map(|failed| failed.row).collect();
-    let curable = verdict_filter::admitted_among(tx, &is_curable, &candidates).await?;
+    let mut find_with = async |causes: &[ErrorCause]| {
+        let mut filter = WorkFilter {
+            failed_only: true,
+            ..filter.clone()
+        };
+        filter.messages.classes = ClassFilter {
+            causes: causes.to_vec(),
+            ..ClassFilter::default()
+        };
+        verdict_filter::admitted_among(tx, &filter, &candidates).await
+    };
+    let may_pass = find_with(&[ErrorCause::Transient, ErrorCause::CheckFirst]).await?;
+    let unknown = find_with(&[ErrorCause::Unknown]).await?;
 
-    failed.retain(|failed| curable.has(failed.row));
+    // A bug counts as unknown until it has repeated, and by then its type would be paused.
+    failed.retain(|failed| {
+        let is_bug = || FailureCase::from_error(failed.error.as_deref(), now).shows_mistake();
+        may_pass.has(failed.row) || unknown.has(failed.row) && !is_bug()
+    });
     Ok(failed)
 }

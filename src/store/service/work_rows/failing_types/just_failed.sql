@@ -3,7 +3,7 @@
 -- No column has the time of a failure. A row has just failed if it still waits for the service's own retry. One whose
 -- schedule an operator has set doesn't count, so that a parked row has to fail again before it is parked again.
 , just_failed AS (
-    SELECT p.source_table, p.message_id, queued_type_of(p) AS type, p.tenant,
+    SELECT p.source_table, p.message_id, queued_type_of(p) AS type, p.tenant, error_start(p.error) AS error,
            count(*) OVER (PARTITION BY queued_type_of(p)) AS type_count
     FROM passing AS p
     WHERE has_failed(p) AND has_retry_wait(p)
@@ -13,6 +13,6 @@
           LIMIT 1
       ) IS NULL
 )
-SELECT f.source_table, f.message_id, f.type, f.tenant
+SELECT f.source_table, f.message_id, f.type, f.tenant, f.error
 FROM just_failed AS f
 WHERE f.type_count >= $min_failures::bigint

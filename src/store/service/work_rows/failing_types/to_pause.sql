@@ -1,5 +1,5 @@
 -- The rows of the types and tenants to pause, if they are due or are among those that have just failed.
-SELECT p.source_table, p.message_id
+SELECT p.source_table, p.message_id, p.tries, p.created_at
 FROM passing AS p
 JOIN unnest($paused_tables::text[], $paused_types::text[], $for_all_tenants::boolean[], $paused_tenants::text[])
     AS pause (source_table, type, is_for_all_tenants, tenant)
