@@ -141,8 +141,7 @@ pub fn check_id_arguments(context: &Context<'_>, ids: &[String]) -> Result<()> {
 // Ids or a filter, with the flags for many items.
 #[derive(Args, Clone, Debug)]
 pub struct SelectionArgs<F: ItemFilter> {
-    /// Message ids, or `-` to read them from standard input, one per line. Without ids, selects
-    /// every message that matches the filter
+    /// Message ids (`-` reads them), or none to use a filter
     #[arg(value_name = "ID", value_parser = parse_id_argument)]
     pub ids: Vec<String>,
     #[command(flatten)]

@@ -100,7 +100,7 @@ fn parse_and_run(
     let env = env.with_terminal(streams.stderr_is_terminal && streams.host.is_none());
     let clock = StartClock::from_env(&env);
     let now = clock.as_ref().map_or(Instant::Infinity, |clock| clock.now);
-    let layout = build_layout(&globals, &env, &streams, now);
+    let layout = build_layout(command.invocation.command, &globals, &env, &streams, now);
     let colour_notes = should_use_colour(globals.output.no_color, &env, streams.stderr_is_terminal);
     let mut console = Console::new(streams, layout, globals.output.quiet, colour_notes);
 
@@ -477,6 +477,7 @@ fn print_page(
 }
 
 fn build_layout(
+    command: CommandId,
     globals: &GlobalArgs,
     env: &Env,
     streams: &StandardStreams,
@@ -491,17 +492,17 @@ fn build_layout(
         && output.columns.is_none()
         && globals.connection.fleet.is_none();
     let is_unicode_by_default = IS_UNICODE_BY_DEFAULT && streams.stdout_is_terminal;
+    // Whoever names the columns of a wide table wants one line for each row.
+    let is_fitted = streams.stdout_columns.is_some()
+        && (!output.wide || output.format == Format::Table && output.columns.is_none());
 
     Layout {
         format: output.format,
         columns: output.columns.clone(),
         wide: output.wide,
         exact_csv: output.exact,
-        width: if output.wide {
-            None
-        } else {
-            streams.stdout_columns
-        },
+        keeps_table: output.wide && is_fitted && command.spec().widens_screen,
+        width: streams.stdout_columns.filter(|_| is_fitted),
         height: streams.stdout_rows,
         // Choosing a time zone implies absolute times.
         absolute_times: output.wide || output.utc || output.local,

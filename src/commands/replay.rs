@@ -61,6 +61,10 @@ impl ReplayArgs {
             context
                 .console
                 .withdraw_suggestion(&command!("operation watch {operation}"));
+            // The messages have run by the time that this would be printed.
+            context
+                .console
+                .withdraw_suggestion(&command!("undo {operation}"));
             let watch_status = OperationWatchArgs::until_first_attempt(operation)
                 .run(context)
                 .await?;

@@ -92,17 +92,15 @@ impl HeldCohort {
 
         let (one, many) = if is_probe && campaign.verdict == CampaignVerdict::Pending {
             (
-                "It is a probe in the service's canary campaign for this error, and replaying it \
-                 may skew the campaign's verdict.",
-                "They are probes in the service's canary campaigns, and replaying them may skew \
-                 the verdicts.",
+                "The service is using it to test whether this error is over, and a replay may \
+                 skew the result.",
+                "The service is using them to test whether their errors are over, and a replay \
+                 may skew the result.",
             )
         } else {
             (
-                "The service is running a canary campaign for this error, and may requeue the same \
-                 messages itself.",
-                "The service is running canary campaigns for their errors, and may requeue them \
-                 itself.",
+                "The service is testing whether this error is over, and may requeue it itself.",
+                "The service is testing their errors, and may requeue them itself.",
             )
         };
 

@@ -59,9 +59,9 @@ impl MovedFollowers {
         };
         let returned = match self.returned {
             0 => None,
-            1 => Some("The message that was set aside is back in line.".into()),
+            1 => Some("The message that was set aside has returned.".into()),
             count => Some(format!(
-                "The {count} messages that were set aside are back in line."
+                "The {count} messages that were set aside have returned, in their order."
             )),
         };
         [set_aside, kept_aside, returned].into_iter().flatten()

@@ -11,8 +11,11 @@ pub enum DeadLetterState {
     NeedsDecision,
     /// The service retries it at this time, or else at its next scan.
     WillBeRetried(Option<Instant>),
-    /// An operator has put it on hold.
+    /// An operator has put it on hold, which also keeps it out of a replay by filter.
     OnHold,
+    /// An operator has moved it out of its queue. The service won't retry it, but a replay by
+    /// filter includes it.
+    Promoted,
     Requeued,
     /// The message was requeued and failed again, so a newer dead letter stands for it.
     Replaced,
@@ -38,6 +41,7 @@ impl TryFrom<String> for DeadLetterState {
             "needs-decision" => Self::NeedsDecision,
             "will-be-retried" => Self::WillBeRetried(None),
             "on-hold" => Self::OnHold,
+            "promoted" => Self::Promoted,
             "requeued" => Self::Requeued,
             "replaced" => Self::Replaced,
             "given-up" => Self::GivenUp,
@@ -62,10 +66,16 @@ impl DeadLetterState {
             Self::NeedsDecision => "needs a decision",
             Self::WillBeRetried(_) => "retry",
             Self::OnHold => "on hold",
+            Self::Promoted => "promoted",
             Self::Requeued => "requeued",
             Self::Replaced => "replaced",
             Self::GivenUp => "given up",
         }
+    }
+
+    /// Whether an operator has decided that the service must not retry it for now.
+    pub fn is_postponed(self) -> bool {
+        matches!(self, Self::OnHold | Self::Promoted)
     }
 
     /// Whether nobody has to act on the dead letter any more.
@@ -80,6 +90,7 @@ pub struct DeadLetterTotals {
     pub needs_decision: u64,
     pub will_be_retried: u64,
     pub on_hold: u64,
+    pub promoted: u64,
     /// Requeued, replaced or given up.
     pub closed: u64,
 }
@@ -94,6 +105,7 @@ impl DeadLetterTotals {
             DeadLetterState::NeedsDecision => &mut self.needs_decision,
             DeadLetterState::WillBeRetried(_) => &mut self.will_be_retried,
             DeadLetterState::OnHold => &mut self.on_hold,
+            DeadLetterState::Promoted => &mut self.promoted,
             DeadLetterState::Requeued | DeadLetterState::Replaced | DeadLetterState::GivenUp => {
                 &mut self.closed
             }
@@ -104,11 +116,12 @@ impl DeadLetterTotals {
         self.needs_decision += other.needs_decision;
         self.will_be_retried += other.will_be_retried;
         self.on_hold += other.on_hold;
+        self.promoted += other.promoted;
         self.closed += other.closed;
     }
 
     pub fn total(self) -> u64 {
-        self.needs_decision + self.will_be_retried + self.on_hold + self.closed
+        self.needs_decision + self.will_be_retried + self.on_hold + self.promoted + self.closed
     }
 
     /// Gives the total and its parts: `12 dead letters: 10 need a decision, 2 on hold.`
@@ -117,6 +130,7 @@ impl DeadLetterTotals {
             (self.needs_decision, "needs a decision", "need a decision"),
             (self.will_be_retried, "will be retried", "will be retried"),
             (self.on_hold, "is on hold", "are on hold"),
+            (self.promoted, "is promoted", "are promoted"),
             (self.closed, "is closed", "are closed"),
         ];
         let parts: Vec<_> = parts.into_iter().filter(|part| part.0 > 0).collect();
@@ -129,7 +143,7 @@ impl DeadLetterTotals {
             return counted(count, &one, &many);
         }
 
-        // Without "is" and "are", all four parts fit on a line.
+        // Without "is" and "are", four parts fit on a line.
         let parts: Vec<String> = parts
             .into_iter()
             .map(|(count, one, many)| {

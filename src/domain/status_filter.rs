@@ -14,7 +14,9 @@ pub enum StatusFilter {
     // The states that screens show, as in `DeadLetterState`.
     NeedsDecision,
     WillBeRetried,
+    /// On hold or promoted.
     OnHold,
+    Promoted,
     Requeued,
     Replaced,
     /// The stored status has this name too, so it also selects replaced dead letters that have it.
@@ -33,7 +35,7 @@ pub enum StatusFilter {
 }
 
 /// The first name of a value is the one that is printed.
-const NAMES: [(&str, StatusFilter); 17] = [
+const NAMES: [(&str, StatusFilter); 18] = [
     ("pending", StatusFilter::Stored(RecoveryStatus::PENDING)),
     (
         "recovering",
@@ -46,6 +48,7 @@ const NAMES: [(&str, StatusFilter); 17] = [
     ("needs-decision", StatusFilter::NeedsDecision),
     ("held-by-operator", StatusFilter::HeldByOperator),
     ("on-hold", StatusFilter::OnHold),
+    ("promoted", StatusFilter::Promoted),
     ("replaced", StatusFilter::Replaced),
     ("detached", StatusFilter::Detached),
     ("requeued", StatusFilter::Requeued),
@@ -81,6 +84,10 @@ impl StatusFilter {
         match self {
             Self::Stored(_) => Vec::new(),
             Self::Closed => [Self::Requeued, Self::Replaced, Self::GivenUp]
+                .into_iter()
+                .filter_map(Self::name)
+                .collect(),
+            Self::OnHold => [self, Self::Promoted]
                 .into_iter()
                 .filter_map(Self::name)
                 .collect(),

@@ -299,7 +299,8 @@ pub struct DeadLetterFilterArgs {
     pub tables: Vec<SourceTable>,
     #[command(flatten)]
     pub messages: MessageFilterArgs,
-    /// Status: needs-decision, will-be-retried, on-hold, requeued, replaced, given-up or closed
+    /// Status: needs-decision, will-be-retried, on-hold, promoted, requeued, replaced, given-up or
+    /// closed
     ///
     /// Also undecided (the first two and detached), held-by-operator, detached, sent-damaged, and
     /// the service's own pending, recovering, held and recovered.

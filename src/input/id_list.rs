@@ -212,6 +212,7 @@ mod tests {
         let upper = A.to_uppercase();
         for text in [
             format!("{A}\n{B}\n"),
+            format!(" dead_letter_id | n \n------+---\n {A} | 5\n {B} | 5\n(2 rows)\n\n"),
             format!("\u{feff}{A}\r\n\r\n{B}\r\n"),
             format!("\"{A}\"\n\"{B}\"\n"),
             format!("'{A}', '{B}'"),

@@ -112,6 +112,10 @@ fn read_table<R: BufRead>(
             continue;
         }
 
+        if is_row_count(text) {
+            continue;
+        }
+
         // A later field may have any text, such as an error's.
         if let Some(opener) = find_block_opener(text)
             && text.trim_start().starts_with(opener)
@@ -142,6 +146,13 @@ fn read_table<R: BufRead>(
             .hint("put a space after `#` to ignore the row, or quote its first field to use it"));
     }
     Ok(())
+}
+
+/// Whether a line is the `(2 rows)` with which psql ends a table.
+fn is_row_count(line: &str) -> bool {
+    let inner = line.trim().strip_prefix('(').unwrap_or_default();
+    let count = inner.strip_suffix(" rows)").or(inner.strip_suffix(" row)"));
+    count.is_some_and(|count| count.parse::<u64>().is_ok())
 }
 
 /// Reads the current line and all that follow.

@@ -44,6 +44,8 @@ pub struct CommandSpec {
     pub prompts: bool,
     /// Whether the command may read only part of a very large table. Changes never may.
     pub allows_partial_reads: bool,
+    /// Whether `--wide` on a terminal adds to the command's screen, instead of showing its fields.
+    pub widens_screen: bool,
     /// Where the command looks up short ids, in the order of the search.
     pub id_spaces: &'static [IdSpace],
 }
@@ -57,6 +59,7 @@ impl CommandSpec {
             can_be_requested: false,
             prompts: true,
             allows_partial_reads: false,
+            widens_screen: false,
             id_spaces: &[IdSpace::Messages],
         }
     }
@@ -75,6 +78,13 @@ impl CommandSpec {
     const fn with_partial_reads(self) -> Self {
         Self {
             allows_partial_reads: true,
+            ..self
+        }
+    }
+
+    const fn with_wide_screen(self) -> Self {
+        Self {
+            widens_screen: true,
             ..self
         }
     }
@@ -131,13 +141,17 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
                 .with_partial_reads()
                 .with_fleet_report("overview"),
             reads(CommandId::Find)
+                .with_wide_screen()
                 .with_ids(&[])
                 .with_fleet_report("found"),
             reads(CommandId::Watch).with_partial_reads(),
             reads(CommandId::StreamBlocked)
+                .with_wide_screen()
                 .with_partial_reads()
                 .with_fleet_report("blocked-streams"),
-            reads(CommandId::StreamShow).with_partial_reads(),
+            reads(CommandId::StreamShow)
+                .with_wide_screen()
+                .with_partial_reads(),
             changes(CommandId::StreamPark).requestable(),
             changes(CommandId::StreamQuarantine).requestable(),
             changes(CommandId::StreamUnpark).requestable(),
@@ -147,9 +161,11 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
             reads(CommandId::MessageShow).with_ids(OPERATIONS_AND_MESSAGES),
             reads(CommandId::MessageReport).with_ids(OPERATIONS_AND_MESSAGES),
             reads(CommandId::PoisonList)
+                .with_wide_screen()
                 .with_partial_reads()
                 .with_fleet_report("poison-candidates"),
             reads(CommandId::PoisonHistogram)
+                .with_wide_screen()
                 .with_partial_reads()
                 .with_fleet_report("poison-histogram"),
             reads(CommandId::Classify).with_ids(OPERATIONS_AND_MESSAGES),
@@ -162,23 +178,28 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
         "Fix problems",
         &[
             reads(CommandId::DlqList)
+                .with_wide_screen()
                 .with_ids(DEAD_LETTERS)
                 .with_partial_reads()
                 .with_fleet_report("dead-letters"),
             reads(CommandId::DlqDue)
+                .with_wide_screen()
                 .with_ids(DEAD_LETTERS)
                 .with_partial_reads()
                 .with_fleet_report("due-dead-letters"),
             reads(CommandId::DlqHistogram)
+                .with_wide_screen()
                 .with_ids(DEAD_LETTERS)
                 .with_partial_reads()
                 .with_fleet_report("dead-letter-histogram"),
             reads(CommandId::DlqCampaigns)
+                .with_wide_screen()
                 .with_ids(DEAD_LETTERS)
                 .with_partial_reads()
                 .with_fleet_report("campaign"),
             reads(CommandId::DlqShow).with_ids(DEAD_LETTERS),
             reads(CommandId::DlqGroups)
+                .with_wide_screen()
                 .with_ids(DEAD_LETTERS)
                 .with_partial_reads(),
             reads(CommandId::DlqDiff).with_ids(DEAD_LETTERS),
@@ -232,9 +253,11 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
         "Sagas and rules",
         &[
             reads(CommandId::SagaList)
+                .with_wide_screen()
                 .with_ids(SAGAS)
                 .with_fleet_report("sagas"),
             reads(CommandId::SagaStuck)
+                .with_wide_screen()
                 .with_ids(SAGAS)
                 .with_fleet_report("stuck-sagas"),
             reads(CommandId::SagaShow).with_ids(SAGAS),
@@ -248,9 +271,12 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
                 .requestable(),
             // Requestable only without `--apply` and `--ledger`.
             changes(CommandId::Reconcile).with_ids(SAGAS).requestable(),
-            reads(CommandId::InvariantList).with_fleet_report("invariants"),
+            reads(CommandId::InvariantList)
+                .with_wide_screen()
+                .with_fleet_report("invariants"),
             answers(CommandId::InvariantCheck),
             reads(CommandId::FindingList)
+                .with_wide_screen()
                 .with_ids(FINDINGS)
                 .with_fleet_report("invariant-findings"),
             reads(CommandId::FindingShow).with_ids(FINDINGS),
@@ -263,6 +289,7 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
         "Audit and approval",
         &[
             reads(CommandId::OperationList)
+                .with_wide_screen()
                 .with_ids(OPERATIONS)
                 .with_fleet_report("operations"),
             reads(CommandId::OperationShow).with_ids(OPERATIONS),
@@ -285,6 +312,7 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
                 .with_ids(OPERATIONS)
                 .requestable(),
             reads(CommandId::AuditList)
+                .with_wide_screen()
                 .with_ids(OPERATIONS_AND_MESSAGES)
                 .with_fleet_report("operations"),
             reads(CommandId::AuditShow).with_ids(OPERATIONS_AND_MESSAGES),

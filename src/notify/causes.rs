@@ -108,8 +108,8 @@ impl CauseDescriber<'_> {
         match (self.search.messages, cause) {
             (FailedMessages::DeadLetters { .. }, cause) => remedy_for_dead_letters(cause),
             (FailedMessages::PoisonCandidates { .. }, _) if self.has_dead_letters => (
-                "Moving them to the dead letters unblocks their streams. They stay on hold until \
-                 you replay them:",
+                "Moving them to the dead letters unblocks their streams. They wait there until you \
+                 replay them:",
                 "promote",
             ),
             (FailedMessages::PoisonCandidates { .. }, Some(ErrorCause::Transient)) => (

@@ -42,7 +42,7 @@ pub fn dead_letter_state_cell(state: DeadLetterState) -> Cell {
             label,
             at: Some(at.unwrap_or(Instant::NegInfinity)),
         }),
-        DeadLetterState::OnHold => Cell::text(label),
+        DeadLetterState::OnHold | DeadLetterState::Promoted => Cell::text(label),
         DeadLetterState::Requeued | DeadLetterState::Replaced | DeadLetterState::GivenUp => {
             Cell::text(label).toned(Tone::Muted)
         }

@@ -2,6 +2,7 @@
 //! one form on the triage screen.
 
 use crate::changes::engine::preview::Preview;
+use crate::changes::report::order;
 use crate::changes::report::wording::ActionWording;
 use crate::domain::approval::{self, ApprovalStatus};
 use crate::domain::change::ChangeAction;
@@ -119,9 +120,9 @@ fn count_all(preview: &Preview) -> String {
 fn describe_safe_items(preview: &Preview) -> Option<String> {
     Some(match preview.ready_at_most() {
         0 => return None,
-        _ if !preview.covers_all_members() => "those that stay in order".to_owned(),
-        1 => "the 1 that stays in order".to_owned(),
-        count => format!("the {count} that stay in order"),
+        _ if !preview.covers_all_members() => "those in order".to_owned(),
+        1 => "the 1 in order".to_owned(),
+        count => format!("the {count} in order"),
     })
 }
 
@@ -140,7 +141,11 @@ fn ask_which_items(
 
     let question = format!("{verb} [a]ll {all},{only} or [n]one?");
     loop {
-        match terminal::ask_for_word(&question, "n")?.as_str() {
+        match terminal::ask_for_word(&question, "n, ? explains")?.as_str() {
+            "?" | "h" | "help" => {
+                context.console.show_before_prompt(&order::draw_help());
+                context.console.prepare_prompt();
+            }
             "a" | "all" => return Ok(RiskAnswer::Accepted),
             "o" | "only" if safe_items.is_some() => return Ok(RiskAnswer::Avoided),
             "" | "n" | "no" | "none" => return Err(terminal::declined_error()),

@@ -32,6 +32,7 @@ pub mod interference;
 pub mod items;
 pub mod locks;
 pub mod one_step;
+mod other_mode;
 pub mod outcome;
 mod plan;
 mod precedence;

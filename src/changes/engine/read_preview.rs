@@ -6,6 +6,7 @@
 use uuid::Uuid;
 
 use super::ChangeRun;
+use super::any_verb::AnyVerb;
 use crate::changes::engine::preview::PreviewDetail;
 use crate::changes::engine::preview::{Preview, PreviewOptions};
 use crate::changes::engine::trial::Trial;
@@ -73,7 +74,7 @@ impl<'a> ChangeRun<'a> {
     }
 
     /// Whether this is the dry run of a change that would prompt.
-    fn previews_prompt(&self, context: &Context<'_>) -> bool {
+    pub(super) fn previews_prompt(&self, context: &Context<'_>) -> bool {
         let console = &context.console;
         console.is_interactive() && console.layout().shows_screen() && !self.flags.yes
     }
@@ -85,6 +86,31 @@ impl<'a> ChangeRun<'a> {
         } else {
             PreviewDetail::PlanGroups
         }
+    }
+
+    /// Counts what `verb` would do with the items, with or without a prompt.
+    pub(super) async fn read_counts(
+        &self,
+        context: &mut Context<'_>,
+        items: &ListedItems<'_>,
+        verb: &dyn AnyVerb,
+        will_prompt: bool,
+    ) -> Result<Preview> {
+        let options = PreviewOptions {
+            overrides: &verb.overrides(),
+            sagas: &self.sagas,
+            trial: &Trial::default(),
+            will_prompt,
+            detail: PreviewDetail::Nothing,
+        };
+        let progress = self.start_progress(context);
+        let read = async |tx: &mut ReadTx<'_>| match items {
+            ListedItems::Named(ids) => Preview::for_ids(tx, verb, ids, &[], &options, None).await,
+            ListedItems::Selected(members) => {
+                Preview::for_members(tx, verb, members, 0, &options, &progress).await
+            }
+        };
+        context.store.read(read).await
     }
 
     /// Previews the outcomes of the items, or takes them from `trial` if it has them.

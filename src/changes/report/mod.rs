@@ -4,6 +4,7 @@
 mod causes;
 pub mod closing;
 mod kinds;
+pub(super) mod order;
 mod preview;
 pub mod preview_screen;
 pub mod remarks;

@@ -1,19 +1,16 @@
 //! Draws what a change will do and what to weigh, for a prompt or a dry run.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use super::causes::CauseSummary;
+use super::order;
 use super::wording::ActionWording;
 use super::{ReportStage, abbreviate_ids, is_changed, print_item_warnings, should_list_items};
-use crate::base::duration::format_coarse;
-use crate::base::instant::Instant;
 use crate::base::sentences::{Sentences, as_clause, as_sentence, capitalize};
 use crate::changes::consent::approver::ApprovalNeed;
 use crate::changes::engine::preview::{ItemProspect, Preview, SkipReason, error_headline};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::error_activity::ActivitySummary;
-use crate::domain::recovery_policy::SCAN_INTERVAL;
 use crate::error::Result;
 use crate::output::format::short_type;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text};
@@ -55,7 +52,7 @@ pub(super) fn print_warnings(console: &mut Console, preview: &Preview, max_lines
     let wide = console.layout().wide;
     if should_list_items(preview, wide) {
         print_item_warnings(console, &preview.items, ReportStage::Preview);
-    } else {
+    } else if preview.offer.count == 0 {
         for line in preview.warning_lines(max_lines) {
             console.warn(&as_clause(&line));
         }
@@ -98,25 +95,39 @@ impl PreviewScreen {
         let causes = CauseSummary::of(preview);
 
         let (mut screen, skipped) = if should_list_items(preview, layout.wide) {
-            let mut screen = self.draw_ready_items(items, subjects, &causes);
-            if preview.offer.count > 0 {
-                screen.gap().append(draw_offer(preview, layout.now));
-            }
+            let screen = self.draw_ready_items(items, subjects, &causes);
             (screen, self.draw_skipped_items(items, subjects))
         } else {
             let skipped = self.draw_skip_reasons(preview, layout.wide);
             (self.draw_summary(preview, &causes, layout), skipped)
         };
-
         screen.gap().append(skipped);
+
+        // The greatest risk comes last, next to the question, and has the only colour.
+        if preview.offer.count > 0 && should_list_items(preview, layout.wide) {
+            screen.gap().append(order::draw_for_few(preview, layout));
+        } else if preview.offer.count > 0 {
+            for warning in preview.warning_lines(usize::MAX) {
+                let sentences = Sentences::split(&warning);
+                let count = if layout.is_short() && !layout.wide {
+                    1
+                } else {
+                    usize::MAX
+                };
+                screen.line(Sentences::from_iter(sentences.iter().take(count)).to_string());
+            }
+            screen.gap().append(order::draw_for_many(preview, layout));
+        }
         screen
     }
 
     /// Draws the change with its warnings, for a screen that continues below them.
     pub fn draw_with_warnings(self, preview: &Preview, layout: &Layout) -> Screen {
-        let warnings = preview.warning_lines(layout.abridged_length());
         let mut screen = self.draw(preview, layout);
-        screen.gap().append(draw_warnings(warnings));
+        if preview.offer.count == 0 || should_list_items(preview, layout.wide) {
+            let warnings = preview.warning_lines(layout.abridged_length());
+            screen.gap().append(draw_warnings(warnings));
+        }
         screen
     }
 
@@ -267,13 +278,6 @@ impl PreviewScreen {
                 summary.line(format!("A canary of {} runs first.", preview.canary_size));
             }
             summary.lines(explain_sample(preview));
-
-            if preview.offer.count > 0 {
-                summary
-                    .gap()
-                    .entries(describe_order(preview, layout.abridged_length()));
-                summary.lines(explain_offer(preview, layout.now));
-            }
         });
         screen
     }
@@ -359,7 +363,7 @@ fn list_counts(
     listed.chain(rest).collect()
 }
 
-fn list_types(preview: &Preview, prospect: ItemProspect, max_lines: usize) -> String {
+pub(super) fn list_types(preview: &Preview, prospect: ItemProspect, max_lines: usize) -> String {
     let counts = preview.description.type_counts(prospect);
     list_counts(counts, 0, "of other types", max_lines).join(", ")
 }
@@ -400,31 +404,6 @@ fn describe_members(preview: &Preview, max_lines: usize) -> Vec<Entry> {
     .collect()
 }
 
-/// Counts the items that stay in order, and those that the operator can choose to include.
-fn describe_order(preview: &Preview, max_lines: usize) -> Vec<Entry> {
-    let expected = preview.expected_counts();
-    let in_order = if expected.of(ItemProspect::Ready) == 1 {
-        "stays in order"
-    } else {
-        "stay in order"
-    };
-    let parts = [
-        (ItemProspect::Ready, in_order),
-        (ItemProspect::AtRisk, "may arrive after newer messages"),
-        (ItemProspect::BehindRisk, "must wait for those"),
-    ];
-
-    let entry = |(prospect, words): (ItemProspect, &str)| {
-        let types = list_types(preview, prospect, max_lines);
-        Entry::counted(expected.of(prospect), words).cell(Text::data(types).one_line())
-    };
-    let parts = parts.into_iter();
-    parts
-        .filter(|(prospect, _)| expected.of(*prospect) > 0)
-        .map(entry)
-        .collect()
-}
-
 /// The sentences that are true of every item that would be changed, if all of those are known.
 fn shared_effects(preview: &Preview) -> Vec<String> {
     if preview.items.len() as u64 != preview.member_count {
@@ -443,47 +422,4 @@ fn shared_effects(preview: &Preview) -> Vec<String> {
 
     let candidates = effects.first().into_iter().flat_map(Sentences::iter);
     candidates.filter(is_shared).map(str::to_owned).collect()
-}
-
-/// Explains the risk of the items that the operator can choose to include.
-fn draw_offer(preview: &Preview, now: Instant) -> Screen {
-    let offer = &preview.offer;
-    let risk = match offer.count - offer.follower_count {
-        _ if preview.member_count == 1 => {
-            "It may arrive after newer messages of its stream.".to_owned()
-        }
-        1 => "1 may arrive after newer messages of its stream.".to_owned(),
-        count => format!("{count} may arrive after newer messages of their streams."),
-    };
-
-    let mut screen = Screen::default();
-    screen.entries([Entry::marked(Mark::Warning, risk).details(explain_offer(preview, now))]);
-    screen
-}
-
-fn explain_offer(preview: &Preview, now: Instant) -> Vec<String> {
-    let mut sentences =
-        vec!["Arriving late is harmless unless a receiver depends on the order.".to_owned()];
-    sentences.extend(describe_automatic_retry(preview, now));
-    sentences
-}
-
-/// Says that leaving the items out doesn't avoid the risk, if the service retries them anyway.
-fn describe_automatic_retry(preview: &Preview, now: Instant) -> Option<String> {
-    let offer = &preview.offer;
-    let is_exact = preview.covers_all_members();
-    let whom = match offer.automatic_count {
-        count if count < offer.count && is_exact => format!("{count} of them"),
-        count if count < offer.count => "some of them".to_owned(),
-        1 if is_exact => "it".to_owned(),
-        _ => "them".to_owned(),
-    };
-
-    // The service scans for due dead letters only now and then.
-    let wait = offer.last_automatic_at?.since(now).unwrap_or_default();
-    let wait = format_coarse(Duration::from_secs(wait.as_secs() / 60 * 60) + SCAN_INTERVAL);
-    Some(format!(
-        "Otherwise the service is due to retry {whom} within about {wait} (later if it is busy), \
-         with the same risk."
-    ))
 }

@@ -178,8 +178,8 @@ fn follower_warnings(outcome: &ItemOutcome) -> Vec<Warning> {
     }
     if outcome.after.get("followers_returned").is_some() {
         warnings.push(Warning::new(
-            "The messages of its stream that were set aside are back in line.",
-            "The messages of their streams that were set aside are back in line.",
+            "The messages of its stream that were set aside have returned, in their order.",
+            "The messages of their streams that were set aside have returned, in their order.",
         ));
     }
     warnings

@@ -1,5 +1,7 @@
 //! Rebuilds the verb of a stored plan.
 
+use std::cell::Cell;
+
 use super::work_rows::set_aside::SetAsideVerb;
 use serde_json::Value;
 
@@ -116,6 +118,7 @@ fn dead_letter_verb(
         }),
         ChangeAction::GiveUp => Box::new(GiveUpVerb { author }),
         ChangeAction::RetryByService => Box::new(retry_by_service::RetryByServiceVerb {
+            will_retry_any: Cell::default(),
             at: parse_options::<RetryOptions>(parameters)?.into_future_time()?,
             guard,
             handover,

@@ -13,11 +13,37 @@ use crate::base::text::counted;
 use crate::output::format::wrap;
 
 /// The maximum number of examples on a short page.
-const MAX_SHORT_EXAMPLES: usize = 3;
+const MAX_SHORT_EXAMPLES: usize = 2;
 /// The maximum number of examples on the page of a command that has subcommands.
 const MAX_SUBCOMMAND_EXAMPLES: usize = 2;
 /// No page of a command lists the global flags.
 const GLOBAL_FLAGS_HINT: &str = "Global flags (output, connection, timeouts): whizbang help flags";
+
+/// The command that has too many subcommands for one list.
+const GROUPED_COMMAND: &str = "dlq";
+/// Its subcommands by purpose. The short page describes only the first groups, and names the rest.
+const SUBCOMMAND_GROUPS: [(&str, &[&str]); 4] = [
+    (
+        "Investigate",
+        &["groups", "list", "show", "histogram", "diff"],
+    ),
+    (
+        "Decide",
+        &["replay", "hold", "unhold", "give-up", "edit", "note"],
+    ),
+    ("Archive", &["export", "import", "purge", "restore"]),
+    (
+        "Library internals",
+        &[
+            "due",
+            "retry-by-service",
+            "campaigns",
+            "release-cohort",
+            "sweep",
+        ],
+    ),
+];
+const EVERYDAY_GROUP_COUNT: usize = 2;
 
 /// Renders the page of a command, which must already be built.
 pub(super) fn render(command: &mut Command, length: PageLength) -> String {
@@ -27,9 +53,12 @@ pub(super) fn render(command: &mut Command, length: PageLength) -> String {
     let path = full_name.split_once(' ').map_or("", |(_, path)| path);
 
     let mut text = about_section(command, length);
-    text.push_str(&examples_section(command, path, length));
+    // The groups leave no room for examples.
+    if path != GROUPED_COMMAND {
+        text.push_str(&examples_section(command, path, length));
+    }
     text.push_str(&format!("\n{} {usage}\n", format_heading("Usage")));
-    text.push_str(&subcommands_section(command));
+    text.push_str(&subcommands_section(command, path, length));
 
     let flags = own_flags(command);
     let closing_line = match length {
@@ -110,17 +139,36 @@ fn subcommand_examples(path: &str) -> Vec<HelpExample> {
         .collect()
 }
 
-fn subcommands_section(command: &Command) -> String {
-    let lines: Vec<(String, String)> = command
-        .get_subcommands()
-        .filter(|subcommand| !subcommand.is_hide_set())
-        .map(|subcommand| (subcommand.get_name().to_owned(), summary(subcommand)))
-        .collect();
-    if lines.is_empty() {
-        return String::new();
+fn subcommands_section(command: &Command, path: &str, length: PageLength) -> String {
+    let render = |title: &str, is_wanted: &dyn Fn(&str) -> bool| {
+        let lines: Vec<(String, String)> = command
+            .get_subcommands()
+            .filter(|subcommand| !subcommand.is_hide_set() && is_wanted(subcommand.get_name()))
+            .map(|subcommand| (subcommand.get_name().to_owned(), summary(subcommand)))
+            .collect();
+        if lines.is_empty() {
+            return String::new();
+        }
+        format!("\n{}\n{}", format_heading(title), render_table(&lines))
+    };
+    if path != GROUPED_COMMAND {
+        return render("Commands", &|_| true);
     }
 
-    format!("\n{}\n{}", format_heading("Commands"), render_table(&lines))
+    let mut text = String::new();
+    for (index, (title, names)) in SUBCOMMAND_GROUPS.into_iter().enumerate() {
+        if index < EVERYDAY_GROUP_COUNT || length == PageLength::Full {
+            text += &render(title, &|name| names.contains(&name));
+        } else {
+            let gap = if index == EVERYDAY_GROUP_COUNT {
+                "\n"
+            } else {
+                ""
+            };
+            text += &format!("{gap}{title}: {}\n", names.join(", "));
+        }
+    }
+    text
 }
 
 /// The command's description in one line.
@@ -147,4 +195,26 @@ fn extra_help_section(command: &Command) -> String {
         }
     }
     text + "\n"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::args::Cli;
+
+    #[test]
+    fn every_subcommand_is_in_one_group() {
+        let program = Cli::full_command();
+        let subcommands = program
+            .find_subcommand(GROUPED_COMMAND)
+            .unwrap()
+            .get_subcommands();
+        let visible = subcommands.filter(|it| !it.is_hide_set() && it.get_name() != "help");
+
+        let mut names = Vec::from_iter(visible.map(Command::get_name));
+        let mut grouped = SUBCOMMAND_GROUPS.map(|(_, names)| names).concat();
+        names.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(names, grouped);
+    }
 }

@@ -4,7 +4,7 @@
 use clap::{Arg, Command};
 
 use super::command_page::summary;
-use super::flags::{is_builtin, render_by_heading, render_section, render_table};
+use super::flags::{is_builtin, render_by_heading, render_table};
 use super::{WIDTH, format_heading};
 use crate::invocation::catalog::TOPICS;
 use crate::output::format::wrap;
@@ -24,21 +24,30 @@ impl EverydayGroup {
 }
 
 /// Every other command is for specialists.
-const EVERYDAY_GROUPS: [EverydayGroup; 4] = [
-    EverydayGroup {
-        title: "Start here",
-        on_first_page: &["dlq list", "stream blocked", "replay"],
-        others: &[],
-    },
+const EVERYDAY_GROUPS: [EverydayGroup; 3] = [
     EverydayGroup {
         title: "Investigate",
-        on_first_page: &["overview", "find", "dlq groups", "poison list", "watch"],
-        others: &["dlq show", "message show", "saga stuck", "audit list"],
+        on_first_page: &[
+            "overview",
+            "dlq groups",
+            "dlq list",
+            "stream blocked",
+            "find",
+            "watch",
+        ],
+        others: &[
+            "dlq show",
+            "message show",
+            "poison list",
+            "saga stuck",
+            "audit list",
+            "report",
+        ],
     },
     EverydayGroup {
         title: "Act",
-        on_first_page: &["retry", "park", "promote", "undo"],
-        others: &["unpark", "dlq hold", "dlq unhold", "dlq give-up"],
+        on_first_page: &["replay", "dlq hold", "retry", "park", "promote", "undo"],
+        others: &["unpark", "dlq unhold", "dlq give-up"],
     },
     EverydayGroup {
         title: "Set up",
@@ -47,38 +56,27 @@ const EVERYDAY_GROUPS: [EverydayGroup; 4] = [
     },
 ];
 
-/// The global flags that the first page explains.
-const FIRST_PAGE_FLAGS: [&str; 4] = ["output", "wide", "database-url", "profile"];
-
 /// Subcommands that repeat a top-level command. `help all` omits them.
 const DUPLICATE_SUBCOMMANDS: [&str; 2] = ["dlq replay", "operation undo"];
 
 /// The width of the names in a list of commands, so that the summaries of all lists line up.
 const NAME_WIDTH: usize = 14;
 
+/// Renders the first page, which fits on a terminal of 24 lines.
 pub(super) fn render(program: &Command) -> String {
     let mut text = format!(
-        "{}\n\n{} whizbang [COMMAND]        (default: overview)\n",
+        "{}\n\nUsage: whizbang [COMMAND] [--profile NAME | --database-url URL] [-o json]\n",
         summary(program),
-        format_heading("Usage")
     );
 
     for group in &EVERYDAY_GROUPS {
         text.push_str(&render_commands(program, group.title, group.on_first_page));
     }
 
-    let mut flags = global_flags(program);
-    flags.retain(|flag| {
-        flag.get_long()
-            .is_some_and(|name| FIRST_PAGE_FLAGS.contains(&name))
-    });
-    text.push_str(&render_section("Flags", &flags));
-
     text + "
+Try it out:    whizbang demo
 Command help:  whizbang replay --help
-All commands:  whizbang help all      (sagas, audit log, approvals, setup)
-Global flags:  whizbang help flags    (output, connection, timeouts)
-Try it out:    whizbang demo          (a tour of a sample incident)
+More help:     whizbang help all | flags | filters | overrides | CODE
 "
 }
 

@@ -4,6 +4,7 @@ use clap::{Arg, ArgAction, Command};
 
 use super::examples::examples;
 use super::rare_flags::{OVERRIDES_HEADING, TUNING_HEADING, is_rare, special_heading};
+use super::shared_flags::{render_names, selects_messages};
 use super::{WIDTH, format_heading};
 use crate::output::format::wrap;
 
@@ -13,7 +14,7 @@ const DESCRIPTION_COLUMN: usize = 26;
 const NAME_PADDING: usize = 4;
 /// The heading of the flags that were declared without one.
 const DEFAULT_HEADING: &str = "Flags";
-const FILTER_HEADING: &str = "Filter";
+pub(super) const FILTER_HEADING: &str = "Filter";
 
 /// The command's visible arguments and flags, without the global ones.
 pub(super) fn own_flags(command: &Command) -> Vec<&Arg> {
@@ -55,7 +56,7 @@ pub(super) fn render_common_flags(flags: &[&Arg]) -> String {
     let (filters, others): (Vec<&Arg>, Vec<&Arg>) = flags
         .iter()
         .partition(|flag| heading(flag) == FILTER_HEADING);
-    render_section(DEFAULT_HEADING, &others) + &render_section(FILTER_HEADING, &filters)
+    render_section(DEFAULT_HEADING, &others) + &render_group(FILTER_HEADING, &filters)
 }
 
 /// Groups flags by heading. Overrides and tuning flags come last.
@@ -77,12 +78,21 @@ pub(super) fn render_by_heading(flags: &[&Arg]) -> String {
     for title in titles {
         let mut group = flags.to_vec();
         group.retain(|flag| heading(flag) == title);
-        text.push_str(&render_section(title, &group));
+        text.push_str(&render_group(title, &group));
     }
     text
 }
 
-fn heading(flag: &Arg) -> &str {
+/// Renders the flags that have one heading. Those that have a page of their own are only named.
+fn render_group(title: &str, flags: &[&Arg]) -> String {
+    match title {
+        FILTER_HEADING if selects_messages(flags) => render_names("Filters", "filters", flags),
+        OVERRIDES_HEADING => render_names(title, "overrides", flags),
+        _ => render_section(title, flags),
+    }
+}
+
+pub(super) fn heading(flag: &Arg) -> &str {
     special_heading(flag)
         .or(flag.get_help_heading())
         .unwrap_or(DEFAULT_HEADING)

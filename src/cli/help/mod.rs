@@ -4,11 +4,13 @@
 //! They are built from the clap definitions and `examples.txt`. This module uses neither the
 //! commands nor the database.
 
+mod codes;
 mod command_page;
 pub mod examples;
 mod first_page;
 mod flags;
 mod rare_flags;
+mod shared_flags;
 mod usage_errors;
 
 use anstyle::Style;
@@ -30,8 +32,8 @@ const SKILL: &str = include_str!("../../../docs/skills/whizbang/SKILL.md");
 
 #[derive(Args, Clone, Debug)]
 pub struct HelpArgs {
-    /// The command, such as `dlq list`; `all` lists all commands, `flags` lists the global flags,
-    /// and `skill` prints instructions for an AI assistant
+    /// A command such as `dlq list`, a code such as `out-of-order` or `6`, or a topic: `all`
+    /// commands, global `flags`, `filters`, `overrides`, or a `skill` for an AI assistant
     #[arg(value_name = "COMMAND")]
     command: Vec<String>,
 }
@@ -52,6 +54,11 @@ impl HelpArgs {
             ["flags"] => first_page::render_global_flags(program),
             ["all"] => first_page::render_all_commands(program),
             ["skill"] => SKILL.to_owned(),
+            ["filters"] => shared_flags::render_filters(program),
+            ["overrides"] => shared_flags::render_overrides(program),
+            [word] if program.find_subcommand(word).is_none() => {
+                codes::render(word).ok_or_else(|| unknown_command_error(&words, 0))?
+            }
             words => {
                 let command = find_command(program, words)?;
                 command_page::render(command, PageLength::Full)

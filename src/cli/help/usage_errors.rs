@@ -14,6 +14,9 @@ use crate::invocation::suggest::{self, command, quote};
 
 const MAX_SUGGESTIONS: usize = 3;
 
+/// Words that people try, with the command that they mean. Similar spelling would suggest a change.
+const SYNONYMS: [(&str, &str); 2] = [("handover", "report"), ("handoff", "report")];
+
 /// Converts a clap error to a usage error with hints.
 pub fn explain(program: &Command, error: &clap::Error) -> Error {
     let explained = match error.kind() {
@@ -42,6 +45,9 @@ fn explain_unknown_command(program: &Command, error: &clap::Error) -> Option<Err
         .into_iter()
         .map(|name| format!("`{command} {name}`"))
         .collect();
+    if let Some((_, name)) = SYNONYMS.iter().find(|(synonym, _)| *synonym == word) {
+        suggestions = vec![format!("`{} {name}`", suggest::program_name())];
+    }
     if suggestions.is_empty() {
         suggestions = suggest_anagrams(program, &command, &word);
     }

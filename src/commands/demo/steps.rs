@@ -41,16 +41,16 @@ pub(super) const STEPS: &[TourStep] = &[
         consent: StepConsent::Unnecessary,
     },
     TourStep {
-        explanation: "Finance has cancelled that invoice, so move it out of the way.",
+        explanation: "Its note says that finance has cancelled it, so move it out of the way.",
         command: "promote",
         subject: Some(TourSubject::ParkedMessage),
         consent: StepConsent::Given("finance cancelled it"),
     },
     TourStep {
-        explanation: "They meant another invoice. Every change is recorded, so undo it.",
+        explanation: "Every change is recorded, and most can be undone. Try that now.",
         command: "undo",
         subject: Some(TourSubject::Promotion),
-        consent: StepConsent::Given("wrong invoice"),
+        consent: StepConsent::Given("trying undo"),
     },
     TourStep {
         explanation: "The broker was down for hours. Group the dead letters by error.",
@@ -59,12 +59,12 @@ pub(super) const STEPS: &[TourStep] = &[
         consent: StepConsent::Unnecessary,
     },
     TourStep {
-        explanation: "The broker is back. Give a reason, and answer `a` to replay them all.",
-        command: "replay --cause transient",
+        explanation: "The broker is back. Give a reason, and answer `o`, because a late payment can do harm.",
+        command: "replay --group 60eb09a6",
         subject: None,
         consent: StepConsent::Asked {
             reason: "the broker is back",
-            flags: "--max-incarnations 3 --allow-unknown-order --max-items 400",
+            flags: "--max-incarnations 3 --max-items 400",
         },
     },
     TourStep {

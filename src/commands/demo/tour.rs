@@ -82,8 +82,10 @@ async fn run_steps(
             status = child.wait() => status.context("could not wait for whizbang")?,
         };
 
-        // Saying no at a prompt is a way to try it too.
-        let was_declined = status.code() == Some(ExitStatus::Declined as i32);
+        // Saying no at a prompt, to all or to a part, is a way to try it too.
+        let was_declined = [ExitStatus::Declined, ExitStatus::Partial]
+            .iter()
+            .any(|declined| status.code() == Some(*declined as i32));
         if !status.success() && !was_declined {
             let message = format!("the tour stopped because step {number} failed");
             return Err(Error::new(ExitStatus::Failed, message));

@@ -158,7 +158,7 @@ const TABLE: &[Field<InService<HeldCohort>>] = &[
     Column::titled("Fingerprint")
         .no_truncate()
         .with_cell(|cohort| Cell::text(&cohort.fingerprint).toned(Tone::Muted)),
-    Column::titled("Held")
+    Column::titled("Waiting")
         .align_right()
         .with_cell(|cohort| cohort.held_count.into()),
     Column::titled("Campaign").with_cell(|cohort| status_cell(cohort)),

@@ -1,5 +1,7 @@
 //! `whizbang dlq retry-by-service`: schedules dead letters for the service's own recovery.
 
+use std::cell::Cell;
+
 use clap::Args;
 
 use crate::changes::selection::SelectionArgs;
@@ -11,6 +13,7 @@ use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::time::FutureTime;
+use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
@@ -38,8 +41,13 @@ impl DlqRetryByServiceArgs {
             guard: self.guard,
             handover: self.handover,
             author,
+            will_retry_any: Cell::new(false),
         };
 
-        self.selection.run(context, &verb, &self.change).await
+        let conclusion = self.selection.run(context, &verb, &self.change).await?;
+        if !verb.will_retry_any.get() {
+            context.console.withdraw_suggestion(&command!("dlq due"));
+        }
+        Ok(conclusion)
     }
 }

@@ -1,9 +1,8 @@
 //! What to run next for a group of hits, and what to know before running it.
 
-use uuid::Uuid;
-
 use super::group::{GroupKind, HitGroup};
-use crate::base::sentences::as_sentence;
+use crate::base::sentences::{Sentences, as_sentence};
+use crate::commands::dlq::show::LetterAdvice;
 use crate::commands::stream::blocked::explain::{remedy_lines, useful_remedies};
 use crate::commands::stream::blocked::queue::remedy_steps;
 use crate::domain::diagnosis::{LaneDiagnosis, describe_queue};
@@ -70,13 +69,12 @@ impl HitGroup {
         let run = |command, purpose| FollowUp::run(command, service, purpose);
         match place {
             SearchPlace::DeadLetters => self.dead_letter_follow_ups(service, filter.as_deref()),
-            SearchPlace::Events => vec![match self.common_stream() {
-                Some(stream) => run(
-                    command!("stream show {stream}"),
-                    "list the stream's messages",
-                ),
-                None => run(command!("message show {id}"), "see the event's history"),
-            }],
+            SearchPlace::Events => {
+                vec![run(
+                    command!("message show {id}"),
+                    "see the history of the newest event",
+                )]
+            }
             _ => {
                 let queue = place.table().map(|table| describe_queue(table, None));
                 let purpose = format!("explain the wait in {}", queue.unwrap_or_default());
@@ -106,7 +104,19 @@ impl HitGroup {
             None => command!("dlq show {ids}"),
         };
         let mut follow_ups = vec![FollowUp::run(inspect, service, look)];
-        follow_ups.extend(self.describe_replay());
+        match &self.advice[..] {
+            [
+                LetterAdvice {
+                    sentence: Some(sentence),
+                    obstacle,
+                    ..
+                },
+            ] => {
+                let parts = std::iter::once(sentence).chain(obstacle);
+                follow_ups.push(FollowUp::Caveat(Sentences::from_iter(parts).to_string()));
+            }
+            _ => follow_ups.extend(self.describe_replay()),
+        }
 
         let can_replay = self.replays.iter().any(|replay| {
             replay
@@ -115,7 +125,8 @@ impl HitGroup {
                 .is_some_and(SuggestedFlags::is_empty)
         });
         let can_select_all = filter.is_some() || self.hits().len() <= MAX_NAMED_IDS;
-        if can_replay && can_select_all {
+        let is_advised = !self.advice.is_empty() && self.advice.iter().all(|it| it.favors_replay);
+        if can_replay && can_select_all && is_advised {
             let selection = filter.unwrap_or(&ids);
             follow_ups.push(FollowUp::run(
                 command!("replay {selection}"),
@@ -152,17 +163,6 @@ impl HitGroup {
                  rest."
             )),
         })
-    }
-
-    /// Returns the stream that all hits share, if there are several hits.
-    fn common_stream(&self) -> Option<Uuid> {
-        let stream_id = self.first_stream_id()?;
-        let is_common = self.hits().len() > 1
-            && self
-                .hits()
-                .iter()
-                .all(|hit| hit.stream_id == Some(stream_id));
-        is_common.then_some(stream_id)
     }
 
     /// Builds the flags that select exactly this group's rows, if that is possible.

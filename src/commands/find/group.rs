@@ -10,6 +10,7 @@ use uuid::Uuid;
 
 use super::follow_up::FollowUp;
 use crate::changes::verbs::replay::ReplayPreview;
+use crate::commands::dlq::show::LetterAdvice;
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::diagnosis::LaneDiagnosis;
@@ -37,6 +38,8 @@ pub struct HitGroup {
     most_failed: Option<FailingMessage>,
     /// The previewed result of replaying each dead letter. Empty if this was not evaluated.
     pub(super) replays: Vec<ReplayPreview>,
+    /// What `dlq show` advises about each dead letter. Empty if this was not evaluated.
+    pub(super) advice: Vec<LetterAdvice>,
     /// The queues in which the messages are blocked or failing.
     pub(super) blocked_lanes: Vec<LaneDiagnosis>,
     /// Whether other messages wait behind the blocker.
@@ -191,6 +194,7 @@ impl HitGroup {
             statuses: BTreeMap::new(),
             most_failed: None,
             replays: Vec::new(),
+            advice: Vec::new(),
             blocked_lanes: Vec::new(),
             blocks_others: false,
         }

@@ -5,6 +5,7 @@ mod by_id;
 mod follow_up;
 mod group;
 mod screen;
+mod timeline;
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -18,6 +19,7 @@ use crate::base::ids::parse_uuid;
 use crate::base::sentences::list_in_prose;
 use crate::base::time_input::parse_duration;
 use crate::changes::verbs::replay::preview_replays;
+use crate::commands::dlq;
 use crate::domain::scope::ServiceScope;
 use crate::domain::text_search::ContentSearch;
 use crate::error::{Error, ExitStatus, Result};
@@ -400,7 +402,7 @@ impl FindArgs {
     }
 }
 
-/// Works out what a replay would do with the dead letters that were found.
+/// Works out what a replay would do with the dead letters that were found, and what to advise.
 async fn add_replay_previews(
     context: &mut Context<'_>,
     results: &mut [ServiceResults],
@@ -417,8 +419,22 @@ async fn add_replay_previews(
     }
 
     let previews = preview_replays(context, &dead_letters).await?;
-    for group in results.iter_mut().flat_map(|results| &mut results.groups) {
-        group.set_replay_previews(&previews);
+    for ServiceResults {
+        service, groups, ..
+    } in results
+    {
+        for group in groups {
+            let ids = group.dead_letter_ids(MAX_REPLAY_GROUP_SIZE);
+            if ids.is_empty() {
+                continue;
+            }
+
+            group.set_replay_previews(&previews);
+            // Without advice, the screen suggests only a closer look.
+            let advice = dlq::show::advise(context, service, &ids, &previews).await;
+            let mut advice = advice.unwrap_or_default();
+            group.advice = ids.iter().filter_map(|id| advice.remove(id)).collect();
+        }
     }
     Ok(())
 }

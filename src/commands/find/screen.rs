@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::follow_up::FollowUp;
 use super::group::{GroupKind, HitGroup, HitState, TICKET};
+use super::timeline::Timeline;
 use super::{SearchExtent, SearchGap, SearchLine};
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_sentence;
@@ -19,7 +20,10 @@ use crate::output::terminal::Console;
 use crate::reporting::answer::interleave_steps;
 use crate::store::service::messages::search::{MatchedField, SearchPlace};
 
-type Line = InService<SearchLine>;
+pub(super) type Line = InService<SearchLine>;
+
+/// The lines around a timeline: the headline, the gaps, an error, the next steps and the prompt.
+const OTHER_LINES: usize = 10;
 
 pub(super) fn draw(
     query: &ContentSearch,
@@ -34,15 +38,35 @@ pub(super) fn draw(
         return screen;
     }
 
-    let fields: BTreeSet<&str> = lines.iter().map(|line| line.group.found_in()).collect();
-    let names_fields = fields.len() > 1;
-    screen.gap().indented(|list| {
-        list.entries(
-            lines
-                .iter()
-                .filter_map(|line| group_entry(line, names_fields, layout)),
-        );
-    });
+    let explanations = draw_explanations(lines, layout);
+    match Timeline::new(lines, layout) {
+        Some(timeline) => {
+            let mut advice = Screen::default();
+            let with_rows = lines.iter().filter(|line| !line.group.hits().is_empty());
+            advice.lines(with_rows.flat_map(caveats));
+
+            let used = advice.render(layout).len() + explanations.render(layout).len();
+            let room = layout.room_for_rows(used + OTHER_LINES);
+            screen.gap().indented(|list| {
+                list.append(timeline.draw(room.unwrap_or(usize::MAX), layout));
+            });
+            screen.gap().append(advice);
+        }
+        None => {
+            let fields: BTreeSet<&str> = lines.iter().map(|line| line.group.found_in()).collect();
+            let entry = |line| group_entry(line, fields.len() > 1, layout);
+            screen.gap().indented(|list| {
+                list.entries(lines.iter().filter_map(entry));
+            });
+        }
+    }
+    screen.gap().append(explanations);
+    screen
+}
+
+/// Draws what else the text names, and the queues that hold its messages up.
+fn draw_explanations(lines: &[Line], layout: &Layout) -> Screen {
+    let mut screen = Screen::default();
 
     // Without any rows, the headline names the first object.
     let objects = lines.iter().filter(|line| line.group.hits().is_empty());
@@ -296,7 +320,7 @@ fn list_states(states: &[(usize, String)]) -> String {
 }
 
 /// The words that follow a count of rows in this state.
-fn name_state(state: HitState, count: usize) -> &'static str {
+pub(super) fn name_state(state: HitState, count: usize) -> &'static str {
     match state {
         HitState::DeadLetter(DeadLetterState::NeedsDecision) if count > 1 => "need a decision",
         HitState::DeadLetter(DeadLetterState::WillBeRetried(_)) => "will be retried",

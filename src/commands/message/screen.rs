@@ -183,6 +183,10 @@ fn dead_letter_place(
             PlaceUrgency::Failed,
             "It is on hold until someone replays it or gives it up.".to_owned(),
         ),
+        DeadLetterState::Promoted => (
+            PlaceUrgency::Failed,
+            "It was promoted, and waits until someone replays it or gives it up.".to_owned(),
+        ),
         DeadLetterState::Requeued | DeadLetterState::Replaced => {
             (PlaceUrgency::Settled, "It has been requeued.".to_owned())
         }

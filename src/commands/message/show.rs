@@ -6,12 +6,11 @@ use uuid::Uuid;
 use super::report::read_full_error;
 use super::screen;
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
 use crate::base::sentences::as_sentence;
 use crate::changes::verbs::replay::preview_replays;
+use crate::commands::dlq;
 use crate::domain::correlation::Correlation;
-use crate::domain::incarnation::Incarnation;
-use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
-use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::domain::trace::{MessageTrace, TimelineEntry};
 use crate::domain::work_row::WorkRow;
@@ -141,13 +140,12 @@ pub(super) fn describe_malformed(words: &[String]) -> Vec<String> {
 
 #[derive(Default)]
 struct ReplayAdvice {
-    /// A replay command that would work.
     step: Option<NextStep>,
-    /// The risk of that command, or the reason why none would work.
+    /// Whether to replay it, and what would keep a replay from working.
     caveat: Option<String>,
 }
 
-/// Works out how the message's dead letter could be replayed, unless the message is still queued.
+/// Repeats the advice of `dlq show` about the message's dead letter, unless the message is still queued.
 async fn advise_replay(
     context: &mut Context<'_>,
     service: &str,
@@ -182,61 +180,20 @@ async fn advise_replay(
     };
 
     let letters = [(service.to_owned(), id)];
-    let mut previews = preview_replays(context, &letters).await?;
-    let Some(preview) = previews.remove(&id) else {
+    let previews = preview_replays(context, &letters).await?;
+    let advice = dlq::show::advise(context, service, &[id], &previews).await?;
+    let Some(advice) = advice.get(&id).cloned() else {
         return Ok(ReplayAdvice::default());
     };
 
-    let mut letters = trace.unrecovered_dead_letters();
-    let is_given_up = letters.all(|letter| letter.recovery_status == RecoveryStatus::GIVEN_UP);
-
-    let is_compensated = trace
-        .dead_letters
-        .iter()
-        .any(Incarnation::is_held_by_compensation);
-
-    Ok(match &preview.flags {
-        // A line to paste would make it too easy to pay twice.
-        Some(flags) if is_compensated || flags.contains(INCLUDE_CLOSED_SAGAS) => {
-            let show = command!("dlq show {id}").for_service(service);
-            ReplayAdvice {
-                step: Some(NextStep::new(&show, "look at its dead letter")),
-                caveat: Some(
-                    "Its saga may no longer expect it, so a replay could repeat a refund or redo a \
-                     step that was undone."
-                        .to_owned(),
-                ),
-            }
-        }
-        Some(flags) if flags.is_empty() => {
-            let replay = command!("replay {id}").for_service(service);
-            ReplayAdvice {
-                step: Some(NextStep::new(&replay, "run it again")),
-                caveat: None,
-            }
-        }
-        _ if preview.has_probably_run && !is_given_up => {
-            let give_up = command!("dlq give-up {id}").for_service(service);
-            ReplayAdvice {
-                step: Some(NextStep::new(
-                    &give_up,
-                    "close it, so that it can't run again",
-                )),
-                caveat: Some("It was requeued before, and has probably run.".to_owned()),
-            }
-        }
-        Some(flags) => {
-            let replay = command!("replay {id} {flags}").for_service(service);
-            let risk = &preview.explanation;
-            ReplayAdvice {
-                step: Some(NextStep::new(&replay, "run it again, despite the risk")),
-                caveat: Some(format!("A replay has a risk. {risk}")),
-            }
-        }
-        None => ReplayAdvice {
-            step: None,
-            caveat: Some(preview.describe()),
-        },
+    // This screen has the history and the contents.
+    let is_other_screen = |step: &NextStep| !step.line.contains(" show ");
+    let show = command!("dlq show {id}").for_service(service);
+    let step = advice.steps.into_iter().find(is_other_screen);
+    let sentences = Sentences::from_iter(advice.sentence.into_iter().chain(advice.obstacle));
+    Ok(ReplayAdvice {
+        step: step.or_else(|| Some(NextStep::new(&show, "look at its dead letter"))),
+        caveat: Some(sentences.to_string()).filter(|text| !text.is_empty()),
     })
 }
 

@@ -89,11 +89,15 @@ fn draw_problems(service: &ServiceVitals) -> Screen {
     let mut screen = Screen::default();
     if problems.is_empty() {
         let is_certain = unknowns.is_empty() && service.is_complete();
-        screen.line(if is_certain {
-            Text::from("Nothing needs attention.").toned(Tone::Good)
-        } else {
-            Text::from("No problems were found, but not everything was checked.")
-        });
+        screen.line(
+            if is_certain && !attention::list_postponed(service).is_empty() {
+                Text::from("Nothing is urgent, but some work has only been postponed.")
+            } else if is_certain {
+                Text::from("Nothing needs attention.").toned(Tone::Good)
+            } else {
+                Text::from("No problems were found, but not everything was checked.")
+            },
+        );
     }
 
     let entries = starved_inbox_entry(service)
@@ -204,9 +208,14 @@ fn describe_postponed(service: &ServiceVitals, layout: &Layout) -> Vec<String> {
         let at_least = at_least_if_partial(service, TablePart::DeadLetters);
         let dead_letters = counted(count, "dead letter is", "dead letters are");
         let oldest = layout.format_past(oldest);
+        let state = totals.describe_hold();
         sentences.push(as_sentence(&format!(
-            "{at_least}{dead_letters} on hold, the oldest from {oldest}"
+            "{at_least}{dead_letters} {state}, the oldest from {oldest}"
         )));
+        if attention::list_items(&service.check_results).is_empty() {
+            let list = command!("dlq list --status on-hold").for_service(service.service.as_str());
+            sentences.push(format!("They won't run until someone decides. See {list}."));
+        }
     }
 
     for postponed in attention::list_postponed(service) {

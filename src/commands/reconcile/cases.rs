@@ -18,7 +18,7 @@ use crate::domain::saga::ledger::{self, LedgerDifference, ProviderLedger};
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairFacts, RepairProposal,
-    RepairRejection, StepAnswer, StepFacts, has_taken_effect,
+    RepairRejection, SagaRepair, StepAnswer, StepFacts, has_taken_effect,
 };
 use crate::domain::saga::stuck::elapsed_suffix;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
@@ -303,6 +303,31 @@ pub(super) fn describe_worth(cases: &[&SagaCase]) -> String {
         captured.add(facts.captured(), facts.currency.as_deref());
     }
     format!("{worth} ({captured} captured)")
+}
+
+/// Counts and sums the captured payments that the proposed compensations would refund, as in
+/// `4 payments, 412.80 EUR in all`.
+pub(super) fn describe_refunds<'c>(
+    cases: impl IntoIterator<Item = &'c SagaCase>,
+) -> Option<String> {
+    let compensation = Some(RepairProposal::Make(SagaRepair::Compensate));
+    let due = cases
+        .into_iter()
+        .filter(|case| case.proposal == compensation && case.repair_report.is_none());
+
+    let mut count = 0_usize;
+    let mut total = MoneyTotals::default();
+    for facts in due.filter_map(SagaCase::facts) {
+        if let Some(sum) = facts.captured().filter(|sum| sum.is_positive()) {
+            count += 1;
+            total.add(Some(sum), facts.currency.as_deref());
+        }
+    }
+    match count {
+        0 => None,
+        1 => Some(format!("1 payment of {total}")),
+        _ => Some(format!("{count} payments, {total} in all")),
+    }
 }
 
 /// Sums the amounts of the cases' sagas.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::cases::{SagaCase, describe_worth, sum_amounts};
+use super::cases::{SagaCase, describe_refunds, describe_worth, sum_amounts};
 use crate::base::sentences::{as_clause, as_sentence};
 use crate::base::text::counted;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion};
@@ -12,7 +12,7 @@ use crate::domain::saga::Saga;
 use crate::domain::saga::repair::{RepairProposal, SagaRepair};
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
-use crate::output::format::{Entry, Screen, Text, Tone};
+use crate::output::format::{Entry, Mark, Screen, Text, Tone};
 use crate::session::context::Context;
 
 /// The lines of the questions. If they push the headline off the terminal, it is repeated.
@@ -61,7 +61,7 @@ impl RepairPreview<'_> {
 
         let mut screen = self.draw();
         if !context.console.layout().has_room_for(&screen, PROMPT_LINES) {
-            screen.heading(self.headline());
+            screen.gap().append(self.draw_headline());
         }
         context.console.show_before_prompt(&screen);
         context.console.prepare_prompt();
@@ -70,11 +70,24 @@ impl RepairPreview<'_> {
         resolve_reason(context, flags)
     }
 
-    fn headline(&self) -> String {
+    /// Says first what can't be taken back.
+    fn draw_headline(&self) -> Screen {
         let count = self.due.len();
         let noun = if count == 1 { "saga" } else { "sagas" };
         let worth = describe_worth(&self.due);
-        format!("Repair {count} {} {noun}{worth}", self.kind)
+        let risk = match describe_refunds(self.due.iter().copied()) {
+            Some(refunds) => format!("This refunds {refunds}, and can't be undone."),
+            None => "Repairs can't be undone.".to_owned(),
+        };
+
+        let mut screen = Screen::default();
+        screen.entries([Entry::marked(
+            Mark::Warning,
+            Text::from(risk).toned(Tone::Urgent),
+        )]);
+        let title = format!("Repair {count} {} {noun}{worth}", self.kind);
+        screen.line(Text::from(title).toned(Tone::Strong));
+        screen
     }
 
     fn draw(&self) -> Screen {
@@ -95,7 +108,7 @@ impl RepairPreview<'_> {
                 .details(details)
         });
 
-        let mut screen = Screen::with_headline(self.headline());
+        let mut screen = self.draw_headline();
         screen.indented(|list| {
             list.entries(entries);
         });
@@ -124,7 +137,6 @@ impl RepairPreview<'_> {
         if self.due.iter().any(|case| case.proposal == compensation) {
             screen.line("A compensation first puts the saga's pending messages on hold.");
         }
-        screen.line("Repairs can't be undone.");
         screen
     }
 }

@@ -4,7 +4,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::cases::{Reconciliation, SagaCase};
+use super::cases::{Reconciliation, SagaCase, describe_refunds};
 use super::{RepairIntent, screen};
 use crate::base::sentences::as_clause;
 use crate::base::sentences::as_sentence;
@@ -152,9 +152,13 @@ fn print_next_steps(
         ));
     }
     if can_apply && run.has_default_scope && context.console.layout().is_human_readable() {
+        let purpose = match describe_refunds(&reconciliation.cases) {
+            Some(refunds) => format!("repair them, which refunds {refunds}"),
+            None => "make the repairs, which can't be undone".to_owned(),
+        };
         context.suggest(
             &command!("reconcile {name} --apply --max-repairs {repair_count}"),
-            "make the repairs",
+            purpose,
         );
     } else if can_apply && intent == RepairIntent::Propose {
         // Another ledger or other limits could propose other repairs.

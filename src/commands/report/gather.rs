@@ -334,7 +334,7 @@ impl IncidentReader<'_> {
         );
 
         if series.total() < blocked.streams.stuck || blocked.streams.is_lower_bound {
-            let list_command = command!("stream blocked --stalled").for_service(self.service);
+            let list_command = command!("stream blocked --stuck").for_service(self.service);
             self.note_omission(
                 ReportPart::StuckStreams,
                 format!(

@@ -147,9 +147,11 @@ impl ReportArgs {
             let has_several_services = incidents.len() + unreachable.len() > 1;
             let mut screen = Screen::default();
             for incident in incidents {
-                screen
-                    .gap()
-                    .append(screen::draw(incident, zone, has_several_services));
+                screen.gap().append(if has_several_services {
+                    screen::draw(incident, zone, has_several_services)
+                } else {
+                    screen::draw_to_fit(incident, zone, console.layout())
+                });
             }
             console.show(&screen)?;
         }

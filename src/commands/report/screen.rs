@@ -6,7 +6,39 @@ use super::time_format::ReportZone;
 use crate::base::sentences::capitalize;
 use crate::domain::check::CheckState;
 use crate::invocation::suggest::command;
-use crate::output::format::{Entry, Mark, Screen, Text, Tone};
+use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
+
+/// The lines below the screen: a gap, the note about `--to`, and the prompt.
+const OTHER_LINES: usize = 3;
+const MAX_BRIEF_HOLDS: usize = 4;
+
+/// Draws only the problems and the holds, one line each, if the whole screen would push them off
+/// the terminal.
+pub(super) fn draw_to_fit(incident: &Incident, zone: ReportZone, layout: &Layout) -> Screen {
+    let full = draw(incident, zone, false);
+    if layout.has_room_for(&full, OTHER_LINES) {
+        return full;
+    }
+
+    let problems = incident.problems.iter().flatten();
+    let problems =
+        problems.map(|it| Entry::marked(mark_of(it), Text::from(capitalize(&it.text)).one_line()));
+    let unknowns = incident.invariant_gaps.iter();
+    let unknowns = unknowns.map(|gap| Entry::marked(Mark::Unknown, capitalize(gap)));
+    let holds = incident.on_hold.iter().take(MAX_BRIEF_HOLDS).map(|hold| {
+        let text = format!("{}: \"{}\"", hold.description, hold.reason);
+        Entry::marked(Mark::Bullet, Text::data(text).one_line())
+    });
+
+    let mut screen = Screen::with_headline(verdict(incident).text);
+    screen.gap().entries(problems.chain(unknowns));
+    if !incident.on_hold.is_empty() {
+        screen.heading("On hold").entries(holds);
+    }
+    let hint = "Add -o markdown for everything, with commands and figures.";
+    screen.gap().line(Text::muted(hint));
+    screen
+}
 
 /// Draws one service. With several services, the verdict names its service.
 pub(super) fn draw(incident: &Incident, zone: ReportZone, has_several_services: bool) -> Screen {
@@ -51,12 +83,16 @@ pub(super) fn draw(incident: &Incident, zone: ReportZone, has_several_services: 
 }
 
 fn problem_entry(problem: &ReportedProblem) -> Entry {
-    let mark = match CheckState::from_json_name(problem.state) {
+    Entry::marked(mark_of(problem), capitalize(&problem.text))
+        .command(Text::command_line(&problem.command))
+}
+
+fn mark_of(problem: &ReportedProblem) -> Mark {
+    match CheckState::from_json_name(problem.state) {
         Some(CheckState::Critical) => Mark::Critical,
         Some(CheckState::Warning) => Mark::Warning,
         _ => Mark::Unknown,
-    };
-    Entry::marked(mark, capitalize(&problem.text)).command(Text::command_line(&problem.command))
+    }
 }
 
 fn hold_entry(hold: &ReportedHold) -> Entry {

@@ -21,7 +21,7 @@ use crate::session::context::Context;
     reason = "there is one, and it lives for the whole run"
 )]
 pub enum StreamCommand {
-    /// Explain why a stream is stuck and how to fix it, or list all blocked streams
+    /// List the blocked streams, or explain why one is stuck
     Blocked(blocked::StreamBlockedArgs),
     /// List a stream's messages and dead letters in order
     Show(show::StreamShowArgs),

@@ -5,8 +5,8 @@ SELECT pg_temp.id_at(now() - interval '22 minutes', 'park') AS operation_id, now
 INSERT INTO whizbang_operator.operations (operation_id, action, service, actor, os_user, host, reason, ticket, selection, parameters, argv,
                                           tool_version, era, started_at)
 SELECT operation_id, 'park', current_schema(), 'maria@oncall-2', 'maria', 'oncall-2',
-       'invoice number is taken twice; finance decides which one stays', 'INC-2041', '{"ids": 1}', '{"until": "infinity"}',
-       ARRAY['whizbang', 'park', event_id::text, '--reason', 'invoice number is taken twice; finance decides which one stays', '--ticket', 'INC-2041'],
+       'finance has cancelled this duplicate; anyone on call may dead-letter it', 'INC-2041', '{"ids": 1}', '{"until": "infinity"}',
+       ARRAY['whizbang', 'park', event_id::text, '--reason', 'finance has cancelled this duplicate; anyone on call may dead-letter it', '--ticket', 'INC-2041'],
        '0.5.0', 'E+', at
 FROM operation;
 

@@ -48,7 +48,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
             is_incomplete: true,
             ..
         } => "stream blocked --scan-limit 30s",
-        LaneSurvey { stalled: 1.., .. } => "stream blocked --stalled",
+        LaneSurvey { stalled: 1.., .. } => "stream blocked --stuck",
         _ => "stream blocked",
     };
     let reading = CheckReading::new(values, message, command);

@@ -45,9 +45,11 @@ pub struct Layout {
     pub columns: Option<Vec<String>>,
     /// Show wide-only columns, untruncated text and absolute times in tables.
     pub wide: bool,
+    /// Whether `--wide` keeps the table that is designed for people, as it does on a terminal.
+    pub keeps_table: bool,
     /// Write CSV text verbatim, even if a spreadsheet would run it as a formula.
     pub exact_csv: bool,
-    /// The width that tables must fit. `None` without a terminal, or with `--wide`.
+    /// The width that tables must fit. `None` without a terminal.
     pub width: Option<usize>,
     /// The number of lines of the terminal, if there is one.
     pub height: Option<usize>,
@@ -74,6 +76,7 @@ impl Default for Layout {
             format: Format::Table,
             columns: None,
             wide: false,
+            keeps_table: false,
             exact_csv: false,
             width: None,
             height: None,
@@ -100,7 +103,7 @@ impl Layout {
     pub fn room_for_rows(&self, other_lines: usize) -> Option<usize> {
         const MIN_ROWS: usize = 5;
 
-        let height = self.height.filter(|_| self.shows_screen())?;
+        let height = self.height.filter(|_| self.shows_screen() && !self.wide)?;
         Some(height.saturating_sub(other_lines).max(MIN_ROWS))
     }
 
@@ -128,7 +131,7 @@ impl Layout {
 
     /// Whether `--wide` or `--columns` asks for the fields of a report.
     pub fn shows_fields(&self) -> bool {
-        self.wide || self.columns.is_some()
+        self.wide && !self.keeps_table || self.columns.is_some()
     }
 
     /// Whether to draw the screen that is designed for people, rather than the fields of a report.
@@ -247,7 +250,7 @@ impl Layout {
             return self.has_several_services;
         }
         match self.format {
-            Format::Table | Format::Markdown if self.wide => !column.is_for_people,
+            Format::Table | Format::Markdown if self.shows_fields() => !column.is_for_people,
             Format::Table | Format::Markdown if kind.has_table() => {
                 column.is_for_people || column.key == RecordedReport::PROFILE.key
             }

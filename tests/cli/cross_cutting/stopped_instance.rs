@@ -88,7 +88,7 @@ fn count_stalled_streams(db: &TestDatabase) -> i64 {
     let overview = run_json(db, &["overview"])["data"][0]["stalled_streams"]
         .as_i64()
         .unwrap();
-    let listed = run_json(db, &["stream", "blocked", "--stalled", "--limit", "100"]);
+    let listed = run_json(db, &["stream", "blocked", "--stuck", "--limit", "100"]);
     let metrics = run(db, &["metrics"]).expect_status(0).stdout;
     let sample_value = |line: &str| line.rsplit(' ').next().unwrap().parse::<i64>().unwrap();
     let metric = metrics

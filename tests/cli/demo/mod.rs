@@ -1,6 +1,7 @@
 //! `demo`: the life cycle of its server, and the fixture for tests that use the demo.
 
 mod agreement;
+mod careful;
 mod examples;
 mod incident;
 mod provided;

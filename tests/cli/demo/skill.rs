@@ -44,7 +44,7 @@ async fn every_command_of_the_skill_works_with_a_read_only_profile() {
         ("TEXT", "SO-2026-104172".to_owned()),
         ("GROUP", first_id("dlq groups")),
         ("LETTER", first_id("dlq list")),
-        ("STREAM", first_id("stream blocked --stalled")),
+        ("STREAM", first_id("stream blocked --stuck")),
         ("MESSAGE", first_id("poison list")),
         ("SAGA", first_id("saga stuck")),
     ];

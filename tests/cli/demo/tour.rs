@@ -77,8 +77,11 @@ fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
     // The replay asks for itself.
     tour.expect("Reason");
     tour.send_line("the broker is back");
-    tour.expect("[n]");
-    tour.send_line("a");
+    tour.expect("? explains]");
+    tour.send_line("?");
+    tour.expect("--type");
+    tour.expect("? explains]");
+    tour.send_line("o");
     tour.expect(PAUSE);
     tour.send("\r");
 

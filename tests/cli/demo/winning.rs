@@ -9,7 +9,7 @@ use crate::support::redact::is_short_id;
 const ROWS: u16 = 24;
 const COLUMNS: u16 = 80;
 
-/// The changes that a person accepts if a screen suggests them, the most harmless first.
+/// The changes that a person accepts if a screen suggests them.
 const DECISIONS: [&str; 9] = [
     "demo work",
     "replay --cause",
@@ -56,8 +56,9 @@ impl Player {
         let output = terminal.finish();
         self.transcript += &format!("$ whizbang {line}\n{}\n", output.stdout);
         let reports_violations = line == "invariant check" && output.status == 1;
+        let left_some_out = line.starts_with("replay") && output.status == 3;
         assert!(
-            output.status == 0 || reports_violations,
+            output.status == 0 || reports_violations || left_some_out,
             "{}",
             self.transcript
         );
@@ -86,8 +87,8 @@ impl Player {
 
         while !suggested.is_empty() {
             suggested.retain(|line| line != previous && !is_trial(line));
-            let is_suggested = |start| suggested.iter().find(|line| line.starts_with(start));
-            if let Some(decision) = DECISIONS.into_iter().find_map(is_suggested) {
+            let is_decision = |line: &&String| DECISIONS.iter().any(|it| line.starts_with(it));
+            if let Some(decision) = suggested.iter().find(is_decision) {
                 return decision.clone();
             }
 
@@ -104,12 +105,12 @@ impl Player {
 
     /// Deals with the first problem of the overview until there is none.
     fn play(&mut self) {
-        const MAX_DECISIONS: usize = 25;
+        const MAX_DECISIONS: usize = 30;
 
         let mut decision = String::new();
         for _ in 0..MAX_DECISIONS {
             let overview = self.look("overview").stdout;
-            if overview.contains("Nothing needs attention.") {
+            if overview.contains("Nothing is urgent") {
                 return;
             }
 
@@ -134,7 +135,8 @@ fn answer_to(line: &str) -> Option<&'static str> {
     } else if line.ends_with("[y/N]") {
         Some("y")
     } else {
-        line.ends_with("[n]").then_some("a")
+        // The guide advises this answer to someone who doesn't know the receivers.
+        line.ends_with("? explains]").then_some("o")
     }
 }
 
@@ -161,9 +163,13 @@ async fn the_suggestions_lead_to_nothing_needing_attention() {
     )
     .await;
     assert!(
-        have_run > 300 && on_hold < 70,
+        have_run > 150 && on_hold < 230,
         "{have_run} have run, and {on_hold} are on hold"
     );
+
+    let took_risk = "SELECT count(*) FROM whizbang_operator.operations
+                     WHERE parameters -> 'overrides' ? '--allow-unknown-order'";
+    assert_eq!(query_count(db, took_risk).await, 0);
 
     let acknowledged_sql =
         "SELECT count(*) FROM whizbang_operator.operations WHERE action = 'acknowledge'";

@@ -19,6 +19,7 @@ on_eras!([EPlus]
     a_pause_is_shown_and_can_be_ended_alone,
     a_freeze_leaves_one_request_and_does_not_outlast_itself,
     a_message_whose_pause_has_just_ended_is_not_late,
+    a_message_that_has_just_been_unparked_is_not_late,
     it_pauses_as_much_of_a_backlog_as_needs_no_approval,
     an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused,
 );
@@ -205,6 +206,18 @@ async fn an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused(d
     db.execute("DELETE FROM wh_outbox").await;
     pause("Charge", "a").await;
     assert_eq!(check(), 1);
+}
+
+async fn a_message_that_has_just_been_unparked_is_not_late(db: TestDatabase) {
+    let check = Whizbang::new(&db).args(["check", "oldest"]);
+    let id = db.insert(Row::outbox().at("-2h")).await;
+    for verb in ["park", "unpark"] {
+        change(&db, &format!("{verb} {id}")).run().expect_status(0);
+    }
+    check.run().expect_status(0);
+
+    db.insert(Row::outbox().at("-1h")).await;
+    check.run().expect_status(2);
 }
 
 async fn a_message_whose_pause_has_just_ended_is_not_late(db: TestDatabase) {

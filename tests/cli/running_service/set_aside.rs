@@ -137,7 +137,7 @@ async fn followers_count_as_left_behind_while_their_head_is_retried(db: TestData
     reschedule_with_sql(&db, messages[0], "now() + interval '4 minutes'").await;
 
     let read = |line: &str| Whizbang::new(&db).args(line.split(' ')).run().json();
-    let stuck = read("stream blocked --stalled -o json");
+    let stuck = read("stream blocked --stuck -o json");
     assert_eq!(stuck["data"][0]["message_id"], messages[1].to_string());
     let lane = read(&format!("stream blocked {} -o json", messages[0])).to_string();
     assert!(lane.contains("left behind"), "{lane}");

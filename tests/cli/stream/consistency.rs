@@ -338,7 +338,7 @@ fn assert_explanations_agree(db: &TestDatabase, rows: &[Value], subjects: &[(Uui
     assert_eq!(explained, rows.len(), "every row listed is explained");
 }
 
-/// The totals match the rows of the list, with `--stalled`, on every page and in the overview.
+/// The totals match the rows of the list, with `--stuck`, on every page and in the overview.
 fn assert_totals_agree(db: &TestDatabase, list: &Value) {
     let rows = list["data"].as_array().unwrap();
     let stalled = rows.iter().filter(|row| row["stalled"] == true).count();
@@ -354,7 +354,7 @@ fn assert_totals_agree(db: &TestDatabase, list: &Value) {
     });
     assert_eq!(list["summary"], numbers);
 
-    let only = run(db, &["stream", "blocked", "--limit", "500", "--stalled"]);
+    let only = run(db, &["stream", "blocked", "--limit", "500", "--stuck"]);
     let ids = |rows: &Value| -> Vec<Value> {
         rows.as_array()
             .unwrap()

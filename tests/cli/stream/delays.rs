@@ -69,7 +69,7 @@ fn mentioned_by(db: &TestDatabase, message: Uuid, words: &str) -> [bool; 4] {
     let message = message.to_string();
     let commands: [&[&str]; 4] = [
         &["overview"],
-        &["stream", "blocked", "--stalled"],
+        &["stream", "blocked", "--stuck"],
         &["message", "show", &message],
         &["doctor"],
     ];

@@ -35,7 +35,7 @@ async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatab
     let run = |args: &[&str]| Whizbang::new(&db).args(args).run();
     let commands: [&[&str]; 4] = [
         &["overview"],
-        &["stream", "blocked", "--stalled"],
+        &["stream", "blocked", "--stuck"],
         &["message", "show", &other],
         &["doctor"],
     ];

@@ -1,5 +1,7 @@
 //! The rules of `dlq retry-by-service`, which makes dead letters due for the service's recovery.
 
+use std::cell::Cell;
+
 use serde_json::{Value, json};
 
 use super::rule::DeadLetterRule;
@@ -28,6 +30,8 @@ pub struct RetryByServiceVerb {
     pub guard: DispositionGuard,
     pub handover: HandoverGuard,
     pub author: NoteAuthor,
+    /// Whether the service has a retry left for any dead letter that was planned.
+    pub will_retry_any: Cell<bool>,
 }
 
 impl DeadLetterRule for RetryByServiceVerb {
@@ -84,6 +88,10 @@ impl DeadLetterRule for RetryByServiceVerb {
             let reason = letter.failure_reason;
             let rules = tx.capabilities().recovery_rules();
             let step = RecoveryAttempts::ResetForInbox.next_step(rules, letter);
+            let has_retry =
+                policy_for(reason).max_attempts > 0 && !matches!(step, PolicyStep::End { .. });
+            self.will_retry_any.update(|any| any || has_retry);
+
             let effect = match at {
                 None if policy_for(reason).max_attempts == 0 => format!(
                     "The service holds it again, because it never retries messages that failed \

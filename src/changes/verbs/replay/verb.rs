@@ -13,6 +13,7 @@ use super::options::ReplayOptions;
 use super::plan::{ReplayItem, locate, plan};
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
+use crate::changes::engine::any_verb;
 use crate::changes::engine::{bulk, guards};
 use crate::changes::verbs::dead_letters::save_before_images;
 use crate::changes::verbs::work_rows::append_woken;
@@ -214,6 +215,18 @@ impl Verb for ReplayVerb {
             DeadLetterState::WillBeRetried(at) => Some(at.unwrap_or(Instant::NegInfinity)),
             _ => None,
         }
+    }
+
+    fn with_prompt(
+        &self,
+        has_prompt: bool,
+        settings: &Settings,
+    ) -> Option<Box<dyn any_verb::AnyVerb>> {
+        let options = ReplayOptions {
+            includes_outage: has_prompt,
+            ..self.options
+        };
+        Some(Box::new(Self::new(options, settings).ok()?))
     }
 
     /// Uses larger chunks if the outbox has no index by stream. Every chunk then scans the outbox,

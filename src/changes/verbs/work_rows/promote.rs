@@ -125,7 +125,9 @@ impl PromoteRule {
         let mut effect = batch.queues.describe_unblocked(row, removed);
         match self.options.fate {
             PromotedFate::Hold => {
-                effect.push("It stays on hold until you replay it or give it up.");
+                effect.push(
+                    "The service won't retry it. A replay by filter would, unless you hold it.",
+                );
             }
             PromotedFate::GiveUp => effect.push("It is given up, and is never retried."),
             PromotedFate::Service => effect.push(format!(

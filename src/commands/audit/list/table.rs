@@ -18,8 +18,11 @@ pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
             1 => line.operation.operation_id.into(),
             _ => Cell::Absent("(many)"),
         }),
-    Column::titled("When").with_cell(|line| Cell::Time(line.operation.ran_at()).toned(Tone::Muted)),
-    Column::titled("Who").with_cell(|line| {
+    Column::titled("Age")
+        .align_right()
+        .no_truncate()
+        .with_cell(|line| Cell::Age(line.operation.ran_at()).toned(Tone::Muted)),
+    Column::titled("Who").no_truncate().with_cell(|line| {
         OperationFacts::from(&line.operation)
             .actors()
             .join(", ")

@@ -304,6 +304,7 @@ fn describe_others(totals: Option<DeadLetterTotals>) -> Option<String> {
     let parts = [
         (totals.will_be_retried, "will be retried", "will be retried"),
         (totals.on_hold, "is on hold", "are on hold"),
+        (totals.promoted, "is promoted", "are promoted"),
         (totals.closed, "is closed", "are closed"),
     ];
     let parts: Vec<String> = parts

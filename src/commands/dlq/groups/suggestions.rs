@@ -108,40 +108,38 @@ impl<'a> GroupAdvisor<'a> {
         context
             .console
             .abbreviate(IdSpace::DeadLetters, [group.sample_id]);
-        let show = (
+        let show = vec![(
             command!("dlq show {}", group.sample_id),
             format!("look at the newest in group {}", line.selector()),
-        );
+        )];
 
         let replay = match self.find_transient() {
             Some(candidates) => self.replay(context, candidates).await,
-            None => None,
+            None => Vec::new(),
         };
         let steps = match lasting {
-            None => [replay, Some(show), None],
+            None => [replay, show, Vec::new()],
             Some((line, group, cause)) if line.activity().favors_replay(cause.0) => {
                 let candidates = self.select(ReplayReason::HasPassed, (line, group), cause);
-                [replay, self.replay(context, candidates).await, Some(show)]
+                [replay, self.replay(context, candidates).await, show]
             }
             Some((line, _, (ErrorCause::Unknown, _))) if line.activity().calls_for_waiting() => {
-                [replay, Some(show), None]
+                [replay, show, Vec::new()]
             }
             // Nobody can decide about the next two without reading the error.
             Some((line, group, cause @ (ErrorCause::Unknown, _))) => {
                 let candidates = self.select(ReplayReason::Trial, (line, group), cause);
                 let trial = self.replay(context, candidates).await;
-                if replay.is_none() && self.is_newest_refused(context, group).await {
-                    [Some(show), trial, Some(self.decide(line, group, cause))]
+                if replay.is_empty() && self.is_newest_refused(context, group).await {
+                    [show, trial, vec![self.decide(line, group, cause)]]
                 } else {
-                    [replay, Some(show), trial]
+                    [replay, show, trial]
                 }
             }
             Some((line, group, cause @ (ErrorCause::CheckFirst, _))) => {
-                [replay, Some(show), Some(self.decide(line, group, cause))]
+                [replay, show, vec![self.decide(line, group, cause)]]
             }
-            Some((line, group, cause)) => {
-                [replay, Some(self.decide(line, group, cause)), Some(show)]
-            }
+            Some((line, group, cause)) => [replay, vec![self.decide(line, group, cause)], show],
         };
 
         steps
@@ -211,7 +209,7 @@ impl<'a> GroupAdvisor<'a> {
         &self,
         context: &mut Context<'_>,
         candidates: ReplayCandidates<'_>,
-    ) -> Option<Step> {
+    ) -> Vec<Step> {
         let ReplayCandidates {
             reason,
             groups,
@@ -219,7 +217,9 @@ impl<'a> GroupAdvisor<'a> {
             count,
         } = candidates;
         let ids = groups.iter().flat_map(|group| &group.newest_ids).copied();
-        let previews = self.preview(context, ids.take(MAX_NEWEST_IDS)).await?;
+        let Some(previews) = self.preview(context, ids.take(MAX_NEWEST_IDS)).await else {
+            return Vec::new();
+        };
         let member_count: i64 = groups.iter().map(|group| group.count).sum();
         let is_sample = member_count.unsigned_abs() > MAX_NEWEST_IDS as u64;
 
@@ -235,29 +235,39 @@ impl<'a> GroupAdvisor<'a> {
             {
                 let overrides = all_flags(&at_risk).as_suffix();
                 let purpose = format!("{}, unless their order matters", reason.purpose(None));
-                return Some((command!("replay {selection}{overrides}{limits}"), purpose));
+                return vec![(command!("replay {selection}{overrides}{limits}"), purpose)];
             }
 
             let purpose = "see why a replay would skip them".to_owned();
-            return Some((command!("replay {selection} --dry-run"), purpose));
+            return vec![(command!("replay {selection} --dry-run"), purpose)];
         }
 
         let are_all_in_doubt = safe
             .iter()
             .all(|(preview, flags)| !flags.is_empty() || preview.follows_dead_letter);
-        let is_transient = reason == ReplayReason::Transient;
-        let purpose = if is_transient && will_prompt && !is_sample && are_all_in_doubt {
-            "decide about those whose order is unknown".to_owned()
-        } else {
-            reason.purpose(self.is_count_exact.then_some(count))
-        };
+        let is_transient = matches!(reason, ReplayReason::Transient | ReplayReason::NotFailing);
+        if is_transient && will_prompt && !is_sample && are_all_in_doubt {
+            // The guide's advice for someone in doubt is to hold them.
+            let status = if self.flags.conditions_by_flag().contains_key("status") {
+                ""
+            } else {
+                " --status undecided"
+            };
+            let hold = "hold them until you know whether their order matters";
+            let replay = "see which types may arrive late, and decide";
+            return vec![
+                (command!("dlq hold {selection}{status}"), hold.to_owned()),
+                (command!("replay {selection}{limits}"), replay.to_owned()),
+            ];
+        }
 
+        let purpose = reason.purpose(self.is_count_exact.then_some(count));
         let flags = if will_prompt {
             limits
         } else {
             all_flags(&safe).as_suffix() + &limits
         };
-        Some((command!("replay {selection}{flags}"), purpose))
+        vec![(command!("replay {selection}{flags}"), purpose)]
     }
 
     /// Whether a replay would skip the newest dead letter, as it does after a trial has failed.

@@ -13,7 +13,13 @@ pub(super) struct ReplayAdvice {
 }
 
 impl ReplayAdvice {
-    pub fn new(details: &DeadLetterDetails) -> Self {
+    pub fn if_left_to_operator(details: &DeadLetterDetails) -> Option<Self> {
+        let state = details.state;
+        let is_open = state == DeadLetterState::NeedsDecision || state.is_postponed();
+        (is_open && !details.is_back_in_queue()).then(|| Self::new(details))
+    }
+
+    fn new(details: &DeadLetterDetails) -> Self {
         let replay = details.replay.as_ref();
         let only = |sentence: &str| Self {
             sentence: sentence.to_owned(),
@@ -72,7 +78,7 @@ impl ReplayAdvice {
 }
 
 pub(super) fn is_held_by_compensation(details: &DeadLetterDetails) -> bool {
-    details.state == DeadLetterState::OnHold && details.incarnation.is_held_by_compensation()
+    details.state.is_postponed() && details.incarnation.is_held_by_compensation()
 }
 
 /// Says why a replay would skip the dead letter, and which flags it would need.
@@ -92,6 +98,8 @@ fn advise_on_replay(replay: &ReplayPreview, state: DeadLetterState) -> Option<&'
 
     Some(if state == DeadLetterState::OnHold {
         "You can replay it when the reason for the hold is gone."
+    } else if state == DeadLetterState::Promoted {
+        "You can replay it when the reason for promoting it is gone."
     } else if replay.follows_dead_letter {
         "You can replay it together with the earlier dead letters of its stream."
     } else if is_order_unknown {

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use clap::Args;
 use uuid::Uuid;
 
+use self::advice::ReplayAdvice;
 use super::list::{next_at, next_cell};
 use crate::base::ids::IdSpace;
 use crate::base::text::counted;
@@ -27,7 +28,7 @@ use crate::domain::tables::short_table_name;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
 use crate::output::format::{
-    Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary, short_type,
+    Cell, Column, ColumnLookup, InService, NextStep, ReportKind, ReportShape, Summary, short_type,
 };
 use crate::output::terminal::output_error;
 use crate::reporting::error_cells::{ACTIVITY, ACTIVITY_EVIDENCE, short_headline, signature_cell};
@@ -127,11 +128,7 @@ impl DlqShowArgs {
         let shows_screen = context.console.layout().shows_screen();
         let columns = context.console.layout().select_columns(&KIND)?;
         let needs_activity = shows_screen || columns.needs(ColumnLookup::ErrorActivity);
-        let judge = context.settings.judge.require("how to classify errors");
-        let rules = judge.ok().map(|judge| MessageFilter {
-            judge: Arc::clone(judge),
-            ..MessageFilter::default()
-        });
+        let rules = verdict_rules(context);
 
         let trace_url = context.settings.trace_url.as_ref();
         let url_template = trace_url.map(|template| template.value.clone());
@@ -193,6 +190,66 @@ impl DlqShowArgs {
         context.console.suggest(steps.unwrap_or_default());
         Ok(lookup_status(status, any_found, !id_warnings.is_empty()))
     }
+}
+
+/// What `dlq show` advises about a dead letter, for other screens to repeat.
+#[derive(Clone)]
+pub struct LetterAdvice {
+    /// Whether to replay it. `None` unless it is left to an operator.
+    pub sentence: Option<String>,
+    /// Why a replay would skip it, unless the sentence says so.
+    pub obstacle: Option<String>,
+    pub favors_replay: bool,
+    /// The recommended one first.
+    pub steps: Vec<NextStep>,
+}
+
+/// Advises about dead letters of one service.
+pub async fn advise(
+    context: &mut Context<'_>,
+    service: &str,
+    ids: &[Uuid],
+    replays: &BTreeMap<Uuid, ReplayPreview>,
+) -> Result<BTreeMap<Uuid, LetterAdvice>> {
+    let rules = verdict_rules(context);
+    let read = async |tx: &mut ReadTx<'_>| {
+        let mut letters = read_dead_letters(tx, ids, false).await?;
+        letters.recent = Some(recent_errors::fetch(tx).await?);
+        letters.read_screen_facts(tx, rules.as_ref()).await?;
+        Ok(letters)
+    };
+    let mut report = DeadLetterShowReport::default();
+    report.add(
+        context.store.read_service(service, read).await?,
+        replays,
+        None,
+    );
+
+    let can_prompt = context.console.is_interactive();
+    let to_advice = |details: &DeadLetterDetails| {
+        let (sentence, obstacle) = match ReplayAdvice::if_left_to_operator(details) {
+            Some(advice) => (Some(advice.sentence), advice.obstacle),
+            None => (None, advice::describe_obstacle(details)),
+        };
+        let advice = LetterAdvice {
+            sentence,
+            obstacle,
+            favors_replay: details.favors_replay(),
+            steps: suggestions::for_dead_letter(details, can_prompt),
+        };
+        (details.letter().dead_letter_id, advice)
+    };
+    let letters = report.rows.iter().filter_map(|row| row.as_read());
+    Ok(letters.map(to_advice).collect())
+}
+
+/// Returns `None` if the configured rules for verdicts are unknown.
+fn verdict_rules(context: &Context<'_>) -> Option<MessageFilter> {
+    let judge = context.settings.judge.require("how to classify errors");
+    judge.ok().map(|judge| MessageFilter {
+        judge: Arc::clone(judge),
+        ..MessageFilter::default()
+    })
 }
 
 type ShownDeadLetter = InService<DecodedRow<DeadLetterDetails>>;

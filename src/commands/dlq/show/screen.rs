@@ -92,12 +92,7 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
         counted(letter.attempts, "attempt", "attempts")
     ));
 
-    let is_left_to_operator = !details.is_back_in_queue()
-        && matches!(
-            details.state,
-            DeadLetterState::NeedsDecision | DeadLetterState::OnHold
-        );
-    let advice = is_left_to_operator.then(|| ReplayAdvice::new(details));
+    let advice = ReplayAdvice::if_left_to_operator(details);
     let state = describe_state(details, layout);
     match &advice {
         Some(advice) if details.state == DeadLetterState::NeedsDecision => {
@@ -178,6 +173,7 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
             }
         }
         DeadLetterState::OnHold => "It is on hold. The service won't retry it.".to_owned(),
+        DeadLetterState::Promoted => "It was promoted. The service won't retry it.".to_owned(),
         DeadLetterState::Replaced => describe_replacement(details),
         DeadLetterState::GivenUp => "It was given up. The service won't retry it.".to_owned(),
         DeadLetterState::Requeued if details.incarnation.never_ran() => {
@@ -312,7 +308,7 @@ fn facts(
         ("Delivery", delivery),
         ("Obstacle", obstacle.map(Text::from)),
         ("Status", status.map(Text::from)),
-        ("Campaign", campaign.map(Text::from)),
+        ("Retest", campaign.map(Text::from)),
         ("Also in", copies.map(Text::data)),
         ("Service", service.map(Text::data)),
         ("From", Some(Text::data(origin))),
@@ -350,7 +346,7 @@ fn facts(
 
 fn describe_campaign(cohort: &HeldCohort, is_probe: bool) -> String {
     if is_probe {
-        format!("This is one of the probes. {}", cohort.describe())
+        format!("This is part of the sample. {}", cohort.describe())
     } else {
         cohort.describe()
     }

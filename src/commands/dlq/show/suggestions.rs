@@ -28,7 +28,7 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         ));
         steps.push((command!("dlq hold {id}"), "hold it until the fix"));
     }
-    let is_left_to_operator = needs_decision || details.state == DeadLetterState::OnHold;
+    let is_left_to_operator = needs_decision || details.state.is_postponed();
     if is_left_to_operator && details.cause == Some(ErrorCause::Rejected) {
         let give_up = command!("dlq give-up {id}");
         steps.push((give_up, "give it up if the rejection is final"));
@@ -65,7 +65,7 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
     }
 
     let replay = details.replay.as_ref();
-    let may_run_again = !details.state.is_closed() && details.state != DeadLetterState::OnHold;
+    let may_run_again = !details.state.is_closed() && !details.state.is_postponed();
     let has_probably_run = may_run_again && replay.is_some_and(|replay| replay.has_probably_run);
     if details.letter().is_detached || has_probably_run {
         let give_up = command!("dlq give-up {id}");

@@ -9,6 +9,7 @@ use uuid::Uuid;
 
 use super::lane_report::LaneReport;
 pub use super::lane_report::{KIND, remedy_lines, useful_remedies};
+use super::queue::deliberate_park;
 use super::screen::StreamScreen;
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_clause;
@@ -22,6 +23,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::filters::judge_for;
 use crate::flags::ids::lookup_status;
 use crate::output::format::{ColumnLookup, InService, Layout, Screen, Summary};
+use crate::output::terminal::Console;
 use crate::reporting::answer::{draw_answer, interleave_steps, show_answer};
 use crate::reporting::other_ids;
 use crate::reporting::verdicts::judge_rows;
@@ -122,6 +124,15 @@ impl StreamDiagnosis {
         }
     }
 
+    fn abbreviate_ids(&self, id: Uuid, console: &mut Console) {
+        console.abbreviate(IdSpace::Messages, self.queued_ids(id));
+        let parks = self
+            .lanes
+            .iter()
+            .filter_map(|(lane, _)| deliberate_park(lane));
+        console.abbreviate(IdSpace::Operations, parks.map(|park| park.operation_id));
+    }
+
     /// The ids that a search of the queues and dead letters finds by their short form.
     fn queued_ids(&self, id: Uuid) -> Vec<Uuid> {
         let mut ids = Vec::new();
@@ -175,9 +186,7 @@ async fn print(
         for warning in diagnosis.problems.iter().chain(&diagnosis.gaps) {
             context.console.warn(warning);
         }
-        context
-            .console
-            .abbreviate(IdSpace::Messages, diagnosis.queued_ids(id));
+        diagnosis.abbreviate_ids(id, context.console);
 
         rows.extend(diagnosis.to_reports(id, is_human_readable));
         gaps.extend_from_slice(&diagnosis.gaps);
@@ -318,7 +327,7 @@ pub async fn draw_oldest(context: &mut Context<'_>) -> Result<Option<Screen>> {
     };
 
     let console = &mut *context.console;
-    console.abbreviate(IdSpace::Messages, diagnosis.queued_ids(id));
+    diagnosis.abbreviate_ids(id, console);
     let filter = LaneFilter::default();
     Ok(Some(
         StreamScreen::new(id, &filter, &diagnosis).draw(console.layout()),

@@ -85,7 +85,7 @@ pub struct StreamBlockedArgs {
     #[arg(long, conflicts_with = "id")]
     count_followers: bool,
     /// Only streams that are stuck and need attention
-    #[arg(long, conflicts_with = "id")]
+    #[arg(long = "stuck", alias = "stalled", conflicts_with = "id")]
     stalled: bool,
     /// Include projections that an instance is processing
     #[arg(long, conflicts_with = "id")]
@@ -261,7 +261,7 @@ impl BlockedStreams {
         let survey = self.survey();
         let is_mixed = survey.stalled > 0 && survey.resuming_count() > 0;
         let list_stuck = (is_mixed && self.scope() == SurveyScope::All).then(|| {
-            let command = command!("stream blocked --stalled").in_whole_fleet();
+            let command = command!("stream blocked --stuck").in_whole_fleet();
             NextStep::new(&command, "list only the stuck streams")
         });
 

@@ -3,7 +3,9 @@
 use super::lane_report::{raw_columns, useful_remedies};
 use crate::base::duration::format_largest_unit;
 use crate::base::text::counted;
-use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis, RowFacts, WaitCause, WaitLabel};
+use crate::domain::diagnosis::{
+    LaneCondition, LaneDiagnosis, ParkedBy, RowFacts, WaitCause, WaitLabel,
+};
 use crate::domain::judgement::ErrorCause;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
@@ -85,6 +87,13 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     }
     screen.lines(error_cause.map(ErrorCause::advice));
     screen.lines(advise_waiting(lane, cause));
+    screen.lines(deliberate_park(lane).map(|park| {
+        let advice = format!(
+            "{} parked it on purpose. Ask before you change it.",
+            park.actor
+        );
+        Text::data(advice).toned(Tone::Warning)
+    }));
 
     if lane.is_blocked && lane.counts.blockers > 1 {
         let blockers = counted(
@@ -289,16 +298,33 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
         return Vec::new();
     }
 
-    useful_remedies(lane)
+    let park = deliberate_park(lane);
+    let read_reason = park.map(|park| {
+        let show = command!("audit show {}", park.operation_id);
+        NextStep::new(&show, "read the reason and the ticket")
+    });
+    let remedies = useful_remedies(lane)
         // Parking the head would only keep its followers waiting longer.
         .filter(|remedy| !(lane.is_blocked && remedy.name == "park"))
         .filter_map(|remedy| {
+            let purpose = match (park, remedy.name) {
+                (Some(_), "promote") => "dead-letter it, once that is agreed",
+                (Some(_), "retry") => "run it again, once that is agreed",
+                _ => remedy.purpose,
+            };
             Some(NextStep {
                 line: remedy.command.clone()?,
-                purpose: remedy.purpose.to_owned(),
+                purpose: purpose.to_owned(),
             })
-        })
-        .collect()
+        });
+    read_reason.into_iter().chain(remedies).collect()
+}
+
+/// The park that keeps the lane's first message waiting, if a person decided on it.
+pub fn deliberate_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
+    let (facts, cause) = lane.subject.as_ref()?;
+    let park = facts.parked_by.as_ref();
+    park.filter(|park| !park.is_pause && is_scheduled(cause))
 }
 
 /// The command for a queue that blocked messages have stopped, or can stop.

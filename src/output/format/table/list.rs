@@ -28,6 +28,9 @@ pub fn render_list(
         .map(|&index| FormattedColumn::new(&columns[index], index, rows, layout))
         .filter(|column| layout.columns.is_some() || column.has_values())
         .collect();
+    if layout.wide && !fits_in_full(&columns, layout) {
+        return render_blocks(&columns, rows.len(), layout);
+    }
     let hidden_headings = fit_terminal(&mut columns, layout);
 
     let mut text = String::new();
@@ -45,6 +48,55 @@ pub fn render_list(
         }
     }
     text
+}
+
+fn fits_in_full(columns: &[FormattedColumn<'_>], layout: &Layout) -> bool {
+    let widths = columns
+        .iter()
+        .map(|column| column.width_request(layout).width + GAP);
+    layout
+        .width
+        .is_none_or(|width| widths.sum::<usize>() <= width + GAP)
+}
+
+/// Renders a block for each row: its first value, and then the others with their headings, as many
+/// on a line as fit.
+fn render_blocks(columns: &[FormattedColumn<'_>], row_count: usize, layout: &Layout) -> String {
+    const INDENT: &str = "  ";
+    let width = width_after(INDENT.len(), layout);
+
+    let render_block = |row: usize| {
+        let mut lines = Vec::new();
+        // The width of the last line, if another value may follow on it.
+        let mut used: Option<usize> = None;
+        for (index, column) in columns.iter().enumerate() {
+            let text = &column.texts[row];
+            let heading = layout.paint(Tone::Muted, &column.heading);
+            let offset = column.heading.width() + 1;
+            let needed = offset + text.width();
+            let paint = |text: &str| layout.paint(column.cells[row].tone(), text);
+
+            match (lines.last_mut(), used) {
+                _ if index == 0 => {
+                    lines.push(format!("{heading} {}", layout.paint(Tone::Strong, text)))
+                }
+                _ if column.cells[row].is_blank() => {}
+                (Some(line), Some(length)) if length + GAP + needed <= width => {
+                    *line += &format!("{:GAP$}{heading} {}", "", paint(text));
+                    used = Some(length + GAP + needed);
+                }
+                _ => {
+                    let parts = wrap(text, width.saturating_sub(offset).max(MIN_WRAP_WIDTH));
+                    let parts = Vec::from_iter(parts.iter().map(|part| paint(part)));
+                    let value = parts.join(&format!("\n{INDENT}{:offset$}", ""));
+                    lines.push(format!("{INDENT}{heading} {value}"));
+                    used = (parts.len() == 1).then_some(needed);
+                }
+            }
+        }
+        lines.join("\n") + "\n"
+    };
+    Vec::from_iter((0..row_count).map(render_block)).join("\n")
 }
 
 /// Renders the headings and then one line for each of the rows in `window`. The columns fit all

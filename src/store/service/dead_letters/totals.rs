@@ -164,9 +164,10 @@ impl DeadLetterVitals {
         self.sum(|bucket| bucket.could_run_again)
     }
 
-    /// Returns how many dead letters are on hold, and when the oldest of them was dead-lettered.
+    /// Returns how many dead letters are on hold or promoted, and when the oldest of them was
+    /// dead-lettered.
     pub fn on_hold(&self) -> Option<(i64, Instant)> {
-        let is_held = |bucket: &TotalsBucket| bucket.state == DeadLetterState::OnHold;
+        let is_held = |bucket: &TotalsBucket| bucket.state.is_postponed();
         let oldest = self
             .buckets
             .iter()
@@ -175,6 +176,15 @@ impl DeadLetterVitals {
             .min()?;
 
         Some((self.sum(is_held), oldest))
+    }
+
+    /// The words for the dead letters that [`on_hold`](Self::on_hold) counts.
+    pub fn describe_hold(&self) -> &'static str {
+        match self.by_state() {
+            DeadLetterTotals { promoted: 0, .. } => "on hold",
+            DeadLetterTotals { on_hold: 0, .. } => "promoted",
+            _ => "on hold or promoted",
+        }
     }
 
     /// How many were dead-lettered in each of the last [`HOURS`] hours, the oldest first.

@@ -27,9 +27,7 @@
            END AS no_op
     FROM passing AS d
     CROSS JOIN LATERAL (
-        -- The last note that holds the dead letter counts, as in domain/replay/holder.rs.
-        SELECT coalesce(substring(d.operator_notes COLLATE "default"
-                                  FROM '^.*: (hold:|promote:|reserved for operation) '), 'hold:') AS held_by,
+        SELECT last_hold_of(d) AS held_by,
                coalesce(d.operator_notes COLLATE "default" LIKE '%: reserved for operation %', false) AS is_reserved
     ) AS notes
     CROSS JOIN LATERAL (

@@ -1,6 +1,7 @@
 -- The unprocessed inbox rows, with the columns that counts.sql reads.
 WITH unprocessed AS NOT MATERIALIZED (
-    SELECT w.instance_id, w.lease_expiry, w.scheduled_for, w.status, w.attempts AS tries, w.received_at AS created_at,
+    SELECT w.message_id,
+           w.instance_id, w.lease_expiry, w.scheduled_for, w.status, w.attempts AS tries, w.received_at AS created_at,
            NULL::text AS coalesce_group, false AS is_damaged, is_idle_event(w) AS is_idle
     FROM inbox_states AS w
     WHERE w.processed_at IS NULL

@@ -1,13 +1,16 @@
 //! Counts the rows of each work table by state.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use sqlx::FromRow;
+use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::fragments::{
@@ -20,7 +23,23 @@ queries! {
     COUNT_OUTBOX = [UNPROCESSED_OUTBOX, COUNTS];
     COUNT_INBOX = [UNPROCESSED_INBOX, COUNTS];
     COUNT_PERSPECTIVE = [UNPROCESSED_PERSPECTIVE, COUNTS];
+
+    OLDEST_OUTBOX = [UNPROCESSED_OUTBOX, OLDEST_SINCE_CHANGE];
+    OLDEST_INBOX = [UNPROCESSED_INBOX, OLDEST_SINCE_CHANGE];
+    OLDEST_PERSPECTIVE = [UNPROCESSED_PERSPECTIVE, OLDEST_SINCE_CHANGE];
+
+    // The changes of the last day that have let messages run again.
+    RECENT_RETURNS = ["
+        SELECT o.operation_id, coalesce(o.settled_at, now())
+        FROM whizbang_operator.operations AS o
+        WHERE o.service = $service AND o.action IN ('replay', 'edit', 'unpark', 'undo')
+          AND o.started_at > now() - interval '1 day' AND (o.done > 0 OR o.state = 'running')"];
 }
+
+const OLDEST_SINCE_CHANGE: &str = include_str!("overview/oldest_since_change.sql");
+
+/// A shorter wait alarms nobody, so it isn't worth another look at the table.
+const NOTABLE_WAIT: Duration = Duration::from_mins(5);
 
 const COUNTS: &str = include_str!("overview/counts.sql");
 
@@ -108,6 +127,8 @@ pub async fn count_by_state(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<Wo
         states.insert(table, read(ERROR_CONTEXT, rows)?.pop().unwrap_or_default());
     }
 
+    discount_time_outside_queue(tx, &mut states).await?;
+
     let has_idle_work = states.values().any(|counts| counts.idle > 0);
     if has_idle_work && instances::fetch_live_ids(tx).await?.is_empty() {
         for counts in states.values_mut() {
@@ -117,19 +138,51 @@ pub async fn count_by_state(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<Wo
     Ok(states)
 }
 
+/// Corrects the longest waits for the time that replayed or unparked messages were not waiting.
+async fn discount_time_outside_queue(
+    tx: &mut ReadTx<'_>,
+    states: &mut WorkCountsByTable,
+) -> Result<()> {
+    const ERROR_CONTEXT: &str = "look for replayed messages";
+    let threshold = tx.now().saturating_sub(NOTABLE_WAIT);
+    let is_late = |counts: &WorkCounts| counts.oldest_waiting.is_some_and(|it| it < threshold);
+    if !tx.capabilities().operations_readable || !states.values().any(is_late) {
+        return Ok(());
+    }
+
+    let query = statement(RECENT_RETURNS).param("service", tx.service());
+    let changes: Vec<(Uuid, Instant)> = tx.fetch_all(ERROR_CONTEXT, query).await?;
+    let (operations, times): (Vec<Uuid>, Vec<Instant>) = changes.into_iter().unzip();
+    if operations.is_empty() {
+        return Ok(());
+    }
+
+    for (&table, counts) in states.iter_mut().filter(|(_, counts)| is_late(counts)) {
+        let query = for_table(tx, table, [OLDEST_OUTBOX, OLDEST_INBOX, OLDEST_PERSPECTIVE])
+            .param("operations", operations.clone())
+            .param("times", times.clone());
+        (counts.oldest_waiting,) = tx.fetch_one(ERROR_CONTEXT, query).await?;
+    }
+    Ok(())
+}
+
 /// The queries behind [`count_by_state`], for batching.
 pub fn count_queries(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 3] {
     WorkTable::ALL.map(|table| {
-        let (query, cut) = match table {
-            WorkTable::Outbox => (
-                COUNT_OUTBOX,
-                partial_reads::scan_cutoff(tx, TablePart::Outbox),
-            ),
-            WorkTable::Inbox => (COUNT_INBOX, None),
-            WorkTable::Perspective => (COUNT_PERSPECTIVE, None),
-        };
-        statement(query)
+        for_table(tx, table, [COUNT_OUTBOX, COUNT_INBOX, COUNT_PERSPECTIVE])
             .param("poison_tries", min_attempts)
-            .with_scan_cutoff(cut)
     })
+}
+
+fn for_table(
+    tx: &ReadTx<'_>,
+    table: WorkTable,
+    [outbox, inbox, perspective]: [Query; 3],
+) -> Statement {
+    let (query, cutoff) = match table {
+        WorkTable::Outbox => (outbox, partial_reads::scan_cutoff(tx, TablePart::Outbox)),
+        WorkTable::Inbox => (inbox, None),
+        WorkTable::Perspective => (perspective, None),
+    };
+    statement(query).with_scan_cutoff(cutoff)
 }

@@ -11,6 +11,7 @@ use super::selection::Selection;
 use crate::base::ids::IdSpace;
 use crate::commands::saga::list::SagaRow;
 use crate::commands::saga::show::SagaDetails;
+use crate::commands::stream::blocked::queue::deliberate_park;
 use crate::domain::diagnosis::LaneDiagnosis;
 use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
 use crate::domain::judgement::ErrorCause;
@@ -128,6 +129,8 @@ impl SelectionFacts {
             (_, Some(Item::Message(message))) => {
                 let lane = self.lane_led_by(message.row.message_id);
                 match lane.and_then(|lane| lane.remedies.first()) {
+                    // Whoever parked it has to agree first.
+                    _ if lane.and_then(deliberate_park).is_some() => &[],
                     Some(best) if best.name == "retry" => &[Run, Promote],
                     _ if message.row.tries() == 0 && lane.is_none() => &[],
                     None if is_transient => &[Run, Promote],

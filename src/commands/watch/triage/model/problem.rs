@@ -226,7 +226,7 @@ fn label_of_check(check: &'static str) -> &'static str {
         "runner" => "Runner",
         "schedules" => "Schedules",
         "standby" => "Standby server",
-        "stopped-queue" => "Crowded queue",
+        "stopped-queue" => "Blocked queue",
         "stuck-sagas" => "Stuck sagas",
         other => other,
     }
@@ -404,9 +404,10 @@ fn unconfirmed_repairs(repairs: Vec<OpenOperation>) -> Option<Problem> {
 }
 
 fn on_hold(vitals: &ServiceVitals) -> Option<Problem> {
-    let (count, oldest) = vitals.dead_letters.as_ref()?.on_hold()?;
+    let totals = vitals.dead_letters.as_ref()?;
+    let (count, oldest) = totals.on_hold()?;
     let is_partial = vitals.partial_tables.contains(&TablePart::DeadLetters);
-    let headline = counted(count, "dead letter is on hold", "dead letters are on hold");
+    let headline = counted(count, "dead letter is ", "dead letters are ") + totals.describe_hold();
 
     Some(Problem {
         figure: ProblemFigure::count(count, is_partial),

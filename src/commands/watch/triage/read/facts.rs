@@ -17,7 +17,6 @@ use crate::commands::watch::triage::model::item::{
 use crate::commands::watch::triage::model::problem::ProblemId;
 use crate::commands::watch::triage::model::selection::Selection;
 use crate::commands::{finding, operation, saga};
-use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::signature::signature;
@@ -177,7 +176,7 @@ async fn fetch_hold_note(
     context: &mut Context<'_>,
     listed: &ListedLetter,
 ) -> Result<Option<String>> {
-    if !matches!(listed.letter.state, DeadLetterState::OnHold) {
+    if !listed.letter.state.is_postponed() {
         return Ok(None);
     }
 

@@ -220,7 +220,7 @@ fn describe(preview: &Preview, action: ChangeAction, total: u64) -> Option<KeyPr
         }
         _ => sentences.push(match action {
             ChangeAction::Hold | ChangeAction::Promote => {
-                "They stay on hold until you replay them or give them up."
+                "They wait until you replay them or give them up."
             }
             ChangeAction::GiveUp => "They will never run.",
             _ => "",

@@ -15,7 +15,7 @@ fn replay_form() -> ConsentForm {
     ConsentForm {
         asks_reason: true,
         options: vec![
-            option("only the 1 that stays in order", &[]),
+            option("only the 1 in order", &[]),
             option("all 2", &["--allow-unknown-order"]),
         ],
         database_to_type: Some("shop".to_owned()),

@@ -67,7 +67,17 @@ fn all_clear(board: &Board) -> Option<String> {
     let is_clear = board.figures.is_complete
         && board.refresh_error.is_none()
         && !problems.any(|problem| problem.standing.needs_attention());
-    is_clear.then(|| "Nothing needs attention".to_owned())
+    let words = if board
+        .inventory
+        .problems
+        .iter()
+        .any(|problem| problem.is_postponed())
+    {
+        "Nothing is urgent, but some work is postponed"
+    } else {
+        "Nothing needs attention"
+    };
+    is_clear.then(|| words.to_owned())
 }
 
 fn format_row(

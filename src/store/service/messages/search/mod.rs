@@ -27,7 +27,7 @@ pub const MAX_HITS: usize = 1_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum SearchPlace {
     DeadLetters,
-    /// Outbox rows that failed, are parked or wait for a time.
+    /// Outbox rows that failed, are parked or wait for a time, and the others of their streams.
     FailedOutbox,
     /// Inbox rows that failed, are parked or wait for a time.
     FailedInbox,

@@ -24,6 +24,9 @@ const MAX_GROWTH: i64 = 8;
 /// The target duration of a batch, whatever the size of the documents.
 const TARGET_BATCH_TIME: Duration = Duration::from_millis(400);
 
+/// How long a place is searched before it has to wait for the failures.
+const FIRST_TURN: Duration = Duration::from_millis(50);
+
 /// The position of one pass over a place.
 #[derive(Clone, Copy)]
 struct Pass {
@@ -83,12 +86,21 @@ impl<'s> PlaceScan<'s> {
         self.place != SearchPlace::Events && !self.has_ended(&self.payloads)
     }
 
-    /// The scan with the lowest value reads the next batch. The hops of failures come before the
-    /// others, once no scan is urgent.
+    /// The scan with the lowest value reads the next batch.
+    ///
+    /// Every place gets a short turn, which finishes a small table. The payloads of the failures
+    /// then come before those of the healthy backlog, and their hops do once no scan is urgent.
     pub fn turn(&self, is_any_urgent: bool) -> impl Ord + use<> {
-        let has_priority = self.place.has_failures() && !is_any_urgent;
-        let must_wait = self.has_ended(&self.payloads) && !has_priority;
-        (must_wait, self.time_spent)
+        let has_payloads_left = !self.has_ended(&self.payloads);
+        let has_failures = self.place.has_failures();
+        let rank = if has_payloads_left && (has_failures || self.time_spent < FIRST_TURN) {
+            0
+        } else if has_payloads_left || has_failures && !is_any_urgent {
+            1
+        } else {
+            2
+        };
+        (rank, self.time_spent)
     }
 
     /// How many more rows are searched whole before the payloads of the rest. `None` if there is no

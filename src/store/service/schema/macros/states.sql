@@ -26,9 +26,14 @@ state_of($letter) :=
         WHEN is_replaced($letter) THEN 'replaced'
         WHEN is_recovered($letter) OR is_back_in_queue($letter) OR is_detached($letter) THEN 'requeued'
         WHEN is_given_up($letter) THEN 'given-up'
-        WHEN has_disposition($letter, 'hold-indefinitely') THEN 'on-hold'
+        WHEN has_disposition($letter, 'hold-indefinitely') THEN
+            CASE last_hold_of($letter) WHEN 'promote:' THEN 'promoted' ELSE 'on-hold' END
         ELSE 'needs-decision'
     END;
+
+-- How the last note that holds the dead letter begins, as in domain/replay/holder.rs.
+last_hold_of($letter) :=
+    coalesce(substring($letter.operator_notes COLLATE "default" FROM '^.*: (hold:|promote:|reserved for operation) '), 'hold:');
 
 -- Whether the service will look at it. A table that we don't know may need a newer service.
 awaits_service($letter) :=

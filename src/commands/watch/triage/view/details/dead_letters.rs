@@ -41,6 +41,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
             format!("The service will retry it {AT_NEXT_SCAN}.")
         }
         DeadLetterState::OnHold => "It is on hold.".to_owned(),
+        DeadLetterState::Promoted => "It was promoted.".to_owned(),
         DeadLetterState::Requeued => "It was requeued.".to_owned(),
         DeadLetterState::Replaced => "A newer dead letter replaced it.".to_owned(),
         DeadLetterState::GivenUp => "It was given up.".to_owned(),

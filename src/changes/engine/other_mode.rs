@@ -1,0 +1,147 @@
+//! Tells a dry run what the same command would do in the other mode: with `--yes` instead of a
+//! prompt, or the reverse.
+//!
+//! A prompt includes the messages that only failed during an outage, and asks about those whose
+//! order is unknown. Released scripts rely on `--yes` skipping both.
+
+use super::ChangeRun;
+use super::preview::{ItemProspect, Preview};
+use super::read_preview::ListedItems;
+use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
+use crate::domain::objection::SuggestedFlags;
+use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
+use crate::error::Result;
+use crate::invocation::shell::quote_argument;
+use crate::invocation::suggest::program_name;
+use crate::invocation::{Flag, TypedCommand};
+use crate::output::format::NextStep;
+use crate::session::context::Context;
+
+impl ChangeRun<'_> {
+    pub(super) async fn describe_other_mode(
+        &self,
+        context: &mut Context<'_>,
+        items: &ListedItems<'_>,
+        shown: &Preview,
+    ) -> Result<()> {
+        let is_prompt = self.previews_prompt(context);
+        let may_differ = if is_prompt {
+            shown.ready_if_confirmed() > 0
+        } else {
+            !flags_like_prompt(shown, &[MAX_INCARNATIONS, ALLOW_UNKNOWN_ORDER])
+                .0
+                .is_empty()
+        };
+        // A runbook's dry run previews a script.
+        if !may_differ || !context.console.layout().shows_screen() || context.is_runbook_step() {
+            return Ok(());
+        }
+        let Some(verb) = self.verb.with_prompt(!is_prompt, &context.settings) else {
+            return Ok(());
+        };
+
+        let other = self.read_counts(context, items, &*verb, !is_prompt).await?;
+        if is_prompt {
+            self.describe_unattended(context, shown, &other);
+        } else if other.ready_if_confirmed() > shown.ready_if_confirmed() {
+            context.console.note(&describe_prompt(&other));
+        }
+        Ok(())
+    }
+
+    fn describe_unattended(&self, context: &mut Context<'_>, prompt: &Preview, script: &Preview) {
+        if script.ready_if_confirmed() == prompt.ready_if_confirmed() {
+            return;
+        }
+
+        let count = |preview: &Preview, prospect| preview.expected_counts().of(prospect);
+        let in_order = count(prompt, ItemProspect::Ready);
+        let at_risk = prompt.expected_counts().changed() - in_order;
+        let about = if prompt.is_estimated() { "about " } else { "" };
+
+        let mut note = match count(script, ItemProspect::Ready) {
+            0 => "With --yes alone, it would replay none.".to_owned(),
+            count => format!("With --yes alone, it would replay only {about}{count}."),
+        };
+        if at_risk > 0 {
+            let flags = flags_like_prompt(script, &[MAX_INCARNATIONS, ALLOW_UNKNOWN_ORDER]).0;
+            note += &format!(" With {flags}, it would include the {about}{at_risk} at risk.");
+        }
+        context.console.note(&note);
+
+        let (flags, added_count) = flags_like_prompt(script, &[MAX_INCARNATIONS]);
+        let admitted_count = script.ready_count() + added_count;
+        if prompt.covers_all_members() && admitted_count > prompt.ready_count() {
+            // The flag would also admit messages that have failed again for good.
+            context.console.note(
+                "To replay the rest without a prompt, select only those with --cause transient.",
+            );
+        } else if in_order > 0 {
+            let step = NextStep {
+                line: self.format_unattended(context, &flags, prompt.member_count),
+                purpose: format!("replay the {about}{in_order} in order, without a prompt"),
+            };
+            context.console.suggest([step]);
+        }
+    }
+
+    /// Repeats the command line as a real run with `--yes` and these flags.
+    fn format_unattended(
+        &self,
+        context: &Context<'_>,
+        flags: &SuggestedFlags,
+        count: u64,
+    ) -> String {
+        let mut typed = TypedCommand::new(&context.argv[1..]);
+        typed.remove(Flag::DryRun);
+        let has_reason = typed.outline().is_some_and(|it| !it.lacks_reason());
+
+        // `--yes` accepts only whole ids.
+        let ids = Vec::from_iter(
+            self.named_ids
+                .into_iter()
+                .flatten()
+                .map(ToString::to_string),
+        );
+        let words = typed.into_words().into_iter().map(|word| {
+            let id = ids.iter().find(|id| word.len() >= 8 && id.ends_with(&word));
+            quote_argument(id.unwrap_or(&word))
+        });
+
+        let words = Vec::from_iter(words).join(" ");
+        let mut line = format!("{} {words}{}", program_name(), flags.as_suffix());
+        let has_limit = self.flags.expect.is_some() || self.bulk.max_items.is_some();
+        if count > MAX_UNATTENDED_ITEMS && !has_limit {
+            line += &format!(" --max-items {count}");
+        }
+        line + if has_reason {
+            " --yes"
+        } else {
+            " --yes --reason '..'"
+        }
+    }
+}
+
+/// Finds the flags among `names` that would admit more items of a script's preview, and how many.
+fn flags_like_prompt(script: &Preview, names: &[&str]) -> (SuggestedFlags, u64) {
+    let mut sets = script.requirements().ready_with_flags;
+    sets.retain(|flags, _| flags.iter().all(|flag| names.contains(&flag.name)));
+
+    let flags = sets.keys().flat_map(SuggestedFlags::iter).collect();
+    (flags, sets.values().sum())
+}
+
+fn describe_prompt(prompt: &Preview) -> String {
+    let expected = prompt.expected_counts();
+    let in_order = expected.of(ItemProspect::Ready);
+    let about = if prompt.is_estimated() { "about " } else { "" };
+
+    let start = "On a terminal and without --yes, a prompt would offer";
+    match expected.changed() - in_order {
+        0 => format!("{start} {about}{in_order}, including those that failed during an outage."),
+        at_risk => format!(
+            "{start} {about}{in_order} that stay in order, and {at_risk} that may arrive after \
+             newer messages."
+        ),
+    }
+}

@@ -1,0 +1,159 @@
+//! Draws the question about order: which messages may arrive late, and how to decide about them.
+
+use std::time::Duration;
+
+use super::preview_screen::list_types;
+use crate::base::duration::format_coarse;
+use crate::base::instant::Instant;
+use crate::changes::engine::preview::{ItemProspect, Preview};
+use crate::domain::recovery_policy::SCAN_INTERVAL;
+use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
+
+/// How many of the types that may arrive late are named without `--wide`.
+const MAX_LATE_TYPES: usize = 12;
+const TYPES_WIDTH: usize = 70;
+
+/// Counts the items that stay in order, and names the types that the operator has to judge.
+pub(super) fn draw_for_many(preview: &Preview, layout: &Layout) -> Screen {
+    let expected = preview.expected_counts();
+    let width = expected.changed().to_string().len();
+    let count = |prospect| {
+        let count = expected.of(prospect);
+        (count > 0).then(|| (format!("{count:>width$}"), count == 1))
+    };
+    let plain = |prospect, one: &str, many: &str| {
+        let (count, is_one) = count(prospect)?;
+        Some(Entry::new(count).cell(if is_one { one } else { many }))
+    };
+
+    let max_types = if layout.wide {
+        usize::MAX
+    } else {
+        MAX_LATE_TYPES
+    };
+    let late = count(ItemProspect::AtRisk).map(|(count, is_one)| {
+        let streams = if is_one {
+            "its stream"
+        } else {
+            "their streams"
+        };
+        let words = format!("may arrive after newer messages of {streams}:");
+        let types = list_types(preview, ItemProspect::AtRisk, max_types);
+        Entry::marked(Mark::Warning, Text::from(count).toned(Tone::Warning))
+            .cell(Text::from(words).toned(Tone::Warning))
+            .details(break_at_commas(&types).into_iter().map(Text::data))
+    });
+
+    let entries = [
+        plain(ItemProspect::Ready, "stays in order", "stay in order"),
+        late,
+        plain(
+            ItemProspect::BehindRisk,
+            "waits for those",
+            "wait for those",
+        ),
+    ];
+    let mut screen = Screen::default();
+    screen.entries(entries.into_iter().flatten());
+    screen.gap().lines(advise(preview, layout.now));
+    screen
+}
+
+/// Breaks a list into lines, so that no count is separated from its type.
+fn break_at_commas(list: &str) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for item in list.split_inclusive(", ") {
+        match lines.last_mut() {
+            Some(line) if line.len() + item.len() <= TYPES_WIDTH => line.push_str(item),
+            _ => lines.push(item.to_owned()),
+        }
+    }
+    lines
+}
+
+/// Explains the risk below a list of the items.
+pub(super) fn draw_for_few(preview: &Preview, layout: &Layout) -> Screen {
+    let offer = &preview.offer;
+    let risk = match offer.count - offer.follower_count {
+        _ if preview.member_count == 1 => {
+            "It may arrive after newer messages of its stream.".to_owned()
+        }
+        count => {
+            let types = list_types(preview, ItemProspect::AtRisk, MAX_LATE_TYPES);
+            let streams = if count == 1 {
+                "its stream"
+            } else {
+                "their streams"
+            };
+            let subject = if types.is_empty() {
+                count.to_string()
+            } else {
+                types
+            };
+            format!("{subject} may arrive after newer messages of {streams}.")
+        }
+    };
+
+    let risk = Entry::marked(Mark::Warning, Text::from(risk).toned(Tone::Warning));
+    let mut screen = Screen::default();
+    screen.entries([risk.details(advise(preview, layout.now))]);
+    screen
+}
+
+/// The answer to `?` at the prompt, which is the guide's table in brief.
+pub fn draw_help() -> Screen {
+    let cases = [
+        ("handles each message on its own", "all"),
+        ("ignores outdated messages by version or time", "all"),
+        (
+            "overwrites a state, such as an address",
+            "only those in order",
+        ),
+        (
+            "expects a sequence, such as capture and refund",
+            "only those in order",
+        ),
+        ("is unknown to you", "only those in order"),
+    ];
+
+    let mut screen = Screen::with_headline("Answer by what the receiver of each type does:");
+    screen.indented(|list| {
+        list.entries(cases.map(|(case, answer)| Entry::new(format!("It {case}.")).cell(answer)));
+    });
+    screen.line("If the answer differs between types, answer n, and replay each with --type.");
+    screen
+}
+
+fn advise(preview: &Preview, now: Instant) -> Vec<String> {
+    let advice = if preview.ready_at_most() > 0 {
+        "A late message can overwrite newer data. If you aren't sure, replay only those that stay \
+         in order."
+    } else {
+        "A late message can overwrite newer data. If you aren't sure, don't replay, and ask the \
+         receiver's team."
+    };
+
+    let mut sentences = vec![advice.to_owned()];
+    sentences.extend(describe_automatic_retry(preview, now));
+    sentences
+}
+
+/// Says that leaving the items out doesn't avoid the risk, if the service retries them anyway.
+fn describe_automatic_retry(preview: &Preview, now: Instant) -> Option<String> {
+    let offer = &preview.offer;
+    let is_exact = preview.covers_all_members();
+    let whom = match offer.automatic_count {
+        count if count < offer.count && is_exact => format!("{count} of them"),
+        count if count < offer.count => "some of them".to_owned(),
+        1 if is_exact => "it".to_owned(),
+        _ => "them".to_owned(),
+    };
+
+    // The service scans for due dead letters only now and then.
+    let wait = offer.last_automatic_at?.since(now).unwrap_or_default();
+    let wait = format_coarse(Duration::from_secs(wait.as_secs() / 60 * 60) + SCAN_INTERVAL);
+    Some(format!(
+        "Unless you hold what you leave out, the service is due to retry {whom} within about \
+         {wait} (later if it is busy), with the same risk."
+    ))
+}

@@ -1,0 +1,99 @@
+//! The screens of a small terminal are as careful as the guide, and agree with each other.
+
+use super::Demo;
+use crate::support::command::Output;
+
+const ROWS: u16 = 24;
+
+fn start() -> Demo {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    demo
+}
+
+fn on_terminal(demo: &Demo, line: &str) -> Output {
+    let words = Vec::from_iter(line.split(' '));
+    let program = demo.command(&words).env("WHIZBANG_PROFILE", "demo");
+    let program = program.env("NO_COLOR", "1");
+    let terminal = program.spawn_on_terminal_with_size(ROWS, 80);
+    terminal.finish().expect_status(0)
+}
+
+#[test]
+#[ignore = "full suite"]
+fn the_answer_stays_in_view_and_the_advice_is_the_same_everywhere() {
+    let demo = start();
+    for line in [
+        "--help",
+        "dlq --help",
+        "replay --help",
+        "report",
+        "find SO-2026-104040",
+    ] {
+        let screen = on_terminal(&demo, line);
+        assert!(screen.stdout.lines().count() < ROWS.into(), "{screen:?}");
+    }
+
+    let shown = on_terminal(&demo, "dlq show b78e7293").stdout;
+    let advice = shown.lines().nth(1).unwrap();
+    for line in ["find SO-2026-104177", "message show b78e7293"] {
+        let screen = on_terminal(&demo, line);
+        screen.assert_stdout_contains(advice);
+        assert!(!screen.stdout.contains("whizbang replay"), "{screen:?}");
+    }
+
+    let story = on_terminal(&demo, "find SO-2026-104177 --wide").stdout;
+    let position = |name: &str| story.find(name).unwrap();
+    assert!(position("OrderPlaced") < position("ParcelPacked"));
+    assert!(position("ParcelPacked") < position("PaymentConfirmed"));
+
+    let blocked = on_terminal(&demo, "stream blocked 5f8c9d1b");
+    assert_eq!(blocked.next_steps()[0], "audit show 183af034");
+
+    let narrow = on_terminal(&demo, "dlq groups").stdout;
+    let wide = on_terminal(&demo, "dlq groups --wide").stdout;
+    assert_eq!(wide.lines().next(), narrow.lines().next());
+    assert!(wide.contains("MESSAGE"), "{wide}");
+    assert!(
+        wide.lines().all(|line| line.chars().count() <= 80),
+        "{wide}"
+    );
+}
+
+#[test]
+#[ignore = "full suite"]
+fn a_dry_run_prints_the_unattended_command_for_the_safe_answer() {
+    let demo = start();
+    let piped = demo.run_on_profile(&["replay", "--group", "60eb09a6", "--dry-run"]);
+    piped.assert_stderr_contains("160 that stay in order, and 141");
+
+    let preview = on_terminal(&demo, "replay --group 60eb09a6 --dry-run").stdout;
+    let (_, step) = preview.split_once("Next:  whizbang ").unwrap();
+    let (command, _) = step.split_once("'..'").unwrap();
+    let command = command.replace('\n', "");
+
+    let words = command.split_whitespace().chain(["safe", "-o", "json"]);
+    let replayed = demo.run_on_profile(&Vec::from_iter(words)).expect_status(3);
+    assert_eq!(replayed.json()["summary"]["done"], 160);
+}
+
+#[test]
+#[ignore = "full suite"]
+fn a_promoted_message_is_not_called_on_hold_but_that_status_still_selects_it() {
+    let demo = start();
+    let list = |status| {
+        demo.run_on_profile(&["dlq", "list", "--status", status, "-o", "ids"])
+            .stdout
+    };
+    let parked = demo
+        .run_on_profile(&["message", "show", "9763fc6e", "-o", "ids"])
+        .stdout;
+    let head = parked.trim();
+    demo.run_on_profile(&["promote", head, "--yes", "--reason", "r"])
+        .expect_status(0);
+
+    assert_eq!(list("promoted").lines().count(), 1);
+    assert_eq!(list("on-hold").lines().count(), 3);
+    let screen = on_terminal(&demo, "dlq list --status promoted");
+    assert!(!screen.stdout.contains("on hold"), "{screen:?}");
+}
