@@ -1,6 +1,6 @@
 //! Decides which messages a circuit breaker pauses, and describes a pause.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::cause::CountsByValue;
 use super::tables::WorkTable;
@@ -67,8 +67,8 @@ pub fn choose_pauses(
 pub struct PausedType {
     /// The type without its version, or the name of a projection.
     pub name: String,
-    /// The tenant, if all messages have the same one.
-    pub tenant: Option<String>,
+    /// The tenants of its messages. `None` stands for the messages without one.
+    pub tenants: BTreeSet<Option<String>>,
     pub parked_count: i64,
     /// When the last of the messages runs again.
     pub until: Instant,

@@ -20,9 +20,11 @@ pub fn short_name(paused: &PausedType) -> String {
 pub fn describe_pause(paused: &PausedType, now: Instant) -> String {
     let name = short_name(paused);
     let until = paused.until.time_of_day(now);
-    match &paused.tenant {
-        Some(tenant) => format!("{name} is paused for {tenant} until {until}"),
-        None => format!("{name} is paused until {until}"),
+    match Vec::from_iter(&paused.tenants).as_slice() {
+        [Some(tenant)] => format!("{name} is paused for {tenant} until {until}"),
+        [Some(one), Some(other)] => format!("{name} is paused for {one} and {other} until {until}"),
+        [] | [None] => format!("{name} is paused until {until}"),
+        many => format!("{name} is paused for {} tenants until {until}", many.len()),
     }
 }
 

@@ -46,7 +46,7 @@ pub fn awaiting_approval_error(operation: Uuid, action: &str) -> Error {
         command!("operation approve {operation}")
     ))
     .hint(format!(
-        "then apply it within a day: {}",
+        "then apply it: {}",
         command!("operation apply {operation}")
     ))
     .hint(BREAK_GLASS_HINT)

@@ -1,5 +1,7 @@
 //! `whizbang operation approve` and `reject`: record an approver's decision on an operation.
 
+use std::time::Duration;
+
 use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
@@ -7,7 +9,9 @@ use uuid::Uuid;
 use super::show::{fetch_open_operation, fetch_operation};
 use super::{remaining, screen};
 use crate::base::ids::parse_uuid;
+use crate::base::instant::Instant;
 use crate::base::text::counted;
+use crate::base::time_input::parse_time;
 use crate::changes::engine::bulk::{self, PlanOptions};
 use crate::changes::report::preview_screen::{PreviewScreen, draw_warnings};
 use crate::changes::{self, OneStepChange, PromptPolicy, report};
@@ -167,6 +171,21 @@ async fn warn_about_holds(
     Ok(reserved_count > 0)
 }
 
+/// Says how long an approved plan can be applied. One that postpones messages to a given time can't
+/// be applied after it.
+fn describe_deadline(spec: &OperationSpec, now: Instant) -> String {
+    const VALIDITY: Duration = Duration::from_hours(24);
+
+    let time = spec.parameters["until"].as_str();
+    let time = time.or(spec.parameters["at"].as_str());
+    match time.and_then(|time| parse_time(time, now).ok()) {
+        Some(time) if time < now.saturating_add(VALIDITY) => {
+            format!("until {}", time.time_of_day(now))
+        }
+        _ => "within 24 hours".to_owned(),
+    }
+}
+
 async fn record_decision(
     context: &mut Context<'_>,
     spec: &OperationSpec,
@@ -193,14 +212,13 @@ async fn record_decision(
     let holds_messages = decision == ApprovalDecision::Rejected
         && warn_about_holds(context, spec, reserved_count).await?;
 
+    let deadline = describe_deadline(spec, context.now());
     let sentence = match (decision, operation.tally().done) {
         (ApprovalDecision::Approved, _) if is_requested => format!(
-            "Approved. Its requester (role {}) can apply it within 24 hours.",
+            "Approved. Its requester (role {}) can apply it {deadline}.",
             operation.database_role
         ),
-        (ApprovalDecision::Approved, _) => {
-            "Approved. It can be applied within 24 hours.".to_owned()
-        }
+        (ApprovalDecision::Approved, _) => format!("Approved. It can be applied {deadline}."),
         (ApprovalDecision::Rejected, 0) if holds_messages => {
             "Rejected. The operation has ended before its effect.".to_owned()
         }

@@ -488,9 +488,7 @@ fn still_awaiting_approval(plan: Uuid) -> FinishedStep {
             summary: Summary::from_iter([("operation_id".to_owned(), json!(plan))]),
             ..StepOutput::default()
         },
-        message: Some(format!(
-            "Its last request still has to be approved and applied: {show}"
-        )),
+        message: Some(format!("Its last request has not been applied yet: {show}")),
     }
 }
 

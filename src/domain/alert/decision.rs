@@ -168,6 +168,9 @@ fn mark_news(
             }
             let has_new_name = problem.names.iter().any(|name| !known.contains_key(name));
             problem.is_news |= has_new_name || problem.has_new_cause();
+        } else if tracked.is_some_and(|tracked| tracked.status == PostStatus::Posted) {
+            // What was posted had no names, so these are new.
+            problem.is_news |= !problem.names.is_empty();
         }
     }
 }

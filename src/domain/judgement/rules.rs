@@ -126,9 +126,15 @@ impl BuiltInRule {
 
 impl FailureCase<'_> {
     /// Whether the error looks like a mistake in the code or the request.
-    pub fn shows_mistake(&self) -> bool {
+    fn shows_mistake(&self) -> bool {
         matches!(self.status, Some(400 | 405 | 406 | 411 | 413..=415 | 422))
             || self.find_exception(&BUG_EXCEPTIONS).is_some()
+    }
+
+    /// Whether the error suggests a mistake, even vaguely, and nothing suggests an outage.
+    pub fn is_unlikely_to_pass(&self) -> bool {
+        let is_suspect = self.shows_mistake() || self.find_exception(&VAGUE_EXCEPTIONS).is_some();
+        is_suspect && find_transient_evidence(self).is_none()
     }
 }
 
@@ -167,6 +173,14 @@ const BUG_EXCEPTIONS: [&str; 9] = [
     "MissingMethodException",
     "NotImplementedException",
     "NotSupportedException",
+];
+/// The exceptions that usually mean a mistake, but that libraries also throw for other failures.
+const VAGUE_EXCEPTIONS: [&str; 5] = [
+    "ArgumentException",
+    "ArithmeticException",
+    "InvalidOperationException",
+    "KeyNotFoundException",
+    "OverflowException",
 ];
 const DUPLICATE_EXCEPTIONS: [&str; 4] = [
     "DuplicateMessageException",

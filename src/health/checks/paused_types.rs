@@ -70,11 +70,18 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         .with_names(types.iter().flat_map(names_of)))
 }
 
-/// Gives a pause a second name once it has spread beyond one tenant, because that is news too.
+/// Names what is paused, so that another type or tenant is news. Many tenants are only counted in
+/// steps, so that an outage isn't posted again for each of them.
 fn names_of(paused: &PausedType) -> Vec<String> {
+    const STEPS: [usize; 2] = [3, 10];
+
     let name = short_name(paused);
-    match paused.tenant {
-        Some(_) => vec![name],
-        None => vec![format!("{name} for all tenants"), name],
+    let reached = STEPS.iter().filter(|step| paused.tenants.len() >= **step);
+    let mut scopes = Vec::from_iter(reached.map(|step| format!("{step} tenants")));
+    if scopes.is_empty() {
+        scopes.extend(paused.tenants.iter().flatten().cloned());
     }
+
+    let scoped = scopes.iter().map(|scope| format!("{name} for {scope}"));
+    scoped.chain([name.clone()]).collect()
 }

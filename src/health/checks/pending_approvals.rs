@@ -1,10 +1,12 @@
 //! Checks for operations that await approval, and for those that recently bypassed it.
 
+use uuid::Uuid;
+
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
-use crate::store::operator::checks;
+use crate::store::operator::checks::{self, ApprovalCounts};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "pending-approvals",
@@ -19,6 +21,9 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
     let approvals = checks::count_approvals(tx).await?;
+    if let Some(pause) = approvals.requested_pause {
+        return Ok(report_pause(&approvals, pause));
+    }
 
     let mut message = counted(
         approvals.waiting,
@@ -59,4 +64,32 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
 
     let values = [approvals.waiting, approvals.broken].map(MeasuredValue::from_count);
     Ok(CheckReading::new(values, message, command).with_advice(advice, None))
+}
+
+/// Reports a circuit breaker's request before any others, because it can't wait.
+fn report_pause(approvals: &ApprovalCounts, pause: Uuid) -> CheckReading {
+    let (text, verb) = if approvals.is_pause_approved {
+        (
+            "a circuit breaker's pause is approved, but not applied",
+            "apply",
+        )
+    } else {
+        (
+            "a circuit breaker's pause is waiting for approval",
+            "approve",
+        )
+    };
+    let open_count = approvals.waiting + i64::from(approvals.is_pause_approved);
+    let message = match open_count - 1 {
+        0 => text.to_owned(),
+        others => {
+            let others = counted(others, "other operation needs", "other operations need");
+            format!("{text}, and {others} approval")
+        }
+    };
+
+    let values = [open_count, approvals.broken].map(MeasuredValue::from_count);
+    CheckReading::new(values, message.clone(), format!("operation {verb} {pause}"))
+        .with_advice(message, None)
+        .with_names([text.to_owned()])
 }

@@ -85,6 +85,9 @@ pub struct ApprovalCounts {
     pub last_broken: Option<Uuid>,
     /// Who planned `last_broken`.
     pub broken_by: Option<String>,
+    /// A circuit breaker's pause that needed approval, and hasn't been applied.
+    pub requested_pause: Option<Uuid>,
+    pub is_pause_approved: bool,
 }
 
 pub async fn count_approvals(tx: &mut ReadTx<'_>) -> Result<ApprovalCounts> {

@@ -19,7 +19,7 @@ queries! {
     SAVE = ["SELECT whizbang_operator.notification_state($job, $new_state)"];
 
     // The first call locks the row, so only one run finds the claim free.
-    CLAIM = ["
+    CLAIM_HISTORY = ["
         WITH stored AS MATERIALIZED (SELECT whizbang_operator.notification_state($job, NULL) AS state)
         SELECT whizbang_operator.notification_state(
             $job,
@@ -37,7 +37,7 @@ impl Store {
         job: &str,
         period: Duration,
     ) -> Result<Option<AlertHistory>> {
-        let query = statement(CLAIM)
+        let query = statement(CLAIM_HISTORY)
             .param("job", job.to_owned())
             .param("seconds", period.as_secs_f64());
         let state = self.write_notification_state(query).await?;

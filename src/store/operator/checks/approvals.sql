@@ -1,6 +1,8 @@
--- A service's operations that await approval, and those that bypassed it within the last day.
+-- A service's operations that await approval, and those that bypassed it within the last day. It also finds the pause
+-- that a circuit breaker has requested, even if it was approved, because no job will apply it.
 SELECT waiting.count AS waiting, waiting.since, waiting.first AS first_waiting,
-       broken.count AS broken, broken.last AS last_broken, broken.actor AS broken_by
+       broken.count AS broken, broken.last AS last_broken, broken.actor AS broken_by,
+       pause.operation_id AS requested_pause, pause.is_approved IS TRUE AS is_pause_approved
 FROM (
     SELECT count(*), min(o.started_at) AS since, (array_agg(o.operation_id ORDER BY o.started_at))[1] AS first
     FROM whizbang_operator.operations AS o
@@ -12,3 +14,11 @@ CROSS JOIN (
     FROM whizbang_operator.operations AS o
     WHERE o.service = $service AND o.glass_broken_at > now() - interval '1 day'
 ) AS broken
+LEFT JOIN (
+    SELECT o.operation_id, whizbang_operator.is_approved(o) AS is_approved
+    FROM whizbang_operator.operations AS o
+    WHERE o.service = $service AND o.settled_at IS NULL AND o.state IN ('awaiting-approval', 'planned')
+      AND is_pause(o) AND park_end_of(o) > now() AND whizbang_operator.is_approved(o) IS NOT NULL
+    ORDER BY is_approved DESC, o.started_at DESC
+    LIMIT 1
+) AS pause ON true

@@ -107,26 +107,26 @@ async fn find_curable_failures(
         return Ok(failed);
     }
 
-    let now = tx.now();
-    let candidates = failed.iter().map(|failed| failed.row).collect();
-    let mut find_with = async |causes: &[ErrorCause]| {
-        let mut filter = WorkFilter {
-            failed_only: true,
-            ..filter.clone()
-        };
-        filter.messages.classes = ClassFilter {
-            causes: causes.to_vec(),
-            ..ClassFilter::default()
-        };
-        verdict_filter::admitted_among(tx, &filter, &candidates).await
+    let mut filter = WorkFilter {
+        failed_only: true,
+        ..filter.clone()
     };
-    let may_pass = find_with(&[ErrorCause::Transient, ErrorCause::CheckFirst]).await?;
-    let unknown = find_with(&[ErrorCause::Unknown]).await?;
+    filter.messages.classes = ClassFilter {
+        causes: vec![
+            ErrorCause::Transient,
+            ErrorCause::CheckFirst,
+            ErrorCause::Unknown,
+        ],
+        ..ClassFilter::default()
+    };
+    let candidates = failed.iter().map(|failed| failed.row).collect();
+    let may_pass = verdict_filter::admitted_among(tx, &filter, &candidates).await?;
 
-    // A bug counts as unknown until it has repeated, and by then its type would be paused.
+    // A bug needs a fix only once it has repeated, and by then its type would be paused.
+    let now = tx.now();
     failed.retain(|failed| {
-        let is_bug = || FailureCase::from_error(failed.error.as_deref(), now).shows_mistake();
-        may_pass.has(failed.row) || unknown.has(failed.row) && !is_bug()
+        may_pass.has(failed.row)
+            && !FailureCase::from_error(failed.error.as_deref(), now).is_unlikely_to_pass()
     });
     Ok(failed)
 }

@@ -1,7 +1,7 @@
 //! Finds the messages that a circuit breaker has parked.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sqlx::FromRow;
 
@@ -111,7 +111,7 @@ impl PauseTally {
     fn new(first: &PausedGroup) -> Self {
         let paused = PausedType {
             name: first.name.clone(),
-            tenant: first.tenant.clone(),
+            tenants: BTreeSet::new(),
             parked_count: 0,
             until: first.until,
             max_attempts: 0,
@@ -125,9 +125,7 @@ impl PauseTally {
 
     fn add(&mut self, group: PausedGroup, signature: Option<ErrorSignature>) {
         let paused = &mut self.paused;
-        paused
-            .tenant
-            .take_if(|tenant| Some(&*tenant) != group.tenant.as_ref());
+        paused.tenants.insert(group.tenant);
         paused.parked_count += group.count;
         paused.until = paused.until.max(group.until);
         paused.max_attempts = paused.max_attempts.max(group.max_attempts);
