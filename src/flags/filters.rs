@@ -299,11 +299,11 @@ pub struct DeadLetterFilterArgs {
     pub tables: Vec<SourceTable>,
     #[command(flatten)]
     pub messages: MessageFilterArgs,
-    /// Status: needs-decision, will-be-retried, on-hold, promoted, requeued, replaced, given-up or
-    /// closed
+    /// Status: needs-decision, will-be-retried, undecided (either of those), on-hold, promoted,
+    /// requeued, replaced, given-up or closed
     ///
-    /// Also undecided (the first two and detached), held-by-operator, detached, sent-damaged, and
-    /// the service's own pending, recovering, held and recovered.
+    /// Also held-by-operator, detached (which counts as undecided), sent-damaged, and the service's
+    /// own pending, recovering, held and recovered.
     #[arg(
         long = "status",
         value_name = "STATUS",

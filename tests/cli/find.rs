@@ -166,7 +166,7 @@ async fn the_suggested_command_is_accepted(db: TestDatabase) {
         assert!(!commands.is_empty(), "{text}");
         assert_eq!(
             commands.iter().any(|line| line.contains("replay")),
-            ["a 1", "a 2", "It's 50%"].contains(&text),
+            ["a 1", "a 2"].contains(&text),
             "{text}: {commands:?}"
         );
 

@@ -47,11 +47,11 @@ pub fn shell_words(line: &str) -> Vec<String> {
 fn lists_flag(page: &str, name: &str) -> bool {
     page.lines()
         .filter(|line| line.starts_with("  -"))
-        .any(|line| {
-            line.split_whitespace()
-                .take(2)
-                .any(|word| word == format!("--{name}"))
+        .flat_map(|line| {
+            let words = line.split([' ', ',']).filter(|word| !word.is_empty());
+            words.take_while(|word| word.starts_with('-'))
         })
+        .any(|word| word == format!("--{name}"))
 }
 
 fn collect_commands(parent: &clap::Command, path: &str, found: &mut Vec<(String, bool)>) {
@@ -207,7 +207,7 @@ fn overrides_and_tuning_flags_are_only_in_the_full_help() {
     for (heading, flag) in [("Overrides", "allow-out-of-order"), ("Tuning", "chunk")] {
         assert!(!lists_flag(&short.stdout, flag), "{flag}");
 
-        let (_, rest) = full.split_once(&format!("\n{heading}:\n")).unwrap();
+        let (_, rest) = full.split_once(&format!("\n{heading}:")).unwrap();
         assert!(
             lists_flag(rest.split("\n\n").next().unwrap(), flag),
             "{full}"

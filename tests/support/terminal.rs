@@ -80,16 +80,22 @@ impl Terminal {
             ws_ypixel: 0,
         };
         let pair = openpty(Some(&size), None).unwrap();
-        let tty_path = ttyname(&pair.slave).unwrap();
+        // Unlike the originals, copies are not inherited by the programs that other tests start,
+        // which would keep this terminal open.
+        let master = pair.master.try_clone().unwrap();
+        let slave = pair.slave.try_clone().unwrap();
+        drop(pair);
+
+        let tty_path = ttyname(&slave).unwrap();
         command
-            .stdin(pair.slave.try_clone().unwrap())
-            .stdout(pair.slave.try_clone().unwrap())
-            .stderr(pair.slave);
+            .stdin(slave.try_clone().unwrap())
+            .stdout(slave.try_clone().unwrap())
+            .stderr(slave);
 
         let child = command.spawn().unwrap();
         // Close our copies of the slave, or the reader would never see the end.
         drop(command);
-        let keyboard = File::from(pair.master);
+        let keyboard = File::from(master);
         let mut output = keyboard.try_clone().unwrap();
         let screen = Arc::new((Mutex::new(Screen::new(rows, columns)), Condvar::new()));
         let shared = Arc::clone(&screen);

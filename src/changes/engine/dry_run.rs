@@ -192,17 +192,34 @@ impl ChangeRun<'_> {
             required_flags.push(format!("--canary {SUGGESTED_CANARY} or --no-canary"));
         }
 
-        let other_needs: &[&str] = if trial.needs_approver && !self.flags.break_glass {
-            &[approver::APPROVAL_REQUIREMENT]
-        } else {
-            &[]
-        };
+        let mut other_needs = Vec::new();
+        if !context.console.is_interactive() && self.has_short_id(context) {
+            other_needs.push("whole ids");
+        }
+        if trial.needs_approver && !self.flags.break_glass {
+            other_needs.push(approver::APPROVAL_REQUIREMENT);
+        }
         trial.print_conclusion(
             context.console,
             &preview.requirements(),
             &required_flags,
-            other_needs,
+            &other_needs,
         );
+    }
+
+    fn has_short_id(&self, context: &Context<'_>) -> bool {
+        let mut words = context.argv.iter();
+        words.any(|word| self.complete_id(word).is_some_and(|id| id != *word))
+    }
+
+    /// Returns the id of the item that a word of the command line names by its last digits.
+    pub(super) fn complete_id(&self, word: &str) -> Option<String> {
+        let mut ids = self
+            .named_ids
+            .into_iter()
+            .flatten()
+            .map(ToString::to_string);
+        (word.len() >= 8).then(|| ids.find(|id| id.ends_with(word)))?
     }
 
     /// Groups the matches without checking them. A dry run falls back to this if it can't read what

@@ -59,23 +59,25 @@ impl ChangeRun<'_> {
         let at_risk = prompt.expected_counts().changed() - in_order;
         let about = if prompt.is_estimated() { "about " } else { "" };
 
+        let (flags, added_count) = flags_like_prompt(script, &[MAX_INCARNATIONS]);
+        // The flag can also admit messages that have failed again for good.
+        let admits_more = prompt.covers_all_members()
+            && script.ready_count() + added_count > prompt.ready_count();
+
         let mut note = match count(script, ItemProspect::Ready) {
             0 => "With --yes alone, it would replay none.".to_owned(),
             count => format!("With --yes alone, it would replay only {about}{count}."),
         };
-        if at_risk > 0 {
+        if at_risk > 0 && !admits_more {
             let flags = flags_like_prompt(script, &[MAX_INCARNATIONS, ALLOW_UNKNOWN_ORDER]).0;
             note += &format!(" With {flags}, it would include the {about}{at_risk} at risk.");
         }
         context.console.note(&note);
 
-        let (flags, added_count) = flags_like_prompt(script, &[MAX_INCARNATIONS]);
-        let admitted_count = script.ready_count() + added_count;
-        if prompt.covers_all_members() && admitted_count > prompt.ready_count() {
-            // The flag would also admit messages that have failed again for good.
-            context.console.note(
-                "To replay the rest without a prompt, select only those with --cause transient.",
-            );
+        if admits_more {
+            context
+                .console
+                .note("To get a command for the rest, repeat this dry run with --cause transient.");
         } else if in_order > 0 {
             let step = NextStep {
                 line: self.format_unattended(context, &flags, prompt.member_count),
@@ -97,16 +99,8 @@ impl ChangeRun<'_> {
         let has_reason = typed.outline().is_some_and(|it| !it.lacks_reason());
 
         // `--yes` accepts only whole ids.
-        let ids = Vec::from_iter(
-            self.named_ids
-                .into_iter()
-                .flatten()
-                .map(ToString::to_string),
-        );
-        let words = typed.into_words().into_iter().map(|word| {
-            let id = ids.iter().find(|id| word.len() >= 8 && id.ends_with(&word));
-            quote_argument(id.unwrap_or(&word))
-        });
+        let words = typed.into_words().into_iter();
+        let words = words.map(|word| quote_argument(&self.complete_id(&word).unwrap_or(word)));
 
         let words = Vec::from_iter(words).join(" ");
         let mut line = format!("{} {words}{}", program_name(), flags.as_suffix());

@@ -7,6 +7,7 @@ use super::order;
 use super::wording::ActionWording;
 use super::{ReportStage, abbreviate_ids, is_changed, print_item_warnings, should_list_items};
 use crate::base::sentences::{Sentences, as_clause, as_sentence, capitalize};
+use crate::base::text::counted;
 use crate::changes::consent::approver::ApprovalNeed;
 use crate::changes::engine::preview::{ItemProspect, Preview, SkipReason, error_headline};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
@@ -19,6 +20,9 @@ use crate::store::service::messages::subjects::ItemSubject;
 
 /// How many reasons to skip items are listed without `--wide`.
 const MAX_REASONS: usize = 5;
+
+/// The lines below a dry run's preview, which say what the real run needs.
+const DRY_RUN_NOTE_LINES: usize = 7;
 
 /// The types and errors of items, by the id that was requested.
 type ItemSubjects = BTreeMap<String, ItemSubject>;
@@ -90,6 +94,34 @@ impl PreviewScreen {
     }
 
     pub fn draw(self, preview: &Preview, layout: &Layout) -> Screen {
+        let screen = self.draw_everything(preview, layout);
+        let may_abridge = self.is_dry_run
+            && !layout.wide
+            && preview.offer.count > 0
+            && !should_list_items(preview, layout.wide);
+        if may_abridge && !layout.has_room_for(&screen, DRY_RUN_NOTE_LINES) {
+            return self.draw_briefly(preview, layout);
+        }
+        screen
+    }
+
+    /// Draws the summary and the question of order, and only counts the rest.
+    fn draw_briefly(self, preview: &Preview, layout: &Layout) -> Screen {
+        let skipped_count = preview.expected_counts().of(ItemProspect::Skipped);
+        let warning_count = preview.warning_lines(usize::MAX).len();
+        let omitted = format!(
+            "Use --wide to see {} and {}.",
+            counted(skipped_count, "skipped item", "skipped items"),
+            counted(warning_count, "warning", "warnings")
+        );
+
+        let mut screen = self.draw_summary(preview, &CauseSummary::of(preview), layout);
+        screen.entries([Entry::marked(Mark::Warning, omitted)]);
+        screen.gap().append(order::draw_for_many(preview, layout));
+        screen
+    }
+
+    fn draw_everything(self, preview: &Preview, layout: &Layout) -> Screen {
         let items = &preview.items;
         let subjects = &preview.description.subjects;
         let causes = CauseSummary::of(preview);

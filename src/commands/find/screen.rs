@@ -31,7 +31,8 @@ pub(super) fn draw(
     extents: &[SearchExtent],
     layout: &Layout,
 ) -> Screen {
-    let mut screen = Screen::with_headline(headline(query, lines, extents));
+    let timeline = Timeline::new(lines, layout);
+    let mut screen = Screen::with_headline(headline(query, lines, extents, timeline.as_ref()));
     if lines.is_empty() {
         screen.line(Text::muted(describe_extents(extents)));
         screen.lines(explain_empty_result(query));
@@ -39,7 +40,7 @@ pub(super) fn draw(
     }
 
     let explanations = draw_explanations(lines, layout);
-    match Timeline::new(lines, layout) {
+    match timeline {
         Some(timeline) => {
             let mut advice = Screen::default();
             let with_rows = lines.iter().filter(|line| !line.group.hits().is_empty());
@@ -151,11 +152,17 @@ pub(super) fn abbreviate_ids(console: &mut Console, group: &HitGroup) {
     );
 }
 
-fn headline(query: &ContentSearch, lines: &[Line], extents: &[SearchExtent]) -> String {
+fn headline(
+    query: &ContentSearch,
+    lines: &[Line],
+    extents: &[SearchExtent],
+    timeline: Option<&Timeline<'_>>,
+) -> String {
     let text = query.phrase.text();
     let gap = extents.iter().filter_map(|extent| extent.gap).max();
     let is_complete = gap.is_none();
-    let count: usize = lines.iter().map(|line| line.group.hits().len()).sum();
+    let hit_count = lines.iter().map(|line| line.group.hits().len()).sum();
+    let count = timeline.map_or(hit_count, Timeline::message_count);
     let messages = counted(count, "message", "messages");
 
     let tenants: BTreeSet<String> = lines.iter().flat_map(|line| line.group.tenants()).collect();

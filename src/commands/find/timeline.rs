@@ -51,6 +51,10 @@ impl<'l> Timeline<'l> {
         is_story.then_some(Self(moments))
     }
 
+    pub fn message_count(&self) -> usize {
+        self.0.len()
+    }
+
     /// Draws at most `max_lines` lines. What needs attention is left out last.
     pub fn draw(&self, max_lines: usize, layout: &Layout) -> Screen {
         let mut shown = Vec::from_iter(self.0.iter().enumerate());

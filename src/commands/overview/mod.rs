@@ -12,10 +12,13 @@ use clap::Args;
 
 use crate::base::sentences::as_sentence;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::check::CheckState;
+use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::health::CheckOptions;
 use crate::health::vitals::ServiceVitals;
+use crate::invocation::suggest::command;
 use crate::output::format::Screen;
 use crate::session::context::Context;
 
@@ -66,6 +69,9 @@ impl OverviewArgs {
                 notes.retain(|note| *note != on_screen);
             }
             print_screens(context, &services)?;
+            if context.settings.is_demo() && services.iter().any(has_unreported_wait) {
+                context.suggest(&command!("demo work"), "run the waiting messages");
+            }
         } else {
             report::print(context, &services)?;
         }
@@ -75,6 +81,14 @@ impl OverviewArgs {
         }
         Ok(ServiceVitals::exit_status(&services))
     }
+}
+
+/// Whether messages are ready to run, but haven't waited long enough to be a problem.
+fn has_unreported_wait(service: &ServiceVitals) -> bool {
+    let mut results = service.check_results.iter();
+    let is_waiting = |table| service.oldest_waiting(table).is_some();
+    results.any(|result| result.name == "oldest" && result.state == CheckState::Ok)
+        && WorkTable::ALL.into_iter().any(is_waiting)
 }
 
 /// Returns the note about a starved inbox, if the screen reports that problem too.

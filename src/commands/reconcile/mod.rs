@@ -169,6 +169,7 @@ impl ReconcileArgs {
 
         check_expected(result.proposed_count(), self.change.expect)?;
         if !apply {
+            repairs::suggest_replay_first(context, &definition, &result).await;
             return report::print(context, run, &result, prober, RepairIntent::Propose);
         }
 

@@ -124,13 +124,7 @@ impl RepairPreview<'_> {
         for warning in &self.warnings {
             screen.line(Text::from(as_sentence(warning)).toned(Tone::Warning));
         }
-        if !self.cut_short.is_empty() {
-            let sagas = counted(self.cut_short.len(), "saga has", "sagas have");
-            let warning = format!(
-                "{sagas} messages that could still finish the work ({}). If those failed for a \
-                 transient reason, replay them instead.",
-                self.cut_short.join(", ")
-            );
+        if let Some(warning) = warn_about_cut_short(&self.cut_short) {
             screen.line(Text::from(warning).toned(Tone::Warning));
         }
         let compensation = Some(RepairProposal::Make(SagaRepair::Compensate));
@@ -139,6 +133,17 @@ impl RepairPreview<'_> {
         }
         screen
     }
+}
+
+fn warn_about_cut_short(saga_ids: &[&str]) -> Option<String> {
+    let sagas = counted(saga_ids.len(), "saga has", "sagas have");
+    (!saga_ids.is_empty()).then(|| {
+        format!(
+            "{sagas} messages that could still finish the work ({}). If those can succeed, now or \
+             after a fix, replay them instead.",
+            saga_ids.join(", ")
+        )
+    })
 }
 
 /// Returns a verb for the work on a case, and a sentence on its effect.

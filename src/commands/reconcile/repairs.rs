@@ -3,10 +3,12 @@
 use super::ReconcileLimits;
 use super::cases::{Reconciliation, SagaCase};
 use super::preview::RepairPreview;
+use crate::base::text::counted;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::repair::{RepairProposal, SagaRepair};
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
+use crate::invocation::suggest::{command, quote};
 use crate::sagas::probe::Prober;
 use crate::sagas::repair::{self, RepairHistory, RepairInitiator, RepairTask};
 use crate::session::context::Context;
@@ -70,15 +72,46 @@ pub(super) async fn preview<'c>(
         }
     }
 
-    // This is about the configuration, so it is said once.
+    // This is about the configuration, so it is said once, and not if some saga has a bound sum.
     let compensation = Some(RepairProposal::Make(SagaRepair::Compensate));
-    let unbound = preview
+    let unbound: Option<Vec<&str>> = preview
         .due
         .iter()
         .filter(|case| case.proposal == compensation)
-        .find_map(|case| case.facts()?.warn_about_unbound_sum());
+        .filter_map(|case| case.facts().filter(|facts| facts.has_step_done()))
+        .map(|facts| facts.warn_about_unbound_sum())
+        .collect();
+    let unbound = unbound.into_iter().flatten().next();
     preview.warnings.extend(unbound.map(str::to_owned));
     Ok(preview)
+}
+
+/// Points out the proposed compensations that a replay could make unnecessary.
+pub(super) async fn suggest_replay_first(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    reconciliation: &Reconciliation,
+) {
+    if !context.console.is_interactive() {
+        return;
+    }
+
+    let mut ids = Vec::new();
+    for case in &reconciliation.cases {
+        if let Some(RepairProposal::Make(_)) = case.proposal
+            && let Some(task) = build_task(definition, case)
+            && repair::cuts_saga_short(context, &task).await
+        {
+            ids.push(case.saga_id.as_str());
+        }
+    }
+    if let Some(first) = ids.first() {
+        let sagas = counted(ids.len(), "saga", "sagas");
+        context.suggest(
+            &command!("saga show {}", quote(first)),
+            format!("look first, because a replay could still finish {sagas}"),
+        );
+    }
 }
 
 /// Makes as many repairs as the limits allow, and stops early if the participants stop answering

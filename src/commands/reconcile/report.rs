@@ -179,8 +179,10 @@ fn print_next_steps(
         );
     }
 
+    // A further suggestion would push the headline off a short terminal.
+    let is_crowded = can_apply && context.console.layout().is_short();
     let review_count = count_proposals(reconciliation, "human");
-    if review_count > 0 {
+    if review_count > 0 && !is_crowded {
         if !context.console.layout().shows_screen() {
             let sagas = counted(review_count, "saga needs", "sagas need");
             context.console.note(&format!("{sagas} a person."));

@@ -529,8 +529,13 @@ impl IncidentReader<'_> {
 /// wrote the note.
 fn describe_held_dead_letters(service: &str, note: &str, count: i64) -> ReportedHold {
     let decision = holder::parse_decision(note);
+    let description = if note.contains(": promote: ") {
+        format_count(count, "promoted message", "promoted messages")
+    } else {
+        format_count(count, "held dead letter", "held dead letters")
+    };
     ReportedHold {
-        description: format_count(count, "held dead letter", "held dead letters"),
+        description,
         actor: decision.map(|(_, actor, _)| actor.to_owned()),
         since: decision.and_then(|(since, ..)| parse_time(since, Instant::Infinity).ok()),
         reason: decision.map_or(note, |(.., reason)| reason).to_owned(),

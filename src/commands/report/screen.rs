@@ -4,6 +4,7 @@ use super::incident::{Incident, ReportPart, ReportedHold, ReportedProblem};
 use super::summary::{figures_and_facts, verdict};
 use super::time_format::ReportZone;
 use crate::base::sentences::capitalize;
+use crate::base::text::counted;
 use crate::domain::check::CheckState;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
@@ -34,6 +35,11 @@ pub(super) fn draw_to_fit(incident: &Incident, zone: ReportZone, layout: &Layout
     screen.gap().entries(problems.chain(unknowns));
     if !incident.on_hold.is_empty() {
         screen.heading("On hold").entries(holds);
+    }
+    if incident.on_hold.len() > MAX_BRIEF_HOLDS {
+        let omitted_count = incident.on_hold.len() - MAX_BRIEF_HOLDS;
+        let omitted = counted(omitted_count, "more hold is", "more holds are");
+        screen.line(Text::from(format!("{omitted} not shown.")).toned(Tone::Warning));
     }
     let hint = "Add -o markdown for everything, with commands and figures.";
     screen.gap().line(Text::muted(hint));

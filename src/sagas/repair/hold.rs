@@ -48,6 +48,8 @@ pub struct PendingSagaMessages {
     pub(super) types: BTreeSet<String>,
     /// The ids of all the saga's messages, including those that are parked, held or given up.
     pub(super) all_message_ids: Vec<Uuid>,
+    /// Whether any message has yet to run, even if it is parked or on hold.
+    pub(super) has_unfinished: bool,
     /// Whether only a record would connect them with the saga, and the schema is too old for one.
     pub(super) lacks_record: bool,
     row_ids: Vec<Uuid>,
@@ -152,6 +154,7 @@ async fn read_pending(
             None => continue,
         };
 
+        pending.has_unfinished |= is_unfinished(content);
         match content {
             EntryContent::Row(facts) if !advances_saga(&facts.row) => continue,
             EntryContent::Row(facts) if facts.row.is_parked() => {
@@ -190,11 +193,22 @@ fn advances_saga(row: &WorkRow) -> bool {
     row.table != WorkTable::Perspective && row.processed_at.is_none() && !row.is_state_missing
 }
 
+/// Whether the message would advance the saga if someone let it run.
+fn is_unfinished(content: &EntryContent) -> bool {
+    match content {
+        EntryContent::Row(facts) => advances_saga(&facts.row),
+        EntryContent::DeadLetter(letter) => !is_of_projection(letter) && !letter.state.is_closed(),
+    }
+}
+
+fn is_of_projection(letter: &DeadLetter) -> bool {
+    SourceTable::from_wh_name(&letter.source_table) == Some(SourceTable::Perspective)
+}
+
 /// Whether the service may requeue a dead letter without any change by an operator.
 fn may_be_requeued(letter: &DeadLetter, is_reserved: bool) -> bool {
     let is_only_reserved = is_reserved && letter.next_recovery == NextRecovery::Held;
-    SourceTable::from_wh_name(&letter.source_table) != Some(SourceTable::Perspective)
-        && (letter.next_recovery.may_be_recovered() || is_only_reserved)
+    !is_of_projection(letter) && (letter.next_recovery.may_be_recovered() || is_only_reserved)
 }
 
 /// The type of a message that will run without any change by an operator.

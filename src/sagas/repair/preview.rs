@@ -203,7 +203,7 @@ pub async fn cuts_saga_short(context: &mut Context<'_>, task: &RepairTask<'_>) -
 
     // If the messages can't be found, the repair itself is refused.
     let pending = hold::find_pending(context, task).await;
-    pending.is_ok_and(|pending| !pending.message_ids.is_empty())
+    pending.is_ok_and(|pending| pending.has_unfinished)
 }
 
 /// Finds what may change the decision to make a repair, the most serious first.
@@ -292,12 +292,10 @@ fn describe_effect(
         );
         let types = list_in_prose(&Vec::from_iter(holds.types.iter().cloned()));
         sentences.push(format!("{messages} put on hold first ({types})."));
-        if task.definition.status(task.saga) == SagaStatus::Running {
-            sentences.push(
-                "If the failure was transient, a replay could still finish the saga instead."
-                    .to_owned(),
-            );
-        }
+    }
+    if holds.has_unfinished && task.definition.status(task.saga) == SagaStatus::Running {
+        sentences
+            .push("A replay could still finish the saga instead, now or after a fix.".to_owned());
     }
     sentences.push(format!(
         "The repair can't be undone. It is recorded for the invariant {}.",

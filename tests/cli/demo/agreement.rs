@@ -130,6 +130,12 @@ fn a_message_that_a_repair_holds_has_not_failed_again() {
 #[ignore = "full suite"]
 fn a_compensation_says_what_it_cancels_and_what_must_not_run_afterwards() {
     let demo = start();
+    let hold = "dlq hold --cause transient --status undecided --max-items 999 --reason r --yes";
+    run(&demo, hold);
+    let preview = text_of(&run(&demo, "saga compensate 8c35bd97 --dry-run"));
+    assert!(preview.contains("could still finish"), "{preview}");
+    run(&demo, "undo --max-items 999 --reason r --yes").expect_status(0);
+
     let program = demo.command(&[
         "--profile",
         "demo",

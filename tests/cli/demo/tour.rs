@@ -40,17 +40,14 @@ fn every_step_of_the_tour_succeeds() {
     // it.
     assert_eq!(demo.state(), "running");
 
-    let outage = [
-        "dlq",
-        "list",
-        "--cause",
-        "transient",
-        "--status",
-        "needs-decision",
-        "-o",
-        "ids",
-    ];
-    assert_eq!(demo.run_on_profile(&outage).expect_status(0).stdout, "");
+    // It replays the outage's messages that stay in order, and leaves the others.
+    let count = |status: &str| {
+        let list = format!("dlq list --group 60eb09a6 --status {status} --limit 999 -o ids");
+        let ids = demo.run_on_profile(&Vec::from_iter(list.split(' ')));
+        ids.expect_status(0).stdout.lines().count()
+    };
+    assert!(count("requeued") > 100);
+    assert!(count("needs-decision") > 50);
 
     let operations = |action: &str| {
         demo.run_on_profile(&["audit", "list", "--action", action, "-o", "ids"])

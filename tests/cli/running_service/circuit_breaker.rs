@@ -9,6 +9,7 @@ use super::change;
 use crate::cross_cutting::notify::Webhook;
 use crate::on_eras;
 use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
@@ -18,6 +19,7 @@ on_eras!([EPlus]
     it_trips_only_if_waiting_can_help,
     a_pause_is_shown_and_can_be_ended_alone,
     a_freeze_leaves_one_request_and_does_not_outlast_itself,
+    an_approved_pause_needs_attention_until_it_is_applied,
     a_message_whose_pause_has_just_ended_is_not_late,
     a_message_that_has_just_been_unparked_is_not_late,
     it_pauses_as_much_of_a_backlog_as_needs_no_approval,
@@ -55,6 +57,10 @@ async fn it_trips_only_if_waiting_can_help(db: TestDatabase) {
     let bug =
         "System.NullReferenceException: Object reference not set to an instance of an object.";
     add_failures(&db, 10, |_| message("Bug", "a"), bug).await;
+    let vague = "System.InvalidOperationException: Sequence contains no elements";
+    add_failures(&db, 10, |_| message("Vague", "a"), vague).await;
+    let wrapped = format!("System.InvalidOperationException: Could not send.\n ---> {TIMEOUT}");
+    add_failures(&db, 10, |_| message("Wrapped", "a"), &wrapped).await;
     add_failures(
         &db,
         10,
@@ -88,7 +94,10 @@ async fn it_trips_only_if_waiting_can_help(db: TestDatabase) {
                  WHERE scheduled_for > now() + '10 min' GROUP BY 1) AS paused",
         )
         .await;
-    assert_eq!(paused, ["OneTenant 11", "Unknown 10", "Versioned 12"]);
+    assert_eq!(
+        paused,
+        ["OneTenant 11", "Unknown 10", "Versioned 12", "Wrapped 10"]
+    );
 }
 
 async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
@@ -158,6 +167,40 @@ async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabas
     assert_eq!(run_breaker().await, ["cancelled", "cancelled", "settled"]);
 }
 
+async fn an_approved_pause_needs_attention_until_it_is_applied(db: TestDatabase) {
+    let check = Whizbang::new(&db).args(["check", "pending-approvals"]);
+    add_outage(&db).await;
+    let freeze = change(&db, "policy set any --over 0").by_owner();
+    freeze.run().expect_status(0);
+
+    // Another request, which has been posted already, must not hide the pause.
+    let webhook = Webhook::start();
+    let post_count = || {
+        let check = ["check", "pending-approvals"];
+        webhook.run(Whizbang::new(&db), "json", &check).1.len()
+    };
+    let letter = db.insert(DeadLetter::outbox()).await;
+    let other = change(&db, &format!("dlq hold {letter}"));
+    other.run().expect_status(5);
+    assert_eq!(post_count(), 1);
+
+    let breaker = Whizbang::new(&db).args(["runbook", BREAKER]);
+    breaker.run().expect_status(0);
+    assert_eq!(post_count(), 1);
+
+    let plan: Uuid = db
+        .scalar("SELECT operation_id FROM whizbang_operator.operations WHERE action = 'park'")
+        .await;
+    let approve = change(&db, &format!("operation approve {plan}")).by_owner();
+    let approved = approve.run().expect_status(0);
+    approved.assert_stderr_contains("can be applied until");
+    assert_eq!(post_count(), 1);
+
+    let apply = change(&db, &format!("operation apply {plan}"));
+    apply.run().expect_status(0);
+    assert!(!check.run().stdout.contains("circuit breaker"));
+}
+
 async fn it_pauses_as_much_of_a_backlog_as_needs_no_approval(db: TestDatabase) {
     let untried = || message("Shop.ShipParcel, Shop", "c");
     let oldest = db.insert(untried().at("-2h")).await;
@@ -202,10 +245,15 @@ async fn an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused(d
     assert_eq!(check(), 0, "the gap between two pauses doesn't end it");
     pause("Ship", "b").await;
     assert_eq!(check(), 1);
-
-    db.execute("DELETE FROM wh_outbox").await;
-    pause("Charge", "a").await;
+    acknowledge.run().expect_status(0);
+    pause("Ship", "c").await;
     assert_eq!(check(), 1);
+
+    for (name, tenant) in [("Charge", "a"), ("Ship", "d")] {
+        db.execute("DELETE FROM wh_outbox").await;
+        pause(name, tenant).await;
+        assert_eq!(check(), 1, "{name} for {tenant}");
+    }
 }
 
 async fn a_message_that_has_just_been_unparked_is_not_late(db: TestDatabase) {
@@ -216,8 +264,10 @@ async fn a_message_that_has_just_been_unparked_is_not_late(db: TestDatabase) {
     }
     check.run().expect_status(0);
 
-    db.insert(Row::outbox().at("-1h")).await;
+    let late = db.insert(Row::outbox().at("-1h")).await;
     check.run().expect_status(2);
+    let explain = Whizbang::new(&db).args(["stream", "blocked", "--oldest", "-o", "json"]);
+    assert!(explain.run().stdout.contains(&late.to_string()));
 }
 
 async fn a_message_whose_pause_has_just_ended_is_not_late(db: TestDatabase) {

@@ -105,7 +105,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
     screens.add_field(&output, "/data/0/stuck");
 
     let table = saga(&db, &["show", &id]).expect_status(0);
-    table.assert_stdout_contains("SHIPPED   not done");
+    table.assert_stdout_contains("SHIPPED   not recorded");
 }
 
 #[tokio::test]

@@ -36,7 +36,7 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     // A colleague's note is the rarest of the warnings, and the most important.
     screen.select_problem("Stuck streams");
     screen.use_offer("d promote 2");
-    screen.expect_screen("finance decides");
+    screen.expect_screen("finance has");
     screen.confirm("finance has decided");
     screen.expect_number("Stuck streams", None);
 
@@ -82,7 +82,7 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
         screen.expect_number("Invariant findings", left);
     }
 
-    screen.expect_screen("Nothing needs attention");
+    screen.expect_screen("Only postponed work is left");
     screen
         .quit()
         .assert_stdout_contains("dead letters are on hold");

@@ -125,9 +125,7 @@ impl PromoteRule {
         let mut effect = batch.queues.describe_unblocked(row, removed);
         match self.options.fate {
             PromotedFate::Hold => {
-                effect.push(
-                    "The service won't retry it. A replay by filter would, unless you hold it.",
-                );
+                effect.push("It won't be retried until someone replays it, by id or by filter.");
             }
             PromotedFate::GiveUp => effect.push("It is given up, and is never retried."),
             PromotedFate::Service => effect.push(format!(

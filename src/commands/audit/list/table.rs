@@ -34,7 +34,9 @@ pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
     Column::titled("Change")
         .no_truncate()
         .with_cell(|line| describe_change(line).into()),
-    Column::titled("Status").with_cell(|line| status_cell(&line.operation)),
+    Column::titled("Status")
+        .no_truncate()
+        .with_cell(|line| status_cell(&line.operation)),
     Column::titled("Ticket")
         .low_priority()
         .with_cell(|line| line.operation.ticket.clone().into()),

@@ -228,7 +228,12 @@ impl<'a> GroupAdvisor<'a> {
         let safe = needing_at_most(&previews, &[harmless_flag(will_prompt)]);
 
         if !is_sample && safe.iter().all(|(preview, _)| preview.follows_dead_letter) {
-            let at_risk = needing_at_most(&previews, &[MAX_INCARNATIONS, ALLOW_UNKNOWN_ORDER]);
+            // A message that has failed again has had its trial.
+            let acceptable: &[&str] = match reason {
+                ReplayReason::Trial => &[ALLOW_UNKNOWN_ORDER],
+                _ => &[MAX_INCARNATIONS, ALLOW_UNKNOWN_ORDER],
+            };
+            let at_risk = needing_at_most(&previews, acceptable);
             if at_risk
                 .iter()
                 .any(|(preview, _)| !preview.follows_dead_letter)

@@ -5,6 +5,7 @@ use crate::changes::verbs::replay::ReplayPreview;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
+use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
 
 pub(super) struct ReplayAdvice {
     pub sentence: String,
@@ -42,14 +43,17 @@ impl ReplayAdvice {
                 "Don't replay it, because its saga was compensated instead. It could repeat a \
                  refund, or redo a step that was undone.",
             ),
+            (Some(replay), _) if needs_flag(replay, INCLUDE_CLOSED_SAGAS) => with_obstacle(
+                "Don't replay it before you have looked at its saga. It could repeat a refund, or \
+                 redo a step that was undone.",
+            ),
             _ if runs_once => {
                 with_obstacle("Check first whether it took effect, because it must run only once.")
             }
             (None, _) if details.favors_replay() => only("A replay could not be checked."),
             (Some(replay), _) if details.favors_replay() => {
-                let flags = replay.flags.as_ref();
                 match advise_on_replay(replay, details.state) {
-                    Some(sentence) if flags.is_some_and(|it| it.contains(MAX_INCARNATIONS)) => {
+                    Some(sentence) if needs_flag(replay, MAX_INCARNATIONS) => {
                         with_obstacle(sentence)
                     }
                     Some(sentence) => only(sentence),
@@ -75,6 +79,10 @@ impl ReplayAdvice {
             }
         }
     }
+}
+
+fn needs_flag(replay: &ReplayPreview, flag: &str) -> bool {
+    replay.flags.as_ref().is_some_and(|it| it.contains(flag))
 }
 
 pub(super) fn is_held_by_compensation(details: &DeadLetterDetails) -> bool {

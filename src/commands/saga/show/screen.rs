@@ -35,7 +35,11 @@ pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
             },
             details.problems().map(problem_entry),
         );
-        add_section(&mut screen, "Steps", steps);
+        add_section(
+            &mut screen,
+            "Steps, which can take effect without being recorded",
+            steps,
+        );
 
         let mut with_history = screen.clone();
         with_history.append(draw_history(row, layout));
@@ -149,7 +153,7 @@ fn step_entries(completion: &SagaCompletion) -> impl Iterator<Item = Entry> {
     [
         (&completion.done, Mark::Done, "done"),
         (&completion.unknown, Mark::Unknown, "unknown"),
-        (&completion.unfinished, Mark::Failed, "not done"),
+        (&completion.unfinished, Mark::Failed, "not recorded"),
     ]
     .into_iter()
     .flat_map(|(names, mark, status)| {

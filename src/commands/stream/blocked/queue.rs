@@ -94,6 +94,9 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
         );
         Text::data(advice).toned(Tone::Warning)
     }));
+    if facts.row.is_parked() && lane.counts.followers > Some(0) && deliberate_park(lane).is_none() {
+        screen.line("If the others may depend on it, leave the stream blocked.");
+    }
 
     if lane.is_blocked && lane.counts.blockers > 1 {
         let blockers = counted(

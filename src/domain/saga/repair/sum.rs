@@ -72,15 +72,15 @@ impl RepairFacts {
 
         if self.captured().is_some() {
             return Some(
-                "The configuration ignores `captured`, so the sum to be paid is not bound.",
+                "The configuration ignores `captured`, so whizbang can't limit what is refunded.",
             );
         }
 
         let mut details = self.steps_done().flat_map(|step| &step.details);
         Some(if details.any(|detail| detail.is_money()) {
-            "No probe returns a sum as `captured`, so the sum to be paid may not be bound."
+            "No probe returns a sum as `captured`, so whizbang may miss a change of the refund."
         } else {
-            "No probe returns a sum as `captured`, so the sum to be paid is not bound."
+            "No probe returns a sum as `captured`, so whizbang can't limit what is refunded."
         })
     }
 

@@ -14,7 +14,7 @@ mod timeline;
 pub use blocked::{
     BlockedFilter, BlockedLaneHead, BlockedLanes, LanePosition, find_blocked, large_tables_query,
 };
-pub use oldest::find_oldest;
+pub use oldest::{OldestWaiting, find_oldest};
 pub use resolve::{DiagnosisSubject, ResolvedStream, resolve};
 pub use rows::fetch_rows_with_context;
 pub use timeline::{EntryContent, EntryKey, StreamTimelineEntry, fetch_timeline, find_matching};

@@ -8,6 +8,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
+use crate::store::service::work_rows::overview::RecentReturns;
 
 queries! {
     OLDEST_OUTBOX = [include_str!("oldest/oldest_outbox.sql")];
@@ -27,6 +28,7 @@ pub async fn find_oldest(
     tx: &mut ReadTx<'_>,
     tables: &[WorkTable],
 ) -> Result<Option<OldestWaiting>> {
+    let returns = RecentReturns::fetch(tx).await?;
     for include_idle in [false, true] {
         let mut oldest_by_table: Vec<OldestWaiting> = Vec::new();
         for table in WorkTable::ALL {
@@ -44,7 +46,13 @@ pub async fn find_oldest(
             let rows: Vec<OldestWaiting> = tx
                 .fetch_all("find the oldest waiting message", query)
                 .await?;
-            oldest_by_table.extend(rows);
+            for oldest in rows {
+                let mut corrected = None;
+                if returns.may_shorten(oldest.since, tx.now()) {
+                    corrected = returns.find_oldest(tx, table).await?;
+                }
+                oldest_by_table.push(corrected.unwrap_or(oldest));
+            }
         }
 
         if let Some(oldest) = oldest_by_table.into_iter().min() {

@@ -12,12 +12,13 @@ use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::{Statement, statement};
+use crate::store::postgres::statement::{Statement, statement, statement_if};
 use crate::store::service::fragments::{
     UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE,
 };
 use crate::store::service::health::instances;
 use crate::store::service::partial_reads::{self, TablePart};
+use crate::store::service::streams::OldestWaiting;
 
 queries! {
     COUNT_OUTBOX = [UNPROCESSED_OUTBOX, COUNTS];
@@ -118,16 +119,17 @@ pub fn tables_with_hidden_rows(counts: &WorkCountsByTable) -> Vec<WorkTable> {
 /// poison candidates.
 pub async fn count_by_state(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<WorkCountsByTable> {
     const ERROR_CONTEXT: &str = "count the work rows";
-    let results = tx
+    let [counts @ .., returns] = tx
         .batch(ERROR_CONTEXT, count_queries(tx, min_attempts))
         .await?;
 
     let mut states = WorkCountsByTable::new();
-    for (table, rows) in WorkTable::ALL.into_iter().zip(&results) {
+    for (table, rows) in WorkTable::ALL.into_iter().zip(&counts) {
         states.insert(table, read(ERROR_CONTEXT, rows)?.pop().unwrap_or_default());
     }
 
-    discount_time_outside_queue(tx, &mut states).await?;
+    let returns = RecentReturns(read(ERROR_CONTEXT, &returns)?);
+    discount_time_outside_queue(tx, &mut states, &returns).await?;
 
     let has_idle_work = states.values().any(|counts| counts.idle > 0);
     if has_idle_work && instances::fetch_live_ids(tx).await?.is_empty() {
@@ -142,36 +144,62 @@ pub async fn count_by_state(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<Wo
 async fn discount_time_outside_queue(
     tx: &mut ReadTx<'_>,
     states: &mut WorkCountsByTable,
+    returns: &RecentReturns,
 ) -> Result<()> {
-    const ERROR_CONTEXT: &str = "look for replayed messages";
-    let threshold = tx.now().saturating_sub(NOTABLE_WAIT);
-    let is_late = |counts: &WorkCounts| counts.oldest_waiting.is_some_and(|it| it < threshold);
-    if !tx.capabilities().operations_readable || !states.values().any(is_late) {
-        return Ok(());
-    }
-
-    let query = statement(RECENT_RETURNS).param("service", tx.service());
-    let changes: Vec<(Uuid, Instant)> = tx.fetch_all(ERROR_CONTEXT, query).await?;
-    let (operations, times): (Vec<Uuid>, Vec<Instant>) = changes.into_iter().unzip();
-    if operations.is_empty() {
-        return Ok(());
-    }
-
-    for (&table, counts) in states.iter_mut().filter(|(_, counts)| is_late(counts)) {
-        let query = for_table(tx, table, [OLDEST_OUTBOX, OLDEST_INBOX, OLDEST_PERSPECTIVE])
-            .param("operations", operations.clone())
-            .param("times", times.clone());
-        (counts.oldest_waiting,) = tx.fetch_one(ERROR_CONTEXT, query).await?;
+    for (&table, counts) in states {
+        if let Some(since) = counts.oldest_waiting
+            && returns.may_shorten(since, tx.now())
+        {
+            let oldest = returns.find_oldest(tx, table).await?;
+            counts.oldest_waiting = oldest.map(|oldest| oldest.since);
+        }
     }
     Ok(())
 }
 
+/// The recent changes that have returned messages to their queues, each with its time.
+pub(in crate::store) struct RecentReturns(Vec<(Uuid, Instant)>);
+
+impl RecentReturns {
+    const ERROR_CONTEXT: &str = "look for replayed messages";
+
+    fn query(tx: &ReadTx<'_>) -> Statement {
+        statement_if(tx.capabilities().operations_readable, RECENT_RETURNS)
+            .param("service", tx.service())
+    }
+
+    pub async fn fetch(tx: &mut ReadTx<'_>) -> Result<Self> {
+        let [rows] = tx.batch(Self::ERROR_CONTEXT, [Self::query(tx)]).await?;
+        Ok(Self(read(Self::ERROR_CONTEXT, &rows)?))
+    }
+
+    /// Whether they could notably shorten a wait that seems to have begun at `since`.
+    pub fn may_shorten(&self, since: Instant, now: Instant) -> bool {
+        !self.0.is_empty() && since < now.saturating_sub(NOTABLE_WAIT)
+    }
+
+    /// Finds the message that has waited longest, counting from its return if it had one.
+    pub async fn find_oldest(
+        &self,
+        tx: &mut ReadTx<'_>,
+        table: WorkTable,
+    ) -> Result<Option<OldestWaiting>> {
+        let (operations, times): (Vec<Uuid>, Vec<Instant>) = self.0.iter().copied().unzip();
+        let query = for_table(tx, table, [OLDEST_OUTBOX, OLDEST_INBOX, OLDEST_PERSPECTIVE])
+            .param("operations", operations)
+            .param("times", times);
+        let mut rows = tx.fetch_all(Self::ERROR_CONTEXT, query).await?;
+        Ok(rows.pop())
+    }
+}
+
 /// The queries behind [`count_by_state`], for batching.
-pub fn count_queries(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 3] {
-    WorkTable::ALL.map(|table| {
+pub fn count_queries(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 4] {
+    let [outbox, inbox, perspective] = WorkTable::ALL.map(|table| {
         for_table(tx, table, [COUNT_OUTBOX, COUNT_INBOX, COUNT_PERSPECTIVE])
             .param("poison_tries", min_attempts)
-    })
+    });
+    [outbox, inbox, perspective, RecentReturns::query(tx)]
 }
 
 fn for_table(

@@ -73,7 +73,7 @@ fn all_clear(board: &Board) -> Option<String> {
         .iter()
         .any(|problem| problem.is_postponed())
     {
-        "Nothing is urgent, but some work is postponed"
+        "Only postponed work is left"
     } else {
         "Nothing needs attention"
     };

@@ -7,7 +7,9 @@
     WHERE i.result = 'done'
     GROUP BY 1
 )
-SELECT min(greatest(due_since(w), r.at))
+SELECT w.message_id, greatest(due_since(w), r.at) AS since
 FROM unprocessed AS w
 LEFT JOIN returned AS r ON r.message_id = w.message_id
 WHERE NOT is_leased(w) AND NOT has_own_wait(w) AND w.coalesce_group IS NULL AND NOT w.is_idle
+ORDER BY since, w.message_id
+LIMIT 1

@@ -85,12 +85,12 @@ fn describe_reasons(stuck: &StuckSaga) -> String {
     reasons.to_string()
 }
 
-/// Lists the steps by their state, as in `PAID done, SHIPPED not done`.
+/// Lists the steps by their state, as in `PAID done, SHIPPED not recorded`.
 fn describe_steps(steps: &SagaCompletion) -> Option<Text> {
     let groups = [
         (&steps.done, "done"),
         (&steps.unknown, "unknown"),
-        (&steps.unfinished, "not done"),
+        (&steps.unfinished, "not recorded"),
     ];
     let described = groups
         .into_iter()
