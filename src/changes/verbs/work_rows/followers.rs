@@ -171,7 +171,7 @@ impl StreamQueues {
         } else if !behind.is_blocking {
             "It isn't blocking the messages behind it.".into()
         } else if remaining == 0 {
-            format!("The {followers} behind it can run without it.").into()
+            format!("The {followers} behind it will run without it.").into()
         } else if freed == 0 {
             format!("The {followers} behind it {still_waiting}.").into()
         } else {
@@ -181,7 +181,7 @@ impl StreamQueues {
                 "others"
             };
             Sentences::from_iter([
-                format!("Only {freed} of the {followers} behind it can run without it."),
+                format!("Only {freed} of the {followers} behind it will run without it."),
                 format!("The {others} {still_waiting}."),
             ])
         }

@@ -313,8 +313,10 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<Warning> {
 
     Some(match row.at_most_once_schedule {
         Some(_) => Warning::new(
-            format!("{delay}, and must run at most once. A replay needs `--break-at-most-once`."),
-            "They must run at most once, so a replay needs `--break-at-most-once`.",
+            "It must run at most once, and may have taken effect. If later messages could repeat \
+             that, leave it where it is.",
+            "They must run at most once, and may have taken effect. If later messages could repeat \
+             that, leave them where they are.",
         ),
         None => Warning::new(
             format!("{delay} now, but after a replay it could run immediately."),

@@ -104,7 +104,10 @@ fn advise_on_replay(replay: &ReplayPreview, state: DeadLetterState) -> Option<&'
         return None;
     }
 
-    Some(if state == DeadLetterState::OnHold {
+    Some(if state.is_postponed() && is_order_unknown {
+        "You can replay it when the reason for postponing it is gone, unless its receiver depends \
+         on order."
+    } else if state == DeadLetterState::OnHold {
         "You can replay it when the reason for the hold is gone."
     } else if state == DeadLetterState::Promoted {
         "You can replay it when the reason for promoting it is gone."
