@@ -7,6 +7,10 @@ on:
     # The release workflow calls this one for tags.
     branches: ["**"]
   workflow_call:
+    inputs:
+      skip-windows:
+        type: boolean
+        default: false
 
 permissions: {}
 
@@ -46,6 +50,7 @@ jobs:
           WHIZBANG_PG_BINS: /usr/lib/postgresql/14/bin:/usr/lib/postgresql/18/bin
 
   windows:
+    if: ${{ !inputs.skip-windows }}
     runs-on: windows-2025
     timeout-minutes: 45
     permissions:

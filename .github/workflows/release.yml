@@ -13,6 +13,9 @@ permissions: {}
 jobs:
   ci:
     uses: ./.github/workflows/ci.yml
+    # Windows must not block a release. Its optional build below runs the same smoke test.
+    with:
+      skip-windows: true
     permissions:
       contents: read
 
