@@ -43,7 +43,7 @@ pub use settings::Env;
 #[doc(hidden)]
 pub mod testing {
     pub use crate::cli::args::Cli;
-    pub use crate::cli::help::{examples, with_flag_headings, with_pages};
+    pub use crate::cli::help::{code_sections, examples, with_flag_headings, with_pages};
     pub use crate::cli::report_kinds::all_report_kinds;
     pub use crate::demo::worker;
     #[cfg(unix)]
@@ -53,6 +53,7 @@ pub mod testing {
     pub use crate::domain::recovery_policy::{PolicyStep, next_step};
     pub use crate::domain::saga::repair::{RepairKey, SagaRepair};
     pub use crate::domain::scope::ServiceScope;
+    pub use crate::health::checks::CHECKS;
     pub use crate::invocation::suggest::SuggestedCommand;
     pub use crate::output::format::{Column, ReportOutline, fields_markdown};
     pub use crate::settings::{ConnectionArgs, VARIABLES, resolve};

@@ -1,4 +1,4 @@
-# Runs `whizbang runner`, which makes the changes that requesters ask for. See docs/reference/access.md.
+# Runs `whizbang runner`, which makes the changes that requesters ask for. See docs/tasks/access.md.
 #
 #   whizbang migrate grants --role runner --runner | psql -1 -v ON_ERROR_STOP=1
 #   kubectl create secret generic whizbang-runner \

@@ -1,7 +1,7 @@
 //! The rules for free text that is stored in the audit log.
 //!
 //! Audit records are never deleted, and the text of an operation is repeated in the record of each
-//! of its chunks. `docs/reference/scripting.md` lists the limits.
+//! of its chunks.
 
 use crate::base::text::{contains_control, first_chars};
 use crate::error::{Error, Result};

@@ -1,7 +1,5 @@
 //! Size limits for input. They are far above realistic sizes, and exist to reject a wrong file
 //! before it exhausts memory.
-//!
-//! `docs/reference/scripting.md` lists them.
 
 use std::fs::File;
 use std::io::{self, Read};

@@ -2,7 +2,7 @@
 //!
 //! `unix` and `windows` have the same modules with the same items, so that their callers need no
 //! `cfg`. The Unix version of an item documents its purpose, and the Windows version says how it
-//! differs. `docs/reference/windows.md` lists the differences that users notice.
+//! differs. `docs/install.md` lists the differences that users notice.
 
 #[cfg(unix)]
 mod unix;

@@ -24,23 +24,33 @@ use crate::domain::signature::ErrorSignature;
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ClassifyFile {
+    /// The name that `classify` shows.
     name: Option<String>,
+    /// `retry`, `quarantine`, `compensate`, `probe` or `page`.
     #[serde(default, deserialize_with = "deserialize_from_str")]
     verdict: Option<Verdict>,
+    /// Matches the type, with the wildcards `*` and `?`. Like each condition, it can be a list.
     #[serde(default, deserialize_with = "deserialize_one_or_many")]
     message_type: Vec<Glob>,
+    /// Matches the failure reason.
     #[serde(default, deserialize_with = "deserialize_one_or_many")]
     reason: Vec<FailureReason>,
+    /// Matches an HTTP status, such as `404` or `"5xx"`.
     #[serde(default, deserialize_with = "deserialize_one_or_many")]
     status: Vec<StatusCondition>,
+    /// Matches the name of an exception.
     #[serde(default, deserialize_with = "deserialize_one_or_many")]
     exception: Vec<ExceptionName>,
+    /// Matches a part of the error.
     #[serde(default, deserialize_with = "deserialize_one_or_many")]
     error_contains: Vec<String>,
+    /// Matches the error with a regular expression.
     #[serde(default, deserialize_with = "deserialize_one_or_many")]
     error_matches: Vec<ErrorPattern>,
+    /// Matches an error group, by all 16 digits.
     #[serde(default, deserialize_with = "deserialize_one_or_many")]
     signature: Vec<ErrorSignature>,
+    /// The profiles that it applies to. By default, it applies even without a profile.
     profiles: Option<Vec<String>>,
 }
 
@@ -64,12 +74,16 @@ impl ClassifyFile {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct JudgementFile {
+    /// The attempts that a transient error is allowed. The default is 8.
     #[serde(default, deserialize_with = "deserialize_positive")]
     attempts: Option<i32>,
+    /// How often the same error must occur to count as poison. The default is 5.
     #[serde(default, deserialize_with = "deserialize_positive")]
     same_error: Option<i32>,
+    /// The verdict on a transient error after its deadline. The default is `quarantine`.
     #[serde(default, deserialize_with = "deserialize_final_verdict")]
     after_retries: Option<Verdict>,
+    /// Other values of these three keys, each for a `message_type` and optionally some `profiles`.
     #[serde(default)]
     by_type: Vec<ByTypeFile>,
 }

@@ -13,6 +13,7 @@ use crate::error::{Error, Result};
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct FleetFile {
+    /// The names of its profiles.
     #[serde(default)]
     profiles: Vec<String>,
 }

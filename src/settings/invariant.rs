@@ -18,15 +18,23 @@ use crate::domain::invariant::{
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct InvariantFile {
+    /// The invariant's name.
     pub name: Option<String>,
+    /// A query that returns a row for each violation, with a `saga_id` or `key` column. The other
+    /// columns are details. A nonzero `amount` or `at_risk` means that money is at risk.
     query: Option<String>,
+    /// `warning`, or `critical`, which is the default.
     #[serde(default, deserialize_with = "deserialize_from_str")]
     severity: Option<InvariantSeverity>,
+    /// `compensate`, `probe-and-complete`, or `human`, which is the default.
     #[serde(default, deserialize_with = "deserialize_from_str")]
     repair: Option<RepairPolicy>,
+    /// The name of the saga that `saga_id` refers to.
     saga: Option<String>,
+    /// The query's timeout. The default is 5 seconds.
     #[serde(default, deserialize_with = "deserialize_duration")]
     timeout: Option<Duration>,
+    /// The profiles that it applies to. By default, it applies even without a profile.
     pub profiles: Option<Vec<String>>,
 }
 

@@ -10,7 +10,7 @@ pub const MIN_RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RetentionFile {
-    /// `audit prune` keeps saved rows at least this long.
+    /// How long `audit prune` keeps saved rows, such as `"180d"`. The minimum is a day.
     #[serde(default, deserialize_with = "deserialize_retention_period")]
     pub items: Option<Duration>,
 }

@@ -25,37 +25,61 @@ const DEFAULT_SETTLE_TIME: Duration = Duration::from_secs(300);
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SagaFile {
+    /// A query that returns `saga_id`, and any of `state`, `version`, `started_at`, `updated_at`,
+    /// `deadline`, `terminal`, `progress`, `amount` and `currency`. Times must be `timestamptz`.
+    /// Without a query, the section extends the library's sagas of that name.
     query: Option<String>,
+    /// The query's timeout.
     #[serde(default, deserialize_with = "deserialize_duration")]
     timeout: Option<Duration>,
+    /// The final states.
     #[serde(default)]
     terminal: Vec<String>,
+    /// The final states that count as success.
     #[serde(default)]
     succeeded: Vec<String>,
+    /// The states in which a compensation is in progress.
     #[serde(default)]
     compensating: Vec<String>,
+    /// The states of a failed compensation, which are not final.
     #[serde(default)]
     compensation_failed: Vec<String>,
+    /// The states that a saga never leaves by itself.
     #[serde(default)]
     dead_end: Vec<String>,
+    /// How long a saga may take if its row has no `deadline`.
     #[serde(default, deserialize_with = "deserialize_duration")]
     sla: Option<Duration>,
+    /// How long a saga may go without progress, by `progress` if that is a time, and otherwise by
+    /// `updated_at`.
     #[serde(default, deserialize_with = "deserialize_duration")]
     no_progress: Option<Duration>,
+    /// `stream` if the stream's id is the saga's, or a case-sensitive path to its id, such as
+    /// `payload.SagaId`.
     #[serde(default, deserialize_with = "deserialize_from_str")]
     messages: Option<SagaMessageMatch>,
+    /// A query for the saga `$1` that returns `step`, and optionally `done`, `state` and `at`. The
+    /// last row of a step counts.
     steps: Option<String>,
+    /// The steps that a complete saga has.
     #[serde(default)]
     expected_steps: Vec<String>,
+    /// Calls that ask a participant whether its step took effect, by name.
     #[serde(default)]
     probes: BTreeMap<String, CallFile>,
+    /// What `reconcile` does with an overdue saga: `compensate`, `probe-and-complete` or `human`.
+    /// The default is the repair of its invariants, or else `human`.
     #[serde(default, deserialize_with = "deserialize_from_str")]
     repair: Option<RepairPolicy>,
+    /// The grace period after the deadline, and for a repair to take effect. The default is 5
+    /// minutes.
     #[serde(default, deserialize_with = "deserialize_duration")]
     settle: Option<Duration>,
+    /// The call that compensates a saga.
     compensate: Option<CallFile>,
+    /// The call that completes a saga.
     complete: Option<CallFile>,
-    /// The profiles that this saga applies to. `None` means always, even without a profile.
+    /// The profiles that it applies to. By default, it applies even without a profile.
     pub profiles: Option<Vec<String>>,
 }
 
@@ -63,11 +87,17 @@ pub(super) struct SagaFile {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct CallFile {
+    /// A statement. `$1` is the saga's id as text. In a repair, `$2` is the repair key and `$3` the
+    /// saga's version.
     sql: Option<String>,
+    /// A program and its arguments, which run without a shell. They can contain `{saga_id}`, and in
+    /// a repair `{repair_key}`.
     command: Option<Vec<String>>,
+    /// The call's timeout. The default is 10 seconds.
     #[serde(default, deserialize_with = "deserialize_duration")]
     timeout: Option<Duration>,
-    /// Only for probes.
+    /// The details of a probe that may change after a repair is planned, with the wildcards `*` and
+    /// `?`, as in `headers.*`.
     #[serde(default)]
     ignore: Vec<String>,
 }

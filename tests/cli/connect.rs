@@ -396,13 +396,8 @@ async fn a_message_links_to_its_trace() {
 #[ignore = "full suite"]
 fn the_shipped_connection_strings_are_valid() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let folders = [
-        "docs",
-        "docs/jobs",
-        "docs/reference",
-        "packaging/kubernetes",
-    ]
-    .map(|folder| fs::read_dir(root.join(folder)).unwrap());
+    let folders = ["docs", "docs/jobs", "docs/tasks", "packaging/kubernetes"]
+        .map(|folder| fs::read_dir(root.join(folder)).unwrap());
     let files = folders
         .into_iter()
         .flatten()

@@ -1,50 +1,51 @@
-//! Renders the page of `help CODE` from the manual's tables, so that the two can't differ.
+//! Explains the exit codes and the codes of skipped items, for `help CODE` and the manual.
 
-use regex_lite::Regex;
+use serde::Deserialize;
 
 use super::{WIDTH, format_heading};
-use crate::domain::objection::ObjectionCode;
+use crate::error::{Error, Result};
 use crate::output::format::wrap;
 
-const MANUAL_PAGE: &str = include_str!("../../../docs/reference/errors.md");
+#[derive(Deserialize)]
+struct CodesFile {
+    section: Vec<CodeSection>,
+}
 
-/// Explains an exit code or the code of an item. Returns `None` if there is no such code.
-pub(super) fn render(code: &str) -> Option<String> {
-    let quoted = format!("`{code}`");
-    let mut headings = Vec::new();
-    let mut sections = Vec::new();
-    for cells in MANUAL_PAGE.lines().filter_map(split_row) {
-        if cells[0] == "Code" {
-            headings = cells;
-        } else if cells[0]
-            .split(", ")
-            .any(|name| name == code || name == quoted)
-        {
-            let fields = headings.iter().zip(cells).skip(1);
-            let fields = fields.filter(|(_, text)| !text.is_empty());
-            sections.extend(fields.map(|(heading, text)| render_section(heading, text)));
+#[derive(Deserialize)]
+pub struct CodeSection {
+    pub title: String,
+    #[serde(rename = "entry")]
+    pub entries: Vec<CodeExplanation>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CodeExplanation {
+    pub codes: Vec<String>,
+    pub cause: String,
+    pub remedy: Option<String>,
+}
+
+pub fn code_sections() -> Result<Vec<CodeSection>> {
+    let file: CodesFile = toml::from_str(include_str!("codes.toml"))
+        .map_err(|error| Error::bug(format!("the list of codes is invalid: {error}")))?;
+    Ok(file.section)
+}
+
+/// Explains every meaning of a code. Returns `None` if there is no such code.
+pub(super) fn render(code: &str) -> Result<Option<String>> {
+    let mut paragraphs = Vec::new();
+    for entry in code_sections()?.into_iter().flat_map(|it| it.entries) {
+        if entry.codes.iter().any(|name| name == code) {
+            paragraphs.push(render_paragraph("Cause", &entry.cause));
+            paragraphs.extend(entry.remedy.map(|it| render_paragraph("What to do", &it)));
         }
     }
-
-    if sections.is_empty() {
-        // These codes only say that there is nothing to do.
-        let code: ObjectionCode = code.parse().ok()?;
-        sections.push(render_section("Cause", code.about_many()));
-    }
-    Some(sections.join("\n"))
+    Ok((!paragraphs.is_empty()).then(|| paragraphs.join("\n")))
 }
 
-fn split_row(line: &str) -> Option<Vec<&str>> {
-    let cells = line.strip_prefix('|')?.strip_suffix('|')?;
-    Some(cells.split('|').map(str::trim).collect())
-}
-
-fn render_section(heading: &str, markdown: &str) -> String {
-    let text = match Regex::new(r"\[([^\]]*)\]\([^)]*\)") {
-        Ok(link) => link.replace_all(markdown, "$1"),
-        Err(_) => markdown.into(),
-    };
-    let lines = wrap(&text, WIDTH - 2).into_iter();
+fn render_paragraph(heading: &str, text: &str) -> String {
+    let lines = wrap(text, WIDTH - 2).into_iter();
     let body = String::from_iter(lines.map(|line| format!("  {line}\n")));
     format!("{}\n{body}", format_heading(heading))
 }
@@ -54,19 +55,21 @@ mod tests {
     use strum::VariantArray;
 
     use super::*;
+    use crate::domain::objection::ObjectionCode;
+    use crate::error::ExitStatus;
 
     #[test]
     fn every_code_is_explained() {
-        for code in ObjectionCode::VARIANTS {
-            assert!(render(code.name()).is_some(), "{code:?}");
+        let items = ObjectionCode::VARIANTS
+            .iter()
+            .map(|it| it.name().to_owned());
+        let exits = ExitStatus::ALL.map(|(status, _)| (status as u8).to_string());
+        for code in items.chain(exits) {
+            assert!(render(&code).unwrap().is_some(), "{code}");
         }
-        assert!(
-            render("out-of-order")
-                .unwrap()
-                .contains("--allow-out-of-order")
-        );
-        assert!(render("kind-lost").unwrap().contains("--allow-lossy"));
-        assert!(render("12").unwrap().contains("--fail-if-found"));
-        assert_eq!(render("Code"), None);
+
+        let explanation = render("kind-lost").unwrap().unwrap();
+        assert!(explanation.contains("--allow-lossy"), "{explanation}");
+        assert_eq!(render("no-such-code").unwrap(), None);
     }
 }

@@ -17,6 +17,7 @@ use anstyle::Style;
 use clap::builder::StyledStr;
 use clap::{Args, Command};
 
+pub use codes::code_sections;
 pub use examples::examples;
 pub use rare_flags::with_flag_headings;
 pub use usage_errors::explain;
@@ -57,7 +58,7 @@ impl HelpArgs {
             ["filters"] => shared_flags::render_filters(program),
             ["overrides"] => shared_flags::render_overrides(program),
             [word] if program.find_subcommand(word).is_none() => {
-                codes::render(word).ok_or_else(|| unknown_command_error(&words, 0))?
+                codes::render(word)?.ok_or_else(|| unknown_command_error(&words, 0))?
             }
             words => {
                 let command = find_command(program, words)?;

@@ -61,7 +61,7 @@ impl DlqSweepArgs {
 
         context.console.warn(&format!(
             "the service requeues recovered messages at the end of their streams, and Whizbang \
-             versions before October 2026 also drop the scope, event flag, flags, handler name, \
+             versions before 0.2626 also drop the scope, event flag, flags, handler name, \
              envelope type and partition; {} with the same filter preserves more",
             command!("replay")
         ));

@@ -14,7 +14,7 @@ const DIRECT_ACCESS_WARNING: &str = "-- With these grants, the role can also ins
                                      delete messages and dead letters with psql. The audit log\n-- \
                                      doesn't record that. To avoid it, use --requester for people \
                                      and --runner for one trusted process \
-                                     (docs/reference/access.md).\n";
+                                     (docs/tasks/access.md).\n";
 
 const NO_OPERATOR_SCHEMA: &str = "the whizbang_operator schema does not exist yet";
 

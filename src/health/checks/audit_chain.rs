@@ -16,7 +16,12 @@ const COMMAND: &str = "audit verify";
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "audit-chain",
-    measures: &[MeasureDefinition::count("audit-chain", "", "0")],
+    measures: &[MeasureDefinition::count(
+        "audit-chain",
+        "",
+        "0",
+        "1 if the last 200 audit records fail verification. `audit verify` checks them all.",
+    )],
     prefetch: |tx, _| audit::chain_end_queries(tx, TAIL_LENGTH),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };

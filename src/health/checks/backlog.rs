@@ -10,7 +10,13 @@ use crate::store::service::work_rows::overview::{self, WorkCounts};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "backlog",
-    measures: &[MeasureDefinition::count("backlog", "10000", "100000")],
+    measures: &[MeasureDefinition::count(
+        "backlog",
+        "10000",
+        "100000",
+        "Messages that wait for a worker, a retry or a scheduled time, apart from parked \
+             ones and idle work that isn't late.",
+    )],
     prefetch: |tx, options| overview::count_queries(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };

@@ -13,8 +13,13 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "blocked-streams",
     // Every retry blocks its stream for some minutes, so a few blocked streams are normal.
     measures: &[
-        MeasureDefinition::count("blocked-streams", "100", "1000"),
-        MeasureDefinition::count("stalled-streams", "0", "10"),
+        MeasureDefinition::count(
+            "blocked-streams",
+            "100",
+            "1000",
+            "Streams that are waiting or stuck.",
+        ),
+        MeasureDefinition::count("stalled-streams", "0", "10", "Streams that are stuck."),
     ],
     prefetch: |tx, options| {
         let mut queries = Vec::from(overview::count_queries(tx, options.min_attempts));

@@ -11,7 +11,12 @@ use crate::store::ReadTx;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "compensation-failed",
-    measures: &[MeasureDefinition::count("compensation-failed", "", "0")],
+    measures: &[MeasureDefinition::count(
+        "compensation-failed",
+        "",
+        "0",
+        "Sagas whose compensation has failed.",
+    )],
     prefetch: |_, _| Vec::new(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };

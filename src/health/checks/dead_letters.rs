@@ -9,7 +9,13 @@ use crate::store::service::dead_letters::totals;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "dead-letters",
-    measures: &[MeasureDefinition::count("dead-letters", "0", "100")],
+    measures: &[MeasureDefinition::count(
+        "dead-letters",
+        "0",
+        "100",
+        "Dead letters that need a decision or will be retried. `--new-within` counts only \
+             recent ones.",
+    )],
     prefetch: |tx, options| {
         vec![totals::count_query(
             tx,

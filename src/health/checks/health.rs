@@ -12,27 +12,46 @@ use crate::store::{ReadTx, Statement};
 /// Defines the check for a topic. This is a macro because the function pointers in a
 /// [`HealthCheck`] can't capture the topic.
 macro_rules! topic_check {
-    ($topic:expr, warning: $warning:literal, critical: $critical:literal) => {
+    ($topic:expr, warning: $warning:literal, critical: $critical:literal, $meaning:literal) => {
         HealthCheck {
             name: $topic.name(),
-            measures: &[MeasureDefinition::count($topic.name(), $warning, $critical)],
+            measures: &[MeasureDefinition::count(
+                $topic.name(),
+                $warning,
+                $critical,
+                $meaning,
+            )],
             prefetch: |tx, options| prefetch(tx, options, $topic),
             run: |tx, cache| Box::pin(run(tx, cache, $topic)),
         }
     };
 }
 
-pub(super) const PARTITION_MAP: HealthCheck =
-    topic_check!(HealthTopic::PartitionMap, warning: "", critical: "0");
-pub(super) const ROLES: HealthCheck = topic_check!(HealthTopic::Roles, warning: "0", critical: "");
-pub(super) const SCHEDULES: HealthCheck =
-    topic_check!(HealthTopic::Schedules, warning: "0", critical: "");
-pub(super) const EVENT_BODIES: HealthCheck =
-    topic_check!(HealthTopic::EventBodies, warning: "0", critical: "");
-pub(super) const REWINDS: HealthCheck =
-    topic_check!(HealthTopic::Rewinds, warning: "0", critical: "");
-pub(super) const MAINTENANCE: HealthCheck =
-    topic_check!(HealthTopic::Maintenance, warning: "0", critical: "");
+pub(super) const PARTITION_MAP: HealthCheck = topic_check!(
+    HealthTopic::PartitionMap, warning: "", critical: "0",
+    "1 if the service needs a partition map and has no valid one, so that nothing is claimed."
+);
+pub(super) const ROLES: HealthCheck = topic_check!(
+    HealthTopic::Roles, warning: "0", critical: "",
+    "Required roles of instances, such as `maintainer`, that have been vacant for 5 minutes."
+);
+pub(super) const SCHEDULES: HealthCheck = topic_check!(
+    HealthTopic::Schedules, warning: "0", critical: "",
+    "Active schedules that are more than a minute late."
+);
+pub(super) const EVENT_BODIES: HealthCheck = topic_check!(
+    HealthTopic::EventBodies, warning: "0", critical: "",
+    "Projection items whose event has no body. It reads at most 20,000 rows unless you name it."
+);
+pub(super) const REWINDS: HealthCheck = topic_check!(
+    HealthTopic::Rewinds, warning: "0", critical: "",
+    "Projection rewinds that have been pending for an hour. It reads at most 20,000 rows unless \
+     you name it."
+);
+pub(super) const MAINTENANCE: HealthCheck = topic_check!(
+    HealthTopic::Maintenance, warning: "0", critical: "",
+    "1 if the service's cleanup is more than a day overdue."
+);
 
 fn extent(options: &CheckOptions) -> CheckupExtent {
     if options.requested_by_name {

@@ -9,9 +9,19 @@ use crate::store::service::streams;
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "instances",
     measures: &[
-        MeasureDefinition::count("instances", "", "1:"),
-        MeasureDefinition::count("instances-gone", "", ""),
-        MeasureDefinition::count("instances-all-idle", "", "0"),
+        MeasureDefinition::count("instances", "", "1:", "Live instances."),
+        MeasureDefinition::count(
+            "instances-gone",
+            "",
+            "",
+            "Registered instances that are not alive.",
+        ),
+        MeasureDefinition::count(
+            "instances-all-idle",
+            "",
+            "0",
+            "The number of live instances if none of them may claim work, and otherwise 0.",
+        ),
     ],
     prefetch: |tx, _| streams::circumstances_queries(tx).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),

@@ -8,7 +8,12 @@ use crate::store::operator::checks;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "interrupted-operations",
-    measures: &[MeasureDefinition::count("interrupted-operations", "0", "")],
+    measures: &[MeasureDefinition::count(
+        "interrupted-operations",
+        "0",
+        "",
+        "Partly applied operations and interrupted repairs that nobody is running.",
+    )],
     prefetch: |tx, _| vec![checks::interrupted_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };

@@ -17,9 +17,19 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "invariants",
     // Stale results prove nothing. The limit is 25 hours so that a nightly job has time to finish.
     measures: &[
-        MeasureDefinition::count("invariants", "0", ""),
-        MeasureDefinition::count("invariants-critical", "", "0"),
-        MeasureDefinition::age("invariants-checked", "90000", ""),
+        MeasureDefinition::count(
+            "invariants",
+            "0",
+            "",
+            "Open findings, as `invariant check` has last stored them.",
+        ),
+        MeasureDefinition::count("invariants-critical", "", "0", "Open critical findings."),
+        MeasureDefinition::age(
+            "invariants-checked",
+            "90000",
+            "",
+            "The longest time in seconds since an invariant was checked.",
+        ),
     ],
     prefetch: |tx, _| vec![findings::last_checks_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),

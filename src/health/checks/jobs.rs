@@ -9,7 +9,12 @@ use crate::store::operator::jobs;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "jobs",
-    measures: &[MeasureDefinition::count("jobs", "0", "")],
+    measures: &[MeasureDefinition::count(
+        "jobs",
+        "0",
+        "",
+        "Runbooks with `expect_every` that have stopped or keep failing.",
+    )],
     prefetch: |tx, _| vec![jobs::watched_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };

@@ -13,7 +13,12 @@ use crate::store::service::sagas::library;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "library-sagas",
-    measures: &[MeasureDefinition::count("library-sagas", "0", "100")],
+    measures: &[MeasureDefinition::count(
+        "library-sagas",
+        "0",
+        "100",
+        "The library's sagas that are stuck. It runs only if you name it.",
+    )],
     prefetch: |tx, options| {
         if is_enabled(options) {
             vec![library::read_models_query(tx)]

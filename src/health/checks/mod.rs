@@ -147,24 +147,38 @@ pub struct MeasureDefinition {
     pub warning: &'static str,
     /// The default range outside of which the state is CRITICAL. Empty means never.
     pub critical: &'static str,
+    /// The description in the manual.
+    pub meaning: &'static str,
 }
 
 impl MeasureDefinition {
-    const fn count(label: &'static str, warning: &'static str, critical: &'static str) -> Self {
+    const fn count(
+        label: &'static str,
+        warning: &'static str,
+        critical: &'static str,
+        meaning: &'static str,
+    ) -> Self {
         Self {
             label,
             unit: MeasurementUnit::Count,
             warning,
             critical,
+            meaning,
         }
     }
 
-    const fn age(label: &'static str, warning: &'static str, critical: &'static str) -> Self {
+    const fn age(
+        label: &'static str,
+        warning: &'static str,
+        critical: &'static str,
+        meaning: &'static str,
+    ) -> Self {
         Self {
             label,
             unit: MeasurementUnit::Age,
             warning,
             critical,
+            meaning,
         }
     }
 }

@@ -8,7 +8,12 @@ use crate::store::operator::checks;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "old-plans",
-    measures: &[MeasureDefinition::count("old-plans", "0", "")],
+    measures: &[MeasureDefinition::count(
+        "old-plans",
+        "0",
+        "",
+        "Plans that have waited to be applied for more than a week.",
+    )],
     prefetch: |tx, _| vec![checks::old_plans_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };

@@ -10,7 +10,13 @@ use crate::store::service::work_rows::overview;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "oldest",
-    measures: &[MeasureDefinition::age("oldest", "300", "1800")],
+    measures: &[MeasureDefinition::age(
+        "oldest",
+        "300",
+        "1800",
+        "Seconds for which the oldest message has been due, even if it waits behind \
+             another. Idle work counts only after four hours.",
+    )],
     prefetch: |tx, options| overview::count_queries(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };

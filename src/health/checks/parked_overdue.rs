@@ -8,7 +8,13 @@ use crate::store::operator::checks;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "parked-overdue",
-    measures: &[MeasureDefinition::count("parked-overdue", "0", "100")],
+    measures: &[MeasureDefinition::count(
+        "parked-overdue",
+        "0",
+        "100",
+        "Messages that are still untouched a minute after their park has ended, for up to \
+             30 days.",
+    )],
     prefetch: |tx, _| vec![checks::parked_overdue_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };

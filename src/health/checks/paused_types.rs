@@ -13,9 +13,20 @@ use crate::store::service::work_rows::pauses;
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "paused-types",
     measures: &[
-        MeasureDefinition::count("paused-types", "0", ""),
+        MeasureDefinition::count(
+            "paused-types",
+            "0",
+            "",
+            "Types that a circuit breaker has paused.",
+        ),
         // Each pause uses up an attempt, so this leaves two pauses in which to act.
-        MeasureDefinition::count("paused-attempts", "", "7"),
+        MeasureDefinition::count(
+            "paused-attempts",
+            "",
+            "7",
+            "The most attempts that a paused message has used. The default suits a service that \
+             allows 10.",
+        ),
     ],
     prefetch: |tx, _| vec![pauses::any_pause_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),

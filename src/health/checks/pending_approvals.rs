@@ -11,8 +11,19 @@ use crate::store::operator::checks::{self, ApprovalCounts};
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "pending-approvals",
     measures: &[
-        MeasureDefinition::count("pending-approvals", "0", ""),
-        MeasureDefinition::count("broken-glass", "0", ""),
+        MeasureDefinition::count(
+            "pending-approvals",
+            "0",
+            "",
+            "Operations that wait for approval, and a circuit breaker's approved pause that \
+             nobody has applied.",
+        ),
+        MeasureDefinition::count(
+            "broken-glass",
+            "0",
+            "",
+            "Operations that skipped approval in the last day.",
+        ),
     ],
     prefetch: |tx, _| vec![checks::approvals_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),

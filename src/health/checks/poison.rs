@@ -9,7 +9,12 @@ use crate::store::service::work_rows::overview;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "poison",
-    measures: &[MeasureDefinition::count("poison", "0", "100")],
+    measures: &[MeasureDefinition::count(
+        "poison",
+        "0",
+        "100",
+        "Queued messages with at least `--min-attempts` attempts.",
+    )],
     prefetch: |tx, options| overview::count_queries(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };

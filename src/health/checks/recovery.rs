@@ -13,14 +13,26 @@ use crate::store::{ReadTx, Statement};
 
 pub(super) const AT_RISK: HealthCheck = HealthCheck {
     name: "lossy-recovery",
-    measures: &[MeasureDefinition::count("lossy-recovery", "0", "100")],
+    measures: &[MeasureDefinition::count(
+        "lossy-recovery",
+        "0",
+        "100",
+        "Outbox dead letters that a service before Whizbang 0.2626 will damage by retrying \
+             them. It runs only if you name it.",
+    )],
     prefetch: prefetch_totals,
     run: |tx, cache| Box::pin(count_at_risk(tx, cache)),
 };
 
 pub(super) const DAMAGED: HealthCheck = HealthCheck {
     name: "damaged-messages",
-    measures: &[MeasureDefinition::count("damaged-messages", "", "0")],
+    measures: &[MeasureDefinition::count(
+        "damaged-messages",
+        "",
+        "0",
+        "Outbox rows that such a retry has damaged, and that haven't been sent yet. It runs \
+             only if you name it.",
+    )],
     prefetch: |tx, options| {
         if is_enabled(options) {
             overview::count_queries(tx, options.min_attempts).into()
@@ -33,7 +45,13 @@ pub(super) const DAMAGED: HealthCheck = HealthCheck {
 
 pub(super) const SENT: HealthCheck = HealthCheck {
     name: "damaged-deliveries",
-    measures: &[MeasureDefinition::count("damaged-deliveries", "0", "100")],
+    measures: &[MeasureDefinition::count(
+        "damaged-deliveries",
+        "0",
+        "100",
+        "Damaged messages that were sent, while their dead letters exist. It runs only if \
+             you name it.",
+    )],
     prefetch: |tx, options| {
         Vec::from_iter(damage::count_sent_query(tx).filter(|_| is_enabled(options)))
     },
@@ -42,7 +60,13 @@ pub(super) const SENT: HealthCheck = HealthCheck {
 
 pub(super) const DETACHED: HealthCheck = HealthCheck {
     name: "detached-letters",
-    measures: &[MeasureDefinition::count("detached-letters", "0", "")],
+    measures: &[MeasureDefinition::count(
+        "detached-letters",
+        "0",
+        "",
+        "Dead letters that the service has requeued, but will never close. It runs only if \
+             you name it.",
+    )],
     prefetch: prefetch_totals,
     run: |tx, cache| Box::pin(count_detached(tx, cache)),
 };

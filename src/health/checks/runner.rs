@@ -10,8 +10,18 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "runner",
     // Waiting requests have no threshold, because they are normal for a runner that cron starts.
     measures: &[
-        MeasureDefinition::count("runner", "1:", ""),
-        MeasureDefinition::count("requests-waiting", "", ""),
+        MeasureDefinition::count(
+            "runner",
+            "1:",
+            "",
+            "Runners that are alive and accept requests, once one has registered.",
+        ),
+        MeasureDefinition::count(
+            "requests-waiting",
+            "",
+            "",
+            "Requests that no runner has started within 5 seconds.",
+        ),
     ],
     prefetch: |tx, _| vec![requests::runners_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),

@@ -10,8 +10,13 @@ use crate::store::service::health::visibility;
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "standby",
     measures: &[
-        MeasureDefinition::age("standby", MAX_LAG_SECONDS, ""),
-        MeasureDefinition::count("standby-paused", "0", ""),
+        MeasureDefinition::age(
+            "standby",
+            MAX_LAG_SECONDS,
+            "",
+            "The lag in seconds, if the server is a standby.",
+        ),
+        MeasureDefinition::count("standby-paused", "0", "", "1 if WAL replay is paused."),
     ],
     prefetch: |tx, _| visibility::standby_queries(tx),
     run: |tx, cache| Box::pin(run(tx, cache.options.requested_by_name)),

@@ -13,8 +13,18 @@ use crate::store::service::work_rows::claim_window::{self, Crowding};
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "stopped-queue",
     measures: &[
-        MeasureDefinition::count("stopped-queue", "", "0"),
-        MeasureDefinition::count("crowding-messages", "0", ""),
+        MeasureDefinition::count(
+            "stopped-queue",
+            "",
+            "0",
+            "Queues in which blocked messages keep a live instance from claiming any others.",
+        ),
+        MeasureDefinition::count(
+            "crowding-messages",
+            "0",
+            "",
+            "Blocked messages in queues that have 200 or more.",
+        ),
     ],
     prefetch: |tx, _| {
         let mut queries = Vec::from(streams::circumstances_queries(tx));

@@ -7,7 +7,12 @@ use crate::store::service::sagas::library;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "stuck-sagas",
-    measures: &[MeasureDefinition::count("stuck-sagas", "0", "100")],
+    measures: &[MeasureDefinition::count(
+        "stuck-sagas",
+        "0",
+        "100",
+        "Configured sagas that are stuck.",
+    )],
     prefetch: |_, _| Vec::new(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };

@@ -1,4 +1,4 @@
-//! The message format for programs, which `docs/reference/monitoring.md` describes.
+//! The message format for programs, which `docs/tasks/notify.md` describes.
 
 use serde_json::{Value, json};
 

@@ -68,21 +68,32 @@ pub(super) struct Configuration {
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ConfigurationFile {
+    /// The profile to use if none is selected.
     default_profile: Option<String>,
+    /// Connection settings, by name.
     #[serde(default)]
     profile: BTreeMap<String, ProfileFile>,
+    /// What to redact besides the built-in keys.
     redact: Option<RedactFile>,
+    /// Rules that must always hold.
     #[serde(default)]
     invariant: Vec<InvariantFile>,
+    /// Sagas, by name.
     #[serde(default)]
     saga: BTreeMap<String, SagaFile>,
+    /// How long to keep saved rows.
     retention: Option<RetentionFile>,
+    /// Rules for the causes of errors. They come before the built-in ones, and the first whose
+    /// conditions all match decides.
     #[serde(default)]
     classify: Vec<ClassifyFile>,
+    /// The thresholds of the built-in rules.
     #[serde(default)]
     judgement: JudgementFile,
+    /// Groups of profiles, by name.
     #[serde(default)]
     fleet: BTreeMap<String, FleetFile>,
+    /// Webhooks, by name.
     #[serde(default)]
     notify: BTreeMap<String, WebhookFile>,
 }
@@ -91,21 +102,39 @@ struct ConfigurationFile {
 #[derive(Clone, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ProfileFile {
+    /// The connection string. A profile has exactly one of `url`, `url_command` and `url_from`.
     pub url: Option<String>,
+    /// A shell command that prints the connection string.
     pub url_command: Option<String>,
+    /// The service's schema, if the database has several.
     pub schema: Option<String>,
+    /// The environment's name. In `production`, changes ask for the name of the database, payload
+    /// views are recorded, and more changes need approval.
     pub environment: Option<String>,
+    /// Whether to accept that row-level security hides rows, as `--partial-view` does.
     pub partial_view: Option<bool>,
+    /// The timeout of each statement, such as `"30s"`.
     #[serde(default, deserialize_with = "deserialize_duration")]
     pub statement_timeout: Option<Duration>,
+    /// Where to read the connection string: `{ env = "NAME" }`, `{ file = "PATH" }`, or `{ file =
+    /// "PATH", key = "ConnectionStrings:NAME" }` for a JSON or `.env` file.
     pub url_from: Option<UrlSource>,
+    /// Parameters to override in the connection string, by their names in Npgsql or libpq. An empty
+    /// value removes one.
     #[serde(default)]
     pub parameters: ParameterOverrides,
+    /// The role to log in as. If the connection string names another, its password is ignored.
     pub user: Option<String>,
+    /// A shell command that prints the password or a token. It runs for each connection, and
+    /// overrides every other password.
     pub password_command: Option<String>,
+    /// The link that screens print for a message. It can contain `{trace_id}` and
+    /// `{correlation_id}`.
     #[serde(default, deserialize_with = "deserialize_trace_url")]
     pub trace_url: Option<String>,
+    /// Whether to look for the library's sagas. The default is `true`.
     pub library_sagas: Option<bool>,
+    /// Whether to redact everything that is printed.
     pub redact: Option<bool>,
 }
 
@@ -121,6 +150,7 @@ impl std::fmt::Debug for ProfileFile {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct RedactFile {
+    /// Further keys whose values are secret, in any spelling.
     keys: Option<Vec<String>>,
 }
 

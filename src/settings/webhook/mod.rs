@@ -27,10 +27,15 @@ pub enum WebhookFormat {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct WebhookFile {
+    /// The webhook's URL.
     url: Option<Secret>,
+    /// A shell command that prints the URL.
     url_command: Option<Secret>,
+    /// `slack`, `teams` for a Workflows webhook, or `json`, which is the default.
     #[serde(default)]
     format: WebhookFormat,
+    /// HTTP headers, by name. Each is a string, or `{ command = ".." }` for a shell command that
+    /// prints it.
     #[serde(default)]
     headers: WebhookHeaders,
 }

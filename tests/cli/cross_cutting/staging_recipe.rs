@@ -2,13 +2,13 @@
 
 use crate::demo::Demo;
 
-/// Runs the commands of docs/reference/replay.md as they are written, between two demos.
+/// Runs the commands of docs/tasks/replay.md as they are written, between two demos.
 #[test]
 #[ignore = "full suite"]
 fn dead_letters_can_be_tried_on_staging() {
     let production = Demo::new();
     let staging = Demo::new();
-    let (_, recipe) = include_str!("../../../docs/reference/replay.md")
+    let (_, recipe) = include_str!("../../../docs/tasks/replay.md")
         .split_once("## Will the fix work?")
         .unwrap();
     let commands: Vec<&str> = recipe

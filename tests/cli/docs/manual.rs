@@ -1,26 +1,17 @@
-//! Checks the manual, which is README.md and `docs/`: it has every command and every exit code,
-//! every link works, and every example is what whizbang prints on a terminal of 100 columns.
+//! Checks the manual, which is README.md and `docs/`: every link works, and every example can be
+//! typed as it is, and is what whizbang prints on a terminal of 100 columns.
 //!
 //! `.ci/run regenerate docs` rewrites the examples that are stale.
 
-use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
-use std::time::Duration;
 
-use clap::Command;
 use regex_lite::Regex;
-use sqlx::Executor;
 use uuid::Uuid;
-use whizbang::error::ExitStatus;
-use whizbang::testing::Cli;
 
 use crate::demo::Demo;
 use crate::support::command::Whizbang;
-use crate::support::redact::{for_comparison, is_short_id, number_ids};
-
-const COMMANDS: &str = include_str!("../../../docs/reference/commands.md");
-const ERRORS: &str = include_str!("../../../docs/reference/errors.md");
+use crate::support::redact::{for_comparison, number_ids};
 
 pub(super) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -31,7 +22,7 @@ pub(super) fn is_blessing() -> bool {
 }
 
 fn read_pages() -> Vec<(PathBuf, String)> {
-    let folders = ["docs", "docs/reference", "docs/development"]
+    let folders = ["docs", "docs/tasks", "docs/reference", "docs/development"]
         .map(|folder| std::fs::read_dir(root().join(folder)).unwrap());
     let docs = folders
         .into_iter()
@@ -96,124 +87,6 @@ fn every_link_leads_somewhere() {
     assert!(links > 20, "{links}");
 }
 
-/// Collects the full names of all commands that have no subcommands.
-fn collect_leaves(command: &Command, path: &str, found: &mut Vec<String>) {
-    let path = format!("{path} {}", command.get_name())
-        .trim_start()
-        .to_owned();
-
-    if !command.has_subcommands() {
-        found.push(path);
-        return;
-    }
-
-    for subcommand in command.get_subcommands() {
-        collect_leaves(subcommand, &path, found);
-    }
-}
-
-#[test]
-fn every_command_is_in_the_manual() {
-    let mut commands = Vec::new();
-    collect_leaves(&Cli::full_command(), "", &mut commands);
-    assert!(commands.len() > 30, "{commands:?}");
-
-    let missing: Vec<_> = commands
-        .iter()
-        .filter(|command| !COMMANDS.contains(&format!("`{command}")))
-        .collect();
-    assert!(missing.is_empty(), "{missing:?}");
-}
-
-#[test]
-fn every_exit_code_is_in_the_manual() {
-    for (status, _) in ExitStatus::ALL {
-        assert!(
-            ERRORS.contains(&format!("\n| {} | ", status as u8)),
-            "{status:?}"
-        );
-    }
-}
-
-/// Maps the ids on a page to their counterparts in this demo.
-struct Ids {
-    /// Incident ids, matched by suffix because only the prefix depends on the time.
-    incident_ids: HashMap<String, String>,
-    /// Ids created by commands, matched in the order printed.
-    created: HashMap<String, String>,
-}
-
-impl Ids {
-    async fn for_demo(demo: &Demo) -> Self {
-        let ids: Vec<Uuid> = sqlx::query_scalar(
-            "SELECT unnest(ARRAY[message_id, stream_id]) FROM wh_outbox
-             UNION SELECT message_id FROM wh_inbox
-             UNION SELECT unnest(ARRAY[dead_letter_id, source_id]) FROM wh_dead_letters
-             UNION SELECT checkout_id FROM checkouts
-             UNION SELECT event_id FROM wh_event_store
-             UNION SELECT instance_id FROM wh_service_instances
-             UNION SELECT operation_id FROM whizbang_operator.operations",
-        )
-        .fetch_all(&mut demo.connect().await)
-        .await
-        .unwrap();
-
-        let incident_ids = ids
-            .iter()
-            .map(|id| (suffix(&id.to_string()), id.to_string()))
-            .collect();
-
-        Self {
-            incident_ids,
-            created: HashMap::new(),
-        }
-    }
-
-    /// Replaces the ids of a page by those of this demo.
-    fn translate(&self, text: &str) -> String {
-        let mut translated = text.to_owned();
-        for id in distinct_ids(text) {
-            // The short id of an incident's row is the same in every demo.
-            let in_incident = self.incident_ids.get(&suffix(id));
-            let counterpart = self
-                .created
-                .get(id)
-                .or(in_incident.filter(|_| !is_short_id(id)));
-            if let Some(counterpart) = counterpart {
-                translated = translated.replace(id, counterpart);
-            }
-        }
-        translated
-    }
-
-    fn record_created_ids(&mut self, shown: &str, printed: &str) {
-        let created = |text| {
-            distinct_ids(text)
-                .into_iter()
-                .filter(|id| !self.incident_ids.contains_key(&suffix(id)))
-                .map(str::to_owned)
-        };
-        let pairs: Vec<_> = created(shown).zip(created(printed)).collect();
-        self.created.extend(pairs);
-    }
-}
-
-fn suffix(id: &str) -> String {
-    id[id.len() - 8..].to_owned()
-}
-
-/// Returns the distinct ids in `text`, in order.
-fn distinct_ids(text: &str) -> Vec<&str> {
-    let mut found = Vec::new();
-    for word in text.split(|c: char| !c.is_ascii_hexdigit() && c != '-') {
-        let is_id = is_short_id(word) || (word.len() == 36 && Uuid::parse_str(word).is_ok());
-        if is_id && !found.contains(&word) {
-            found.push(word);
-        }
-    }
-    found
-}
-
 /// Splits a command line into arguments, honouring single quotes.
 fn split_command(command: &str) -> Vec<String> {
     let mut words = vec![String::new()];
@@ -229,9 +102,16 @@ fn split_command(command: &str) -> Vec<String> {
     words
 }
 
-/// Runs a command on a terminal and returns its output. While a canary waits, a simulated service
-/// handles the replayed messages.
-async fn run_example(demo: &Demo, command: &str) -> String {
+/// Returns what follows the prompt in a line, if it has one.
+fn find_answer(line: &str) -> Option<&str> {
+    let prompts = ["Reason:", "[y/N]", "? explains]"];
+    let (_, answer) = prompts.iter().find_map(|it| line.split_once(it))?;
+    Some(answer.trim())
+}
+
+/// Runs a command on a terminal, gives the answers that the page has `shown`, and returns its
+/// output.
+fn run_example(demo: &Demo, command: &str, shown: &str) -> String {
     let program = Whizbang::without_database()
         .env("WHIZBANG_DEMO_DIR", demo.0.path())
         .env("WHIZBANG_PROFILE", "demo")
@@ -240,26 +120,21 @@ async fn run_example(demo: &Demo, command: &str) -> String {
     let words = split_command(command);
     assert_eq!(words[0], "whizbang", "{command}");
 
-    let terminal = program.args(&words[1..]).spawn_on_terminal();
-    let output = tokio::task::spawn_blocking(|| terminal.finish());
-    if command.contains("--canary") {
-        let mut service = demo.connect().await;
-        loop {
-            let ended = output.is_finished();
-            let handle_sql = "SELECT complete_outbox_published(ARRAY(
-                              SELECT message_id FROM wh_outbox
-                                WHERE recovered_from_dead_letter_id IS NOT NULL))";
-            service.execute(handle_sql).await.unwrap();
+    let is_whole_id = |word: &String| Uuid::parse_str(word).is_ok();
+    assert!(!words.iter().any(is_whole_id), "ids differ in each demo");
 
-            if ended {
-                break;
-            }
-
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+    let mut terminal = program.args(&words[1..]).spawn_on_terminal();
+    let mut answers = shown.lines().filter_map(find_answer);
+    while let Some(prompt) = terminal.wait_for_last_line(|line| find_answer(line) == Some("")) {
+        terminal.send_line(answers.next().expect(&prompt));
+        terminal.wait_for_last_line(|line| line != prompt);
     }
 
-    output.await.unwrap().stdout
+    // A prompt prints its line again once it is answered.
+    let output = terminal.finish().stdout;
+    let mut lines = Vec::from_iter(output.split_inclusive('\n'));
+    lines.dedup_by(|line, previous| line == previous && find_answer(line).is_some());
+    lines.concat()
 }
 
 /// Removes everything that varies between runs: ids, durations, list positions and column widths.
@@ -290,13 +165,17 @@ fn normalizing_removes_only_ids_and_times() {
 }
 
 /// Runs the examples of a page one after the other, on an incident of their own.
-async fn examples_are_what_the_program_prints(name: &str) {
+fn examples_are_what_the_program_prints(name: &str) {
     let path = root().join(name);
     let text = std::fs::read_to_string(&path).unwrap();
     let demo = Demo::new();
-    demo.run(&["demo", "start"]).expect_status(0);
+    // The README's reader has just taken the tour.
+    let start: &[&str] = match name {
+        "README.md" => &["demo"],
+        _ => &["demo", "start"],
+    };
+    demo.run(start).expect_status(0);
 
-    let mut ids = Ids::for_demo(&demo).await;
     let mut page = String::new();
     let mut different = Vec::new();
     let mut lines = text.lines().peekable();
@@ -312,17 +191,15 @@ async fn examples_are_what_the_program_prints(name: &str) {
                 shown.extend([line, "\n"]);
             }
 
-            let command = ids.translate(&command[2..]);
-            let printed = run_example(&demo, &command).await;
-            ids.record_created_ids(&shown, &printed);
-
+            let command = &command[2..];
+            let printed = run_example(&demo, command, &shown);
             if normalize(&shown) != normalize(&printed) {
                 different.push(format!(
                     "$ {command}\n{printed}--- but the page has\n{shown}"
                 ));
             }
 
-            page.extend(["$ ", &command, "\n", &printed]);
+            page.extend(["$ ", command, "\n", &printed]);
         }
     }
 
@@ -341,10 +218,10 @@ macro_rules! examples {
     ($($(#[$attribute:meta])? $test:ident $page:literal)+) => {
         const WITH_EXAMPLES: &[&str] = &[$($page),+];
         $(
-            #[tokio::test]
+            #[test]
             $(#[$attribute])?
-            async fn $test() {
-                examples_are_what_the_program_prints($page).await;
+            fn $test() {
+                examples_are_what_the_program_prints($page);
             }
         )+
     };
@@ -355,15 +232,13 @@ examples! {
     #[ignore = "full suite"]
     the_examples_of_the_guide_are_true "docs/guide.md"
     #[ignore = "full suite"]
-    the_examples_of_access_are_true "docs/reference/access.md"
+    the_examples_of_approvals_are_true "docs/tasks/approve.md"
     #[ignore = "full suite"]
-    the_examples_of_changes_are_true "docs/reference/changes.md"
+    the_examples_of_changes_are_true "docs/tasks/change.md"
     #[ignore = "full suite"]
-    the_examples_of_monitoring_are_true "docs/reference/monitoring.md"
+    the_examples_of_monitoring_are_true "docs/tasks/monitor.md"
     #[ignore = "full suite"]
-    the_examples_of_replay_are_true "docs/reference/replay.md"
-    #[ignore = "full suite"]
-    the_examples_of_sagas_are_true "docs/reference/sagas.md"
+    the_examples_of_sagas_are_true "docs/tasks/sagas.md"
 }
 
 #[test]

@@ -77,7 +77,7 @@ fn the_pictures_show_what_the_program_prints() {
     let scenes = film_incident(&mut TriageScreen::open_with_size(program, 31, 116));
 
     let still = render_svg(&scenes[..1]);
-    let still_path = root().join("docs/reference/triage.svg");
+    let still_path = root().join("docs/tasks/triage.svg");
     let stored = std::fs::read_to_string(&still_path).unwrap();
     if !is_blessing() {
         let remedy = "run `.ci/run regenerate docs`";

@@ -6,7 +6,7 @@ use crate::support::cluster::Cluster;
 use crate::support::command::{Output, Whizbang};
 use crate::support::screens::Screens;
 
-const PAGE: &str = include_str!("../../../docs/reference/access.md");
+const PAGE: &str = include_str!("../../../docs/tasks/access.md");
 
 /// How the page says who runs the commands that follow, and the role that it means.
 const ACTORS: [(&str, &str); 5] = [

@@ -92,7 +92,7 @@ impl SagaProbeArgs {
         }
         if configured.is_empty() {
             return Err(Error::config("no probes are configured for this saga")
-                .hint("add a [saga.NAME.probes.PROBE] section; see docs/reference/sagas.md"));
+                .hint("add a [saga.NAME.probes.PROBE] section; see docs/tasks/sagas.md"));
         }
         Ok(())
     }

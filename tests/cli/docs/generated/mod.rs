@@ -1,18 +1,17 @@
-//! The files that whizbang generates, completions and docs/reference/fields.md, must be up to date.
+//! The files that whizbang generates, completions and the reference pages, must be up to date.
 //!
 //! `.ci/run regenerate docs` rewrites them.
 
 pub mod field_versions;
 mod help_texts;
 mod man_pages;
+mod reference;
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use whizbang::testing::{
-    Cli, all_report_kinds, completions, fields_markdown, man, with_flag_headings,
-};
+use whizbang::testing::{Cli, completions, man, with_flag_headings};
 
 use crate::support::command::Whizbang;
 
@@ -24,11 +23,9 @@ fn generate_files() -> BTreeMap<PathBuf, String> {
         )
     });
 
-    let fields = (
-        PathBuf::from("docs/reference/fields.md"),
-        fields_markdown(&all_report_kinds()),
-    );
-    scripts.into_iter().chain([fields]).collect()
+    let pages =
+        reference::pages().map(|(name, text)| (Path::new("docs/reference").join(name), text));
+    scripts.into_iter().chain(pages).collect()
 }
 
 #[test]
