@@ -66,6 +66,7 @@ impl NoOp {
                 StatusFilter::Detached,
                 StatusFilter::Requeued,
             ]),
+            Self::HeldByOperator => has_any(&[StatusFilter::Promoted]),
             _ => false,
         }
     }

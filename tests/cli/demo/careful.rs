@@ -97,3 +97,20 @@ fn a_promoted_message_is_not_called_on_hold_but_that_status_still_selects_it() {
     let screen = on_terminal(&demo, "dlq list --status promoted");
     assert!(!screen.stdout.contains("on hold"), "{screen:?}");
 }
+
+#[test]
+#[ignore = "full suite"]
+fn a_hold_keeps_a_promoted_message_out_of_a_replay_by_filter() {
+    let demo = start();
+    let run = |line: &str| demo.run_on_profile(&Vec::from_iter(line.split(' ')));
+    let replay_count =
+        || run("replay --all --dry-run -o json").json()["summary"]["matched"].as_u64();
+    let before = replay_count();
+
+    let head = run("message show 9763fc6e -o ids").stdout;
+    run(&format!("promote {} --yes --reason r", head.trim())).expect_status(0);
+    assert!(replay_count() > before);
+
+    run("dlq hold --status promoted --yes --reason r").expect_status(0);
+    assert_eq!(replay_count(), before);
+}

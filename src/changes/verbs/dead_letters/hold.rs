@@ -11,6 +11,7 @@ use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttem
 use crate::changes::verbs::guards::other_incarnations;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, is_build, is_default_generation};
+use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::earlier::RequeueTime;
@@ -110,8 +111,11 @@ impl DeadLetterRule for HoldVerb {
             let letter = &resolved.letter;
             item.objections
                 .extend(dead_letters::object_if_given_up(letter));
-            // A hold that only reserves the dead letter for an operation can be made permanent.
-            if self.is_held(letter) && !reserved.contains(&letter.dead_letter_id) {
+            // A reservation ends with its operation, and a promotion doesn't keep a dead letter
+            // out of a replay by filter, so a hold adds something to either.
+            let is_weak_hold = reserved.contains(&letter.dead_letter_id)
+                || letter.state == DeadLetterState::Promoted;
+            if self.is_held(letter) && !is_weak_hold {
                 let message = match letter.replaced_by {
                     Some(successor) => format!("dead letter {successor} has replaced it"),
                     None => "it is already held".to_owned(),
