@@ -311,7 +311,7 @@ pub struct DeadLetterFilterArgs {
         hide_possible_values = true
     )]
     statuses: Vec<StatusFilter>,
-    /// Service version that was running when the message was dead-lettered
+    /// Generation that the dead letter records; by default, the library's version
     #[arg(long = "generation", value_name = "TAG")]
     generations: Vec<String>,
 }

@@ -78,7 +78,7 @@ fn render_blocks(columns: &[FormattedColumn<'_>], row_count: usize, layout: &Lay
 
             match (lines.last_mut(), used) {
                 _ if index == 0 => {
-                    lines.push(format!("{heading} {}", layout.paint(Tone::Strong, text)))
+                    lines.push(format!("{heading} {}", layout.paint(Tone::Strong, text)));
                 }
                 _ if column.cells[row].is_blank() => {}
                 (Some(line), Some(length)) if length + GAP + needed <= width => {

@@ -1,5 +1,5 @@
 -- The generations that may be running. No table lists them, so these are all that have recently dead-lettered a
--- message, swept one, or started a canary.
+-- message, swept one, or started a canary. The sweep of any other one can still detach a replayed dead letter.
 WITH newest AS (
     SELECT d.generation,
            -- A replay appends to the list too.

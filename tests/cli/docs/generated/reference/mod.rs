@@ -39,7 +39,7 @@ fn quote_all<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
 fn commands() -> String {
     let mut rows = Vec::new();
     collect_commands(&Cli::full_command(), "whizbang", &mut rows);
-    rows.sort();
+    rows.sort_by_key(|[name, ..]| name.replace('`', ""));
 
     "# Commands\n\n\
      `whizbang help COMMAND` has the flags and examples of each. If you aren't sure which change \
