@@ -50,7 +50,7 @@ pub struct PromoteArgs {
     #[arg(long, conflicts_with = "let_service_recover")]
     give_up: bool,
     /// Let the service requeue the messages automatically; they return to the end of their streams
-    /// in no particular order, and builds before October 2026 also drop columns
+    /// in no particular order, and versions before Whizbang 0.2626 also drop columns
     #[arg(long)]
     let_service_recover: bool,
     /// Also move all later messages in their streams, in reverse order so none can run meanwhile

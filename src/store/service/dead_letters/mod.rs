@@ -132,8 +132,8 @@ pub struct ResolvedLetter {
     /// Whether the message was parked when it was dead-lettered. The service's recovery preserves
     /// that (facts §3.1).
     pub was_parked: bool,
-    /// Whether this is an outbox command from before October 2026 that has a tenant or user. The
-    /// service's recovery doesn't find them.
+    /// Whether this is an outbox command from before Whizbang 0.2626 that has a tenant or user.
+    /// The service's recovery doesn't find them.
     pub has_scope_only_in_hops: bool,
 }
 

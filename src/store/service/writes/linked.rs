@@ -1,6 +1,6 @@
 //! Preserves the older dead letters that the service settles when their message gets a new one.
 //!
-//! Since October 2026, a trigger changes those that are recovering or recovered to held
+//! Since Whizbang 0.2626, a trigger changes those that are recovering or recovered to held
 //! (facts §1.9, §6.32). Code that inserts a dead letter must preserve or record them.
 
 use serde_json::Value;

@@ -20,13 +20,13 @@ queries! {
     ROW = ["
         SELECT pg_catalog.to_jsonb(w) AS image FROM wh_outbox AS w WHERE w.message_id = $message"];
 
-    // Recovers the trial's dead letter, in schemas since October 2026. No shape can stand in for a
+    // Recovers the trial's dead letter, since Whizbang 0.2626. No shape can stand in for a
     // function, so this is a query of its own.
     RECOVER_IN_STORE = ["
         SELECT coalesce(wh_recover_dead_letter($dead_letter, 10000), false) AS done"],
         needs: ["wh_dead_letters", "function wh_recover_dead_letter"];
 
-    // Recovers the trial's dead letter, in schemas from before October 2026.
+    // Recovers the trial's dead letter, before Whizbang 0.2626.
     RECOVER = ["SELECT coalesce(recover_dead_letter($dead_letter), false) AS done"],
         needs: ["wh_dead_letters", "function recover_dead_letter"];
 
@@ -85,7 +85,7 @@ impl Store {
     }
 }
 
-/// The columns that the service's own recovery has preserved since October 2026 (facts §3.1).
+/// The columns that the service's own recovery has preserved since Whizbang 0.2626 (facts §3.1).
 const PRESERVED_COLUMNS: [&str; 11] = [
     "destination",
     "message_type",

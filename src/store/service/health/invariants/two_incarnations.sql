@@ -1,6 +1,6 @@
 -- Finds messages that the service could still run from more than one dead letter. Dead letters that are held
--- indefinitely do not count: they run only through a replay, which warns about the others. Since October 2026 the
--- service itself holds older dead letters that way (facts §1.9).
+-- indefinitely do not count: they run only through a replay, which warns about the others. Since Whizbang 0.2626
+-- the service itself holds older dead letters that way (facts §1.9).
 SELECT d.source_id::text AS key,
        jsonb_build_object(
            'source_table', d.source_table, 'dead_letter_ids', jsonb_agg(d.dead_letter_id ORDER BY d.dead_letter_id)

@@ -1,6 +1,6 @@
 -- Completes the envelopes of outbox dead letters, so that the service's recovery restores whole messages. Those from
--- before October 2026 have only the body (facts §1.9). A replayed message waits neither for its old schedule nor for
--- coalescing.
+-- before Whizbang 0.2626 have only the body (facts §1.9). A replayed message waits neither for its old schedule nor
+-- for coalescing.
 , given AS MATERIALIZED (
     SELECT r.dead_letter_id AS id, jsonb_build_object('envelope', whole.envelope) AS image
     FROM replayed AS r
