@@ -25,7 +25,7 @@ use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{Error, ExitStatus, Result};
 use crate::sagas::findings::{self, FindingScope};
 use crate::sagas::probe::Prober;
-use crate::sagas::repair::{PAST_DEADLINE, RepairHistory, RepairReport};
+use crate::sagas::repair::{PAST_DEADLINE, RepairHistory, RepairReport, find_postponed_message};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::repairs;
@@ -202,6 +202,17 @@ impl SagaCase {
         };
         open_repair.next_step() != NextRepairStep::Retry
             && has_taken_effect(open_repair.repair, status, &self.answers)
+    }
+
+    /// The saga, if it is running and `proposal` would begin to compensate it. A repair that has
+    /// already begun holds the saga's messages itself.
+    fn saga_to_cut_short(&self, proposal: &RepairProposal) -> Option<&Saga> {
+        let begins_compensation =
+            *proposal == RepairProposal::Make(SagaRepair::Compensate) && self.open_repair.is_none();
+        let is_running = self.status == Some(SagaStatus::Running);
+        self.saga
+            .as_ref()
+            .filter(|_| begins_compensation && is_running)
     }
 
     fn urgency(&self) -> Urgency {
@@ -762,6 +773,7 @@ impl Reconciliation {
             .console
             .start_progress("probing participants", Some(remaining_probes));
 
+        let mut repair_count = 0;
         for case in &mut self.cases {
             if limits.too_many_unanswered(*prober, remaining_probes) {
                 break;
@@ -780,7 +792,16 @@ impl Reconciliation {
             {
                 proposal = RepairProposal::Human(why);
             }
+            // This search can scan the queues, so it is left out for repairs beyond the limit.
+            if repair_count < limits.max_repairs
+                && let Some(saga) = case.saga_to_cut_short(&proposal)
+                && let Some(why) = find_postponed_message(context, definition, saga).await?
+            {
+                proposal = RepairProposal::Human(why);
+            }
+
             case.proposal = Some(proposal);
+            repair_count += u64::from(case.has_proposed_repair());
         }
 
         Ok(())

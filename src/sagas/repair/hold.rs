@@ -194,7 +194,7 @@ fn advances_saga(row: &WorkRow) -> bool {
 }
 
 /// Whether the message would advance the saga if someone let it run.
-fn is_unfinished(content: &EntryContent) -> bool {
+pub(super) fn is_unfinished(content: &EntryContent) -> bool {
     match content {
         EntryContent::Row(facts) => advances_saga(&facts.row),
         EntryContent::DeadLetter(letter) => !is_of_projection(letter) && !letter.state.is_closed(),

@@ -14,6 +14,7 @@ mod ending;
 mod history;
 pub mod hold;
 mod leftovers;
+mod postponed;
 mod preview;
 mod record;
 mod result;
@@ -26,6 +27,7 @@ use uuid::Uuid;
 use self::attempt::RepairSession;
 pub use self::history::RepairHistory;
 use self::leftovers::cancel_obsolete_plan;
+pub use self::postponed::find_postponed_message;
 pub use self::preview::{
     confirm_instead_of_repeating, cuts_saga_short, find_warnings, plan_for_job, preview,
 };
