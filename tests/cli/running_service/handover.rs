@@ -8,10 +8,12 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::housekeeping::run_maintenance;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 on_era_e!(
     a_second_handover_is_skipped,
+    a_hold_warns_that_it_cancels_a_handover,
     undo_says_that_a_pending_dead_letter_is_not_withdrawn,
     a_command_that_the_service_never_retries_can_be_replayed,
 );
@@ -31,6 +33,19 @@ async fn a_second_handover_is_skipped(db: TestDatabase) {
     change(&db, "undo").run().expect_status(0);
     worker.scan(10).await.unwrap();
     assert!(worker.claim(WorkTable::Inbox).await.is_empty());
+}
+
+async fn a_hold_warns_that_it_cancels_a_handover(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let _worker = Worker::start(&db).await;
+    let replayed = db.insert(DeadLetter::inbox().status(2)).await;
+    first_item(&db, &format!("replay {replayed}"), 0);
+    let left_out = db.insert(DeadLetter::inbox()).await;
+
+    for letter in [replayed, left_out] {
+        let hold = change(&db, &format!("dlq hold {letter} --dry-run")).run();
+        screens.add_field(&hold.expect_status(0), "/data/0/warnings");
+    }
 }
 
 async fn undo_says_that_a_pending_dead_letter_is_not_withdrawn(db: TestDatabase) {

@@ -126,6 +126,17 @@ impl DeadLetterRule for HoldVerb {
                 );
             }
 
+            if letter.recovery_status == RecoveryStatus::PENDING
+                && letter.disposition == Disposition::RETRY_NOW
+            {
+                item.warnings.push(Warning::new(
+                    "It was replayed or handed to the service, which hasn't requeued it yet. The \
+                     hold cancels that.",
+                    "They were replayed or handed to the service, which hasn't requeued them yet. \
+                     The hold cancels that.",
+                ));
+            }
+
             item.effect = effect.into();
             if self.options.until_deploy && stays_held {
                 item.warnings.push(Warning::new(
