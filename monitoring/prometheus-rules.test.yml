@@ -159,6 +159,30 @@ tests:
       - eval_time: 50m
         alertname: WhizbangCheckCritical
 
+  - name: a warning alerts if it lasts, isn't acknowledged and has no alert of its own
+    interval: 1m
+    input_series:
+      - series: 'whizbang_check_state{database="shop", schema="orders", check="runner"}'
+        values: '1x40'
+      - series: 'whizbang_check_state{database="shop", schema="orders", check="oldest"}'
+        values: '1x20 0x20'
+      - series: 'whizbang_check_state{database="shop", schema="orders", check="dead-letters"}'
+        values: '1x40'
+      - series: 'whizbang_check_state{database="shop", schema="orders", check="poison"}'
+        values: '1x40'
+      - series: 'whizbang_check_acknowledged{database="shop", schema="orders", check="poison"}'
+        values: '1x40'
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: WhizbangCheckWarning
+      - eval_time: 35m
+        alertname: WhizbangCheckWarning
+        exp_alerts:
+          - exp_labels: {severity: warning, database: shop, schema: orders, check: runner}
+            exp_annotations:
+              summary: The runner check has a warning for orders on shop
+              description: whizbang check runner --schema orders
+
   - name: a database or check that can't be read alerts
     interval: 1m
     input_series:

@@ -97,6 +97,16 @@ groups:
           summary: 'The {{ $labels.check }} check is critical for {{ $labels.schema }} on {{ $labels.database }}'
           description: whizbang check {{ $labels.check }} --schema {{ $labels.schema }}{{ with $labels.profile }} --profile {{ . }}{{ end }}
 
+      # Every lasting warning of the checks that have no warning above. Some never turn critical, such as `runner` and `jobs`.
+      - alert: WhizbangCheckWarning
+        expr: whizbang_check_state{check!~"dead-letters|blocked-streams"} == 1 unless whizbang_check_acknowledged == 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The {{ $labels.check }} check has a warning for {{ $labels.schema }} on {{ $labels.database }}'
+          description: whizbang check {{ $labels.check }} --schema {{ $labels.schema }}{{ with $labels.profile }} --profile {{ . }}{{ end }}
+
       # An unknown result may be hiding a critical problem.
       - alert: WhizbangChecksUnknown
         expr: count without (check) (whizbang_check_state == 3 unless whizbang_check_acknowledged == 1)
