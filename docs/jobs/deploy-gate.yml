@@ -6,6 +6,8 @@ jobs:
     env:
       # A role with the grants from `whizbang migrate grants --read-only` is enough.
       WHIZBANG_DATABASE_URL: ${{ secrets.ORDERS_MONITOR_URL }}
+      # Without the file that defines your sagas, the gate can't see a failed compensation.
+      WHIZBANG_CONFIG: /etc/whizbang/config.toml
     steps:
       # Exit code 1 is only a warning.
       - run: whizbang check --timeout 1m || test $? -eq 1

@@ -109,7 +109,8 @@ pub(super) struct ProfileFile {
     /// The service's schema, if the database has several.
     pub schema: Option<String>,
     /// The environment's name. In `production`, changes ask for the name of the database, payload
-    /// views are recorded, and more changes need approval.
+    /// views are recorded, and more changes need approval. `prod`, `prd` and `live` mean the same,
+    /// but other names, such as `prod-eu`, don't.
     pub environment: Option<String>,
     /// Whether to accept that row-level security hides rows, as `--partial-view` does.
     pub partial_view: Option<bool>,

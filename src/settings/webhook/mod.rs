@@ -31,7 +31,7 @@ pub(super) struct WebhookFile {
     url: Option<Secret>,
     /// A shell command that prints the URL.
     url_command: Option<Secret>,
-    /// `slack`, `teams` for a Workflows webhook, or `json`, which is the default.
+    /// `slack`, `teams` for a Workflows webhook, or `json`. This key is required.
     #[serde(default)]
     format: WebhookFormat,
     /// HTTP headers, by name. Each is a string, or `{ command = ".." }` for a shell command that
