@@ -21,6 +21,7 @@ use crate::reporting::histogram::ratio;
 use crate::reporting::partial_reads::is_complete;
 use crate::session::context::Context;
 use crate::store::ReadTx;
+use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::service::work_rows::backlog::{self, ScheduledGroup, WaitReason};
 use crate::store::service::work_rows::overview::{self, WorkCountsByTable};
 
@@ -35,6 +36,7 @@ impl BacklogArgs {
             let service = tx.capabilities().service.clone();
             let schedule = BacklogSchedule(backlog::count_scheduled(tx).await?);
             let counts = if counts_ready {
+                partial_reads::narrow(tx, TablePart::Outbox).await;
                 overview::count_by_state(tx, DEFAULT_MAX_ATTEMPTS).await?
             } else {
                 WorkCountsByTable::new()

@@ -85,6 +85,21 @@ async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
     }
 }
 
+#[tokio::test]
+#[ignore = "full suite"]
+async fn backlog_counts_only_a_part_of_the_messages_that_are_ready() {
+    let mut screens = Screens::new();
+    let db = TestDatabase::new(Era::D).await;
+    for _ in 0..24 {
+        db.insert(Row::outbox()).await;
+    }
+    db.execute("UPDATE pg_class SET reltuples = 1e7 WHERE relname = 'wh_outbox'")
+        .await;
+
+    screens.add(&run(&db, "backlog").expect_status(0));
+    screens.add(&run(&db, "backlog --thorough").expect_status(0));
+}
+
 async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
     insert_stuck_work(&db).await;
     db.execute("UPDATE wh_dead_letters SET error_text = 'no broker'")
