@@ -1,6 +1,7 @@
 //! The states of a dead letter as people see them. Every screen uses these words and counts.
 
 use super::dead_letter::{DeadLetter, NextRecovery};
+use super::status::Disposition;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 
@@ -29,6 +30,12 @@ impl DeadLetter {
             NextRecovery::Service(_) => matches!(self.state, DeadLetterState::WillBeRetried(_)),
             next => next.may_be_recovered(),
         }
+    }
+
+    /// Whether an operator has asked the service to requeue the message, and it has yet to do so.
+    pub fn is_handed_over(&self) -> bool {
+        self.disposition == Disposition::RETRY_NOW
+            && matches!(self.state, DeadLetterState::WillBeRetried(_))
     }
 }
 

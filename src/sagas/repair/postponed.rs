@@ -1,6 +1,7 @@
-//! Finds a message of a saga that an operator has parked or put on hold.
-//!
-//! That operator may mean to finish the saga with it, which a compensation rules out for good.
+//! Finds a message with which someone may mean to finish a saga: one that is postponed until a fix,
+//! or was replayed and has yet to run. A compensation would rule that out for good.
+
+use uuid::Uuid;
 
 use super::hold::is_unfinished;
 use crate::domain::dead_letter_state::DeadLetterState;
@@ -25,21 +26,38 @@ pub async fn find_postponed_message(
     let read = async |tx: &mut ReadTx<'_>| {
         messages::fetch_for_saga(tx, rule, saga, SagaItemScope::All).await
     };
-    let search = context.store.read(read).await?;
-    Ok(search.entries.iter().find_map(describe_if_postponed))
+    let entries = context.store.read(read).await?.entries;
+
+    let mut unfinished = contents(&entries).filter(|(_, content)| is_unfinished(content));
+    Ok(unfinished.find_map(|(id, content)| {
+        let state = match content {
+            EntryContent::Row(facts) if facts.row.is_parked() => "is parked",
+            EntryContent::Row(_) if was_requeued(&entries, id) => "was requeued and hasn't run yet",
+            EntryContent::Row(_) => return None,
+            EntryContent::DeadLetter(letter) => match letter.state {
+                DeadLetterState::OnHold => "is on hold",
+                DeadLetterState::Promoted => "was promoted",
+                _ if letter.is_handed_over() => "is waiting for the service to requeue it",
+                _ => return None,
+            },
+        };
+        Some(format!(
+            "its message {id} {state}, so someone may still want to finish the saga"
+        ))
+    }))
 }
 
-fn describe_if_postponed(entry: &StreamTimelineEntry) -> Option<String> {
-    let content = entry.content.as_ref()?.as_read()?;
-    let state = match content {
-        _ if !is_unfinished(content) => return None,
-        EntryContent::Row(facts) if facts.row.is_parked() => "parked",
-        EntryContent::DeadLetter(letter) if letter.state == DeadLetterState::OnHold => "on hold",
-        _ => return None,
-    };
+/// The readable rows and dead letters, each with the id of its message.
+fn contents(entries: &[StreamTimelineEntry]) -> impl Iterator<Item = (Uuid, &EntryContent)> {
+    let entries = entries.iter();
+    entries.filter_map(|entry| Some((entry.message_id, entry.content.as_ref()?.as_read()?)))
+}
 
-    let id = entry.message_id;
-    Some(format!(
-        "its message {id} is {state}, so someone may still want to finish the saga"
-    ))
+fn was_requeued(entries: &[StreamTimelineEntry], message_id: Uuid) -> bool {
+    contents(entries).any(|(id, content)| match content {
+        EntryContent::DeadLetter(letter) => {
+            id == message_id && letter.state == DeadLetterState::Requeued
+        }
+        EntryContent::Row(_) => false,
+    })
 }

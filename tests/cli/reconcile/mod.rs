@@ -8,13 +8,12 @@ use crate::saga::repair::{
 };
 use crate::saga::{checkout, checkout_id, rows};
 use crate::support::command::{Output, Whizbang};
-use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 mod chaos;
 mod ledger;
+mod postponed;
 mod scenarios;
 mod screens;
 
@@ -126,43 +125,6 @@ async fn max_repairs_limits_the_repairs() {
     .expect_status(0);
     reconcile(&db, &config_with_policy("compensate"), &["--apply"]).expect_status(2);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
-}
-
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_saga_with_a_held_or_parked_message_is_left_to_a_person() {
-    let (db, held_saga) = database_with_checkout("PAID").await;
-    let parked_saga = insert_captured_checkout(&db, 2, "PAID").await;
-    let undecided_saga = insert_captured_checkout(&db, 3, "PAID").await;
-    let stream = |saga: &str| saga.parse().unwrap();
-    let held = db
-        .insert(DeadLetter::outbox().stream(stream(&held_saga)))
-        .await;
-    let parked = db.insert(Row::outbox().stream(stream(&parked_saga))).await;
-    db.insert(DeadLetter::outbox().stream(stream(&undecided_saga)))
-        .await;
-
-    let change = |line: String| {
-        let command = Whizbang::new(&db).args(line.split(' '));
-        let output = command.args(["--reason", "r", "--yes"]).run();
-        output.expect_status(0);
-    };
-    change(format!("dlq hold {held}"));
-    change(format!("park {parked}"));
-
-    // The two that are left alone don't use up the limit.
-    let config = config_with_policy("compensate");
-    let one_repair = ["--apply", "--max-repairs", "1", "--reason", "r"];
-    let output = reconcile(&db, &config, &one_repair).expect_status(0);
-    assert_eq!(output.json()["summary"]["human"], 2, "{}", output.stdout);
-    assert_eq!(rows(&output)[2]["saga_id"], json!(undecided_saga));
-    assert_eq!(rows(&output)[2]["result"], "done");
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
-
-    change(format!("dlq give-up {held}"));
-    change(format!("promote {parked}"));
-    reconcile(&db, &config, APPLY).expect_status(0);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 3);
 }
 
 #[tokio::test]

@@ -126,14 +126,12 @@ impl DeadLetterRule for HoldVerb {
                 );
             }
 
-            if letter.recovery_status == RecoveryStatus::PENDING
-                && letter.disposition == Disposition::RETRY_NOW
-            {
+            if letter.is_handed_over() {
                 item.warnings.push(Warning::new(
-                    "It was replayed or handed to the service, which hasn't requeued it yet. The \
-                     hold cancels that.",
-                    "They were replayed or handed to the service, which hasn't requeued them yet. \
-                     The hold cancels that.",
+                    "Someone has asked the service to requeue it, as a replay does. The hold \
+                     cancels that request.",
+                    "Someone has asked the service to requeue them, as a replay does. The hold \
+                     cancels that request.",
                 ));
             }
 
