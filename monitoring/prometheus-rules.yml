@@ -97,9 +97,12 @@ groups:
           summary: 'The {{ $labels.check }} check is critical for {{ $labels.schema }} on {{ $labels.database }}'
           description: whizbang check {{ $labels.check }} --schema {{ $labels.schema }}{{ with $labels.profile }} --profile {{ . }}{{ end }}
 
-      # Every lasting warning of the checks that have no warning above. Some never turn critical, such as `runner` and `jobs`.
+      # Every lasting warning that no alert above reports. Some never turn critical, such as `runner` and `jobs`.
       - alert: WhizbangCheckWarning
-        expr: whizbang_check_state{check!~"dead-letters|blocked-streams"} == 1 unless whizbang_check_acknowledged == 1
+        expr: |
+          whizbang_check_state{check!="dead-letters"} == 1
+            unless whizbang_check_acknowledged == 1
+            unless ignoring (measure) whizbang_check_value{measure="stalled-streams"} > 0
         for: 30m
         labels:
           severity: warning
