@@ -126,16 +126,8 @@ impl DeadLetterRule for HoldVerb {
                 );
             }
 
-            if letter.is_handed_over() {
-                item.warnings.push(Warning::new(
-                    "Someone has asked the service to requeue it, as a replay does. The hold \
-                     cancels that request.",
-                    "Someone has asked the service to requeue them, as a replay does. The hold \
-                     cancels that request.",
-                ));
-            }
-
             item.effect = effect.into();
+            item.warnings.extend(warn_if_handed_over(letter));
             if self.options.until_deploy && stays_held {
                 item.warnings.push(Warning::new(
                     "This service doesn't release held dead letters on deploy, so it stays held \
@@ -186,6 +178,17 @@ impl DeadLetterRule for HoldVerb {
         let decision = OperatorDecision::Hold;
         dead_letters::apply_decision(tx, items, decision, disposition, &self.author, |_| None).await
     }
+}
+
+fn warn_if_handed_over(letter: &DeadLetter) -> Option<Warning> {
+    letter.is_handed_over().then(|| {
+        Warning::new(
+            "Someone has asked the service to requeue it, as a replay does. The hold cancels that \
+             request.",
+            "Someone has asked the service to requeue them, as a replay does. The hold cancels \
+             that request.",
+        )
+    })
 }
 
 /// Whether a dead letter shows that its service has no generation of its own. An import can have
