@@ -109,18 +109,16 @@ fn a_message_that_a_repair_holds_has_not_failed_again() {
     let replayed = run(&demo, replay).expect_status(0).json();
     let operation = replayed["summary"]["operation_id"].as_str().unwrap();
 
-    run(
-        &demo,
-        "reconcile checkout --apply --max-repairs 20 --reason r",
-    )
-    .expect_status(0);
+    let saga = run(&demo, "saga show 8c35bd97 -o ids").stdout;
+    let compensate = format!("saga compensate {} --reason r --yes", saga.trim());
+    run(&demo, &compensate).expect_status(0);
 
     let outcomes = text_of(&run(
         &demo,
         &format!("operation show {operation} --outcomes"),
     ));
     assert!(
-        outcomes.contains("3 put on hold by the repair of a saga"),
+        outcomes.contains("1 put on hold by the repair of a saga"),
         "{outcomes}"
     );
     assert!(!outcomes.contains("failed again"), "{outcomes}");

@@ -59,13 +59,16 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.press(":", "saga co");
     screen.press("\u{3}", "q quit");
     screen.press("h", "c repair 7");
-    screen.decide("Stuck sagas", "c repair 7", None);
-    for left in [Some(1), None] {
-        screen.select_problem("Failed compensations");
-        screen.press("l", "││>");
-        screen.use_offer("c compensate");
-        screen.confirm(&format!("{left:?} left"));
-        screen.expect_number("Failed compensations", left);
+    // Two have a message on hold, so each needs a decision of its own.
+    screen.decide("Stuck sagas", "c repair 7", Some(2));
+    for problem in ["Stuck sagas", "Failed compensations"] {
+        for left in [Some(1), None] {
+            screen.select_problem(problem);
+            screen.press("l", "││>");
+            screen.use_offer("c compensate");
+            screen.confirm(&format!("{left:?} left"));
+            screen.expect_number(problem, left);
+        }
     }
 
     screen.select_problem("Unchecked invariants");
