@@ -7,6 +7,7 @@ mod preview;
 mod repairs;
 pub mod report;
 mod screen;
+mod search;
 
 use clap::Args;
 
@@ -144,7 +145,7 @@ impl ReconcileArgs {
         };
         let limits = self.limits();
         let mut result =
-            cases::find(context, &definition, self.finding_scope(&service), ledger).await?;
+            search::find(context, &definition, self.finding_scope(&service), ledger).await?;
         for id in result.narrow(&self.ids, limits.max_cases) {
             let id = escape_terminal(id);
             context.console.warn(&format!(
@@ -286,7 +287,7 @@ pub(super) async fn refresh_findings(
 ) {
     // Only the findings are needed, so there is no ledger.
     if let Err(error) =
-        cases::find(context, definition, FindingScope::recording(service), None).await
+        search::find(context, definition, FindingScope::recording(service), None).await
     {
         let cause = error.message_with_causes();
         context.console.warn(&format!(
