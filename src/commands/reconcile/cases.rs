@@ -199,10 +199,11 @@ impl SagaCase {
     fn saga_to_cut_short(&self, proposal: &RepairProposal) -> Option<&Saga> {
         let begins_compensation =
             *proposal == RepairProposal::Make(SagaRepair::Compensate) && self.open_repair.is_none();
-        let is_running = self.status == Some(SagaStatus::Running);
-        self.saga
-            .as_ref()
-            .filter(|_| begins_compensation && is_running)
+        if begins_compensation && self.status == Some(SagaStatus::Running) {
+            self.saga.as_ref()
+        } else {
+            None
+        }
     }
 
     pub(super) fn urgency(&self) -> Urgency {

@@ -41,8 +41,9 @@ pub async fn find_postponed_message(
                 _ => return None,
             },
         };
+        // Without the message's id, a screen can group the sagas by this sentence.
         Some(format!(
-            "its message {id} {state}, so someone may still want to finish the saga"
+            "a message {state}, so someone may still want to finish the saga"
         ))
     }))
 }
