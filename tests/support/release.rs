@@ -14,12 +14,14 @@ impl Release {
     pub const THIRD: Self = Self("c641d06");
     pub const FOURTH: Self = Self("bb15ff6");
     pub const FIFTH: Self = Self("0da195f");
-    pub const ALL: [Self; 5] = [
+    pub const SIXTH: Self = Self("0fe407a");
+    pub const ALL: [Self; 6] = [
         Self::FIRST,
         Self::SECOND,
         Self::THIRD,
         Self::FOURTH,
         Self::FIFTH,
+        Self::SIXTH,
     ];
 
     pub fn commit(self) -> &'static str {

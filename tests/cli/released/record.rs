@@ -36,8 +36,14 @@ macro_rules! on_every_release {
             }
 
             #[tokio::test]
+            #[ignore = "full suite"]
             async fn release_0da195f() {
                 super::$name(super::Fixture::open(&super::recorded::FIFTH).await).await;
+            }
+
+            #[tokio::test]
+            async fn release_0fe407a() {
+                super::$name(super::Fixture::open(&super::recorded::SIXTH).await).await;
             }
         })+
     };
@@ -347,7 +353,12 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
 #[tokio::test]
 #[ignore = "full suite"]
 async fn a_finished_request_keeps_its_reply_and_its_requester() {
-    for recorded in [&recorded::THIRD, &recorded::FOURTH, &recorded::FIFTH] {
+    for recorded in [
+        &recorded::THIRD,
+        &recorded::FOURTH,
+        &recorded::FIFTH,
+        &recorded::SIXTH,
+    ] {
         let fixture = Fixture::open(recorded).await;
         let requests_sql = "SELECT jsonb_agg(r) FROM whizbang_operator.requests AS r";
         let before: Value = fixture.db.scalar(requests_sql).await;

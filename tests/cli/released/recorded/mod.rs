@@ -5,12 +5,14 @@ mod fifth;
 mod first;
 mod fourth;
 mod second;
+mod sixth;
 mod third;
 
 pub use fifth::FIFTH;
 pub use first::FIRST;
 pub use fourth::FOURTH;
 pub use second::SECOND;
+pub use sixth::SIXTH;
 pub use third::THIRD;
 
 use crate::support::release::Release;
