@@ -10,6 +10,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::real_schema;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
@@ -35,6 +36,7 @@ on_every_era_and_e!(
     an_earlier_dead_letter_that_brings_it_back_is_reported,
     an_unreplayable_row_gets_a_warning_and_can_be_undone,
     the_error_is_kept_however_the_service_function_treats_it,
+    an_error_with_a_backslash_is_promoted_and_undone_unchanged,
     the_reason_is_that_of_the_row_unless_it_is_at_the_cap,
     without_a_generation_one_must_be_given,
 );
@@ -287,6 +289,37 @@ async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
             run_change(&db, 0, &["promote", &text(id)]);
             assert_eq!(error_text(&db, id).await.as_deref(), expected, "{table:?}");
         }
+    }
+}
+
+async fn an_error_with_a_backslash_is_promoted_and_undone_unchanged(db: TestDatabase) {
+    const WITH_BACKSLASH: &str = r"cannot open C:\temp\x.json";
+
+    seed_generation(&db).await;
+    if real_schema::script().is_none() {
+        // Like version 2 of the library's fingerprint, this fails on the backslash (facts §18.7).
+        db.execute(
+            "CREATE OR REPLACE FUNCTION compute_dead_letter_fingerprint(p_error_text text)
+             RETURNS text LANGUAGE sql AS 'SELECT left(md5($1::bytea), 16)'",
+        )
+        .await;
+    }
+
+    for table in WorkTable::ALL {
+        let id = db.insert(table.row().failed(WITH_BACKSLASH)).await;
+        let promoted = run_change(&db, 0, &["promote", &text(id)]).json();
+        assert_eq!(error_text(&db, id).await.unwrap(), WITH_BACKSLASH);
+
+        // The service fails on the text again if it finds that the fingerprint is outdated.
+        db.execute("SELECT aggregate_dead_letters()").await;
+
+        let operation = promoted["summary"]["operation_id"].as_str().unwrap();
+        run_change(&db, 0, &["undo", operation]);
+        let list = ["poison", "list", "--min-attempts", "0", "-o", "json"];
+        let listed = Whizbang::new(&db).args(list).run().json();
+        let mut rows = listed["data"].as_array().unwrap().iter();
+        let row = rows.find(|row| row["message_id"] == text(id)).unwrap();
+        assert_eq!(row["error"], WITH_BACKSLASH);
     }
 }
 

@@ -32,7 +32,7 @@ use crate::store::service::dead_letters::{self, LetterMatches};
 use crate::store::service::writes::dispositions::{self, LetterState, OperatorDecision};
 use crate::store::service::writes::linked;
 use crate::store::service::writes::progress::{self, CollectiveProgress};
-use crate::store::service::writes::promotion::{self, RowsToMove};
+use crate::store::service::writes::promotion::{self, RowToMove};
 use crate::store::service::writes::wakeups::{self, WokenInstances};
 use crate::store::{AuditedTx, ReadTx};
 
@@ -194,17 +194,18 @@ impl PromoteRule {
         moved: &mut MoveResults,
     ) -> Result<()> {
         let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
-        let to_move = RowsToMove {
-            ids: rows.iter().map(|(_, row)| row.message_id).collect(),
-            dead_letter_ids: rows.iter().map(|_| Uuid::now_v7()).collect(),
-            failure_reasons: rows
-                .iter()
-                .map(|(_, row)| self.failure_reason(row).as_i32())
-                .collect(),
-        };
-        images::save_work_rows(tx, table, &ordinals, &to_move.ids).await?;
+        let ids: Vec<Uuid> = rows.iter().map(|(_, row)| row.message_id).collect();
+        let to_move: Vec<RowToMove<'_>> = rows
+            .iter()
+            .map(|&(_, row)| RowToMove {
+                row,
+                dead_letter_id: Uuid::now_v7(),
+                failure_reason: self.failure_reason(row).as_i32(),
+            })
+            .collect();
+        images::save_work_rows(tx, table, &ordinals, &ids).await?;
 
-        for other in linked::snapshot(tx, &to_move.ids).await? {
+        for other in linked::snapshot(tx, &ids).await? {
             if let Some(message) = message_id_of(&other) {
                 moved.other_images.push((message, other));
             }
@@ -216,11 +217,16 @@ impl PromoteRule {
 
         let refused = promotion::move_rows(tx, table, &to_move, self.generation()).await?;
         let mut freed_streams: Vec<Option<Uuid>> = Vec::new();
-        for ((_, row), letter) in rows.iter().zip(to_move.dead_letter_ids) {
+        for RowToMove {
+            row,
+            dead_letter_id,
+            ..
+        } in to_move
+        {
             if refused.contains_key(&row.message_id) {
                 continue;
             }
-            moved.dead_letter_ids.insert(row.message_id, letter);
+            moved.dead_letter_ids.insert(row.message_id, dead_letter_id);
             if row.can_have_followers() {
                 freed_streams.push(row.stream_id);
             }

@@ -3,12 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::json;
 use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::{result_check, rows};
 use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
+use crate::store::column;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
@@ -81,14 +84,13 @@ queries! {
     DEVIATIONS = [PROMOTED, include_str!("promotion/check_result.sql")], needs: ["wh_dead_letters"];
 }
 
-/// The rows to move from one table, as parallel lists.
-#[derive(Clone, Debug, Default)]
-pub struct RowsToMove {
-    pub ids: Vec<Uuid>,
-    /// The ids of the new dead letters.
-    pub dead_letter_ids: Vec<Uuid>,
-    /// The failure reasons of the new dead letters, as the service numbers them.
-    pub failure_reasons: Vec<i32>,
+/// A work row that is about to become a dead letter.
+#[derive(Clone, Copy, Debug)]
+pub struct RowToMove<'a> {
+    pub row: &'a WorkRow,
+    pub dead_letter_id: Uuid,
+    /// The failure reason of the new dead letter, as the service numbers it.
+    pub failure_reason: i32,
 }
 
 #[derive(FromRow)]
@@ -165,7 +167,7 @@ struct MovedRow {
 pub async fn move_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
-    rows: &RowsToMove,
+    rows: &[RowToMove<'_>],
     generation: &str,
 ) -> Result<BTreeMap<Uuid, String>> {
     if try_move(tx, table, rows, generation).await?.is_ok() {
@@ -174,19 +176,9 @@ pub async fn move_rows(
 
     // At least one failed. Retry them one by one, so that the others still move.
     let mut refused = BTreeMap::new();
-    let planned = rows
-        .ids
-        .iter()
-        .zip(&rows.dead_letter_ids)
-        .zip(&rows.failure_reasons);
-    for ((&id, &dead_letter_id), &reason) in planned {
-        let row = RowsToMove {
-            ids: vec![id],
-            dead_letter_ids: vec![dead_letter_id],
-            failure_reasons: vec![reason],
-        };
-        if let Err(reason) = try_move(tx, table, &row, generation).await? {
-            refused.insert(id, reason);
+    for &to_move in rows {
+        if let Err(reason) = try_move(tx, table, &[to_move], generation).await? {
+            refused.insert(to_move.row.message_id, reason);
         }
     }
 
@@ -197,18 +189,24 @@ pub async fn move_rows(
 async fn try_move(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
-    rows: &RowsToMove,
+    rows: &[RowToMove<'_>],
     generation: &str,
 ) -> Result<Result<(), String>> {
     let moved = tx.try_in_savepoint(async |tx| {
+        withhold_errors_with_backslashes(tx, table, rows).await?;
         let query = move_query(tx, table, rows, generation);
         let moved: Vec<MovedRow> = tx.fetch_all("dead-letter the row", query).await?;
 
-        let expected: BTreeMap<_, _> = rows.ids.iter().zip(&rows.dead_letter_ids).collect();
-        let as_expected = |row: &MovedRow| {
-            row.moved.is_some() && expected.get(&row.id).copied() == row.moved.as_ref()
-        };
-        if moved.len() == rows.ids.len() && moved.iter().all(as_expected) {
+        let expected: BTreeMap<Uuid, Option<Uuid>> = rows
+            .iter()
+            .map(|to_move| (to_move.row.message_id, Some(to_move.dead_letter_id)))
+            .collect();
+        if moved
+            .iter()
+            .map(|row| (row.id, row.moved))
+            .collect::<BTreeMap<_, _>>()
+            == expected
+        {
             return Ok(());
         }
 
@@ -219,7 +217,33 @@ async fn try_move(
     Ok(moved.await?.map_err(|error| error.message_with_causes()))
 }
 
-fn move_query(tx: &ReadTx<'_>, table: WorkTable, rows: &RowsToMove, generation: &str) -> Statement {
+/// Clears the errors on which the service's function would fail, because its fingerprint takes a
+/// backslash for an escape (facts §18.7). [`correct_texts`] restores them from the saved rows.
+async fn withhold_errors_with_backslashes(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    rows: &[RowToMove<'_>],
+) -> Result<()> {
+    let cleared: Vec<_> = rows
+        .iter()
+        .map(|to_move| to_move.row)
+        .filter(|row| row.error.as_ref().is_some_and(|error| error.contains('\\')))
+        .map(|row| (row.message_id, json!({"error": null})))
+        .collect();
+    if !cleared.is_empty() {
+        rows::update_from_values(cleared.into_iter())
+            .update_work(tx, "prepare the rows' errors", table, &["error"])
+            .await?;
+    }
+    Ok(())
+}
+
+fn move_query(
+    tx: &ReadTx<'_>,
+    table: WorkTable,
+    rows: &[RowToMove<'_>],
+    generation: &str,
+) -> Statement {
     let capabilities = tx.capabilities();
     // The function never adds the error of an outbox row. For the other tables, it started adding
     // the error at about the time this column appeared (facts §0: 118 to 121). If that guess is
@@ -227,9 +251,12 @@ fn move_query(tx: &ReadTx<'_>, table: WorkTable, rows: &RowsToMove, generation: 
     let adds_error = table != WorkTable::Outbox
         && capabilities.has_column("wh_message_deduplication", "observation_count");
     statement(MOVE)
-        .param("ids", rows.ids.clone())
-        .param("dead_letters", rows.dead_letter_ids.clone())
-        .param("reasons", rows.failure_reasons.clone())
+        .param("ids", column(rows, |to_move| to_move.row.message_id))
+        .param(
+            "dead_letters",
+            column(rows, |to_move| to_move.dead_letter_id),
+        )
+        .param("reasons", column(rows, |to_move| to_move.failure_reason))
         .param("generation", generation.to_owned())
         .param("source_table", table.wh_name())
         .param("work_name", table.name())

@@ -1,4 +1,5 @@
--- New dead letters with the errors of their rows.
+-- New dead letters with the errors of their rows. The fingerprint is that of the text with slashes for its backslashes,
+-- on which the service's function can fail (facts §18.7).
 , given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(
         'error_text', error.text,
@@ -7,5 +8,5 @@
     ) AS image
     FROM promoted AS d
     CROSS JOIN LATERAL (SELECT d.before ->> 'error' AS text) AS error
-    CROSS JOIN LATERAL (SELECT compute_dead_letter_fingerprint(error.text) AS of) AS print
+    CROSS JOIN LATERAL (SELECT compute_dead_letter_fingerprint(translate(error.text, chr(92), '/')) AS of) AS print
 )
