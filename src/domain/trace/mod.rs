@@ -65,7 +65,7 @@ pub struct ScheduleRun {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TracedSchedule {
     pub schedule_id: Uuid,
-    pub schedule_key: String,
+    pub schedule_key: Option<String>,
     pub next_fire_at: Instant,
     /// 0 at least once, 1 at most once.
     pub delivery_guarantee: i32,

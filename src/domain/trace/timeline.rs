@@ -254,13 +254,15 @@ fn schedule_entry(schedule: &TracedSchedule) -> TimelineEntry {
         ""
     };
 
-    let detail = format!("schedule '{}'{paused}", schedule.schedule_key);
+    let name = match &schedule.schedule_key {
+        Some(key) => format!("'{key}'"),
+        None => schedule.schedule_id.to_string(),
+    };
+
+    let detail = format!("schedule {name}{paused}");
     TimelineEntry::new(schedule.next_fire_at, "schedule fires", detail)
         .with_id(schedule.schedule_id)
-        .captioned(format!(
-            "Schedule '{}' is due again{paused}",
-            schedule.schedule_key
-        ))
+        .captioned(format!("Schedule {name} is due again{paused}"))
 }
 
 fn add_receptor(receptor: &ReceptorRun, entries: &mut Vec<TimelineEntry>) {

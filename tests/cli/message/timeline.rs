@@ -19,6 +19,7 @@ on_two_eras!(
     a_failed_operation_is_in_the_timeline,
     a_projection_shows_its_event_and_cursor,
     an_at_most_once_occurrence_shows_its_schedule,
+    a_schedule_without_a_key_is_named_by_its_id,
 );
 on_every_era!(
     the_rows_of_a_message_in_all_tables_form_one_timeline,
@@ -381,5 +382,18 @@ async fn an_at_most_once_occurrence_shows_its_schedule(db: TestDatabase) {
     assert_eq!(
         detail(&fetch_message(&db, dead), "schedule fires"),
         detail(&waiting, "schedule fires")
+    );
+}
+
+async fn a_schedule_without_a_key_is_named_by_its_id(db: TestDatabase) {
+    let schedule = db.insert(Row::schedule_without_key(0)).await;
+    let id = db.insert(Row::outbox().occurrence_of(schedule, 0)).await;
+    db.insert(Row::schedule_run(schedule, id)).await;
+
+    let message = fetch_message(&db, id);
+
+    assert_eq!(
+        detail(&message, "schedule fires"),
+        format!("schedule {schedule}")
     );
 }
