@@ -51,7 +51,7 @@ async fn fetch_queue(db: &TestDatabase) -> Vec<Uuid> {
 async fn run_service(db: &TestDatabase) -> Vec<i64> {
     let mut worker = Worker::start(db).await;
     worker.batch_size = 2;
-    while !worker.claim_received(db.era()).await.0.is_empty() {}
+    while !worker.claim_received().await.0.is_empty() {}
 
     db.scalar(
         "SELECT array_agg(origin_commit_sequence ORDER BY version) FROM wh_event_store

@@ -316,15 +316,8 @@ async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase
     let letter = promote(&db, items[1]);
     expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 
-    db.execute(&format!(
-        "UPDATE wh_perspective_events SET scheduled_for = now() + interval '1 hour' \
-         WHERE event_work_id = '{}'",
-        items[1]
-    ))
-    .await;
-
     let mut worker = Worker::start(&db).await;
-    assert_eq!(worker.claim(WorkTable::Perspective).await, [items[0]]);
+    assert_eq!(worker.claim(WorkTable::Perspective).await, items);
 }
 
 async fn an_all_zero_stream_counts_as_no_stream(db: TestDatabase) {

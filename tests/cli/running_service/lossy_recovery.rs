@@ -122,7 +122,7 @@ async fn doctor_reports_the_events_that_were_never_stored(db: TestDatabase) {
     }
 
     worker.scan(10).await.unwrap();
-    for id in worker.claim_received(db.era()).await.0 {
+    for id in worker.claim_received().await.0 {
         assert!(worker.complete(WorkTable::Inbox, id).await);
     }
 

@@ -108,7 +108,7 @@ fn run_remedy(db: &TestDatabase, lane: &Value, name: &str) {
 async fn claim_all(worker: &mut Worker, table: WorkTable) -> BTreeSet<Uuid> {
     let mut claimed = BTreeSet::new();
     loop {
-        let ids = worker.claim(table).await;
+        let ids = worker.claim_without_fetch(table).await;
         if ids.is_empty() {
             return claimed;
         }
