@@ -22,7 +22,7 @@ tests:
         values: '0+100x60'
       - series: 'whizbang_work_rows{database="shop", schema="orders", table="outbox", state="parked"}'
         values: '0+900x60'
-      - series: 'whizbang_oldest_waiting_row_age_seconds{database="shop", schema="orders", table="outbox"}'
+      - series: 'whizbang_oldest_due_row_age_seconds{database="shop", schema="orders", table="outbox"}'
         values: '0+60x60'
       - series: 'whizbang_instances{database="shop", schema="orders", state="live"}'
         values: '2x40 0x20'
@@ -61,7 +61,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, database: shop, schema: orders}
             exp_annotations:
-              summary: 'The oldest runnable message in orders on shop has been waiting for 50m 0s'
+              summary: 'The oldest due message in orders on shop has been waiting for 50m 0s'
               description: whizbang overview --schema orders
       - eval_time: 25m
         alertname: WhizbangCompensationFailed

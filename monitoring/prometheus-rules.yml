@@ -54,13 +54,13 @@ groups:
 
       - alert: WhizbangOldestMessageWaits
         expr: |
-          max without (table) (whizbang_oldest_waiting_row_age_seconds) > 1800
+          max without (table) (whizbang_oldest_due_row_age_seconds) > 1800
             unless on (job, instance, profile, database, schema) whizbang_check_acknowledged{check="oldest"} == 1
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: 'The oldest runnable message in {{ $labels.schema }} on {{ $labels.database }} has been waiting for {{ humanizeDuration $value }}'
+          summary: 'The oldest due message in {{ $labels.schema }} on {{ $labels.database }} has been waiting for {{ humanizeDuration $value }}'
           description: whizbang overview --schema {{ $labels.schema }}{{ with $labels.profile }} --profile {{ . }}{{ end }}
 
       - alert: WhizbangCompensationFailed

@@ -27,7 +27,8 @@ pub struct ParkArgs {
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
     /// Pause the types of which at least N messages have just failed with an error that may pass,
-    /// as a circuit breaker; messages that someone has postponed are left alone
+    /// as a circuit breaker; projections, inbox events that aren't stored yet, and messages that
+    /// someone has postponed are left alone
     #[arg(
         long,
         value_name = "N",

@@ -12,15 +12,32 @@ use uuid::Uuid;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
+use crate::base::text::counted;
+use crate::invocation::suggest::{SuggestedCommand, command};
 
+/// The number of places in the window while an instance has leased all the inbox rows that it may
+/// (facts §18.3).
+pub const SMALLEST_WINDOW: i64 = 8;
 /// The number of places in the window after a start of the service.
-pub const SMALLEST_WINDOW: i64 = 200;
+pub const USUAL_WINDOW: i64 = 200;
 /// The number of places to which the window can grow. No table shows its current size.
 pub const LARGEST_WINDOW: i64 = 8_000;
 
-/// The number of blocked rows in a queue from which a change sets followers aside. The other half
-/// of the window is left for new messages, and for the followers of the service's own retries.
-pub const CROWDED_FROM: i64 = SMALLEST_WINDOW / 2;
+/// The number of blocked rows in a queue from which a change sets followers aside.
+///
+/// In the outbox, half of the window is left for new messages, and for the followers of the
+/// service's own retries. Newer events overtake the projection items that are set aside
+/// (facts §18.4), so that is done only if their queue would otherwise stop.
+pub const fn crowded_from(table: WorkTable) -> i64 {
+    match table {
+        WorkTable::Perspective => USUAL_WINDOW,
+        WorkTable::Outbox | WorkTable::Inbox => USUAL_WINDOW / 2,
+    }
+}
+
+/// The number of received events behind a postponed one from which a change warns. An instance
+/// leases only twice as many, and more events may arrive.
+pub const MANY_WAITING_EVENTS: u64 = 50;
 
 /// The `lease_expiry` that marks a row without an instance as set aside. The service ignores it.
 pub const SET_ASIDE_MARK: Instant = Instant::from_unix_micros(0);
@@ -68,6 +85,58 @@ impl MovedFollowers {
     }
 }
 
+/// Describes the risk of postponing an inbox event that has [`MANY_WAITING_EVENTS`] behind it.
+pub fn describe_narrowed_window() -> String {
+    format!(
+        "The service keeps holding the blocked events, so it takes less other work. As few as \
+         {SMALLEST_WINDOW} blocked messages can then stop the outbox or the projections, until you \
+         use `unpark` or `promote`."
+    )
+}
+
+/// A postponed inbox event that isn't stored yet.
+///
+/// The events behind it keep their leases, which narrows the window. They are never set aside,
+/// because maintenance deletes inbox rows without a lease (facts §18.3).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BlockingEvent {
+    pub message_id: Uuid,
+    pub follower_count: i64,
+}
+
+impl BlockingEvent {
+    /// The events behind it, as a noun phrase.
+    pub fn describe_followers(self) -> String {
+        let events = counted(self.follower_count, "event", "events");
+        format!("{events} behind parked inbox event {}", self.message_id)
+    }
+
+    pub fn unpark_command(self) -> SuggestedCommand {
+        command!("unpark {} --table inbox", self.message_id)
+    }
+
+    pub fn promote_command(self) -> SuggestedCommand {
+        command!("promote {} --table inbox", self.message_id)
+    }
+
+    /// Names the two ways to let its followers run, in a sentence.
+    pub fn describe_ways_out(self, service: &str) -> String {
+        format!(
+            "Ask whoever parked it, and then use {} to let it run, or {} to dead-letter it.",
+            self.unpark_command().for_service(service),
+            self.promote_command().for_service(service)
+        )
+    }
+}
+
+/// The blocked messages that keep the service from ever being idle (facts §16.3).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BusyCause {
+    /// Messages of this table, which is the outbox only if no projection has any.
+    BlockedIn(WorkTable),
+    Behind(BlockingEvent),
+}
+
 /// A queue in which enough rows are blocked to fill the window.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CrowdedQueue {
@@ -81,6 +150,8 @@ pub struct CrowdedQueue {
     /// The stream that has the most blocked rows, and their number.
     pub largest_stream: Uuid,
     pub largest_count: i64,
+    /// The likely reason why so few rows fill the window, if they do.
+    pub narrowed_by: Option<BlockingEvent>,
 }
 
 impl CrowdedQueue {
@@ -103,13 +174,24 @@ impl CrowdedQueue {
         } else {
             format!(
                 "{at_least}{count} messages are blocked, and the service may look at only the \
-                 oldest {SMALLEST_WINDOW}"
+                 oldest {USUAL_WINDOW}"
             )
         }
     }
 
-    /// Says where the blocked messages are, in a sentence.
-    pub fn describe_streams(&self) -> String {
+    /// Says where the blocked messages are, and why so few are enough, in whole sentences.
+    pub fn explain(&self) -> String {
+        let streams = self.describe_streams();
+        match self.narrowed_by {
+            Some(event) => format!(
+                "{streams} The service probably takes so few at a time because it holds {}.",
+                event.describe_followers()
+            ),
+            None => streams,
+        }
+    }
+
+    fn describe_streams(&self) -> String {
         let stream = self.largest_stream;
         match self.stream_count {
             1 => format!("They are in stream {stream}."),
@@ -123,6 +205,6 @@ impl CrowdedQueue {
     /// The state, its cause and the streams, in whole sentences.
     pub fn describe(&self) -> String {
         let state = as_sentence(&format!("{}, because {}", self.headline(), self.cause()));
-        format!("{state} {}", self.describe_streams())
+        format!("{state} {}", self.explain())
     }
 }

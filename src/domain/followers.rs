@@ -38,6 +38,10 @@ impl QueuedRow {
 pub struct BlockingImpact {
     /// Unfinished rows behind the target.
     pub follower_count: u64,
+    /// Followers that an instance holds already.
+    pub leased_count: u64,
+    /// Other rows at the target's own position. They don't wait for it.
+    pub tied_count: u64,
     /// Followers that can be claimed as soon as the target stops blocking.
     pub freed_count: u64,
     /// Whether the target is blocking now.
@@ -125,6 +129,14 @@ pub fn blocking_impact(
 
     Some(BlockingImpact {
         follower_count: followers.len() as u64,
+        leased_count: followers
+            .iter()
+            .filter(|row| !row.due && !row.blocks)
+            .count() as u64,
+        tied_count: others
+            .iter()
+            .filter(|row| row.waiting && row.place == target.place)
+            .count() as u64,
         freed_count: if target.blocks { freed as u64 } else { 0 },
         is_blocking: target.blocks,
         earlier_blocker_count: earlier_blockers as u64,
@@ -199,6 +211,8 @@ mod tests {
         let queue = [blocker(1), due_row(2), blocker(3), due_row(4)];
         let first = BlockingImpact {
             follower_count: 3,
+            leased_count: 0,
+            tied_count: 0,
             freed_count: 1,
             is_blocking: true,
             earlier_blocker_count: 0,
@@ -209,6 +223,8 @@ mod tests {
             impact_of(&queue, 3),
             BlockingImpact {
                 follower_count: 1,
+                leased_count: 0,
+                tied_count: 0,
                 freed_count: 0,
                 is_blocking: true,
                 earlier_blocker_count: 1,

@@ -39,6 +39,7 @@ pub mod objection;
 pub mod operation;
 pub mod other_id;
 pub mod outcome;
+pub mod overtaking;
 pub mod partitions;
 pub mod recovery_policy;
 pub mod redact;

@@ -17,6 +17,10 @@ use crate::base::instant::Instant;
 pub const MIN_IDLE_PRIORITY: i32 = 400;
 /// How long the service postpones idle work at most.
 pub const MAX_IDLE_WAIT: Duration = Duration::from_secs(4 * 3600);
+/// A message that has been due for this long is late, whether or not an instance holds it.
+pub const LATE_AFTER: Duration = Duration::from_mins(5);
+/// After this many attempts without an error, chance is no longer a likely explanation.
+const MIN_SILENT_ATTEMPTS: i32 = 3;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkRow {
@@ -113,6 +117,25 @@ impl WorkRow {
     /// allows `cap` tries.
     pub fn is_at_cap(&self, cap: i32) -> bool {
         tries_left(self.table, self.retry_counter(), self.tries(), cap) == 0
+    }
+
+    /// Whether it has had several attempts, and none of them reported an error.
+    pub fn fails_silently(&self) -> bool {
+        self.error.is_none() && !self.status.is_failed() && self.tries() >= MIN_SILENT_ATTEMPTS
+    }
+
+    /// Whether this is a due outbox row that was claimed, and has reported no error (facts §18.2).
+    pub fn may_await_broker(&self, now: Instant) -> bool {
+        let is_due = self.scheduled_for <= Some(now);
+        self.table == WorkTable::Outbox && is_due && self.error.is_none() && self.attempts > 0
+    }
+
+    /// Whether the row has been due for longer than `wait`. Time before its schedule doesn't count.
+    pub fn has_been_due_for(&self, wait: Duration, now: Instant) -> bool {
+        let due_at = self
+            .scheduled_for
+            .map_or(self.created_at, |time| time.max(self.created_at));
+        now.since(due_at).is_some_and(|waited| waited > wait)
     }
 
     /// Whether the row is parked without an end time.

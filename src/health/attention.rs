@@ -5,7 +5,9 @@ use super::vitals::ServiceVitals;
 use crate::base::duration::format_coarse;
 use crate::base::text::counted;
 use crate::domain::check::CheckState;
+use crate::domain::claim_window::BusyCause;
 use crate::domain::recovery_policy::longest_wait_if_busy;
+use crate::domain::tables::WorkTable;
 use crate::error::ExitStatus;
 use crate::health::CheckResult;
 use crate::invocation::suggest::{SuggestedCommand, command};
@@ -13,7 +15,7 @@ use crate::output::format::{Column, Field, NestedRows};
 use crate::store::service::partial_reads::TablePart;
 
 /// The order in which to deal with equally severe checks.
-const CHECKS_BY_URGENCY: [&str; 30] = [
+const CHECKS_BY_URGENCY: [&str; 31] = [
     "standby",
     "instances",
     "stopped-queue",
@@ -32,6 +34,7 @@ const CHECKS_BY_URGENCY: [&str; 30] = [
     "interrupted-operations",
     "jobs",
     "poison",
+    "bulk-commands",
     "compensation-failed",
     "stuck-sagas",
     "library-sagas",
@@ -203,15 +206,32 @@ pub fn describe_automatic_retries(vitals: &ServiceVitals) -> Option<String> {
 pub fn describe_slow_retries(vitals: &ServiceVitals) -> Option<String> {
     let count = vitals.dead_letters.as_ref()?.retried_automatically();
     let is_running = vitals.circumstances.as_ref()?.standstill_reason().is_none();
-    if count == 0 || !is_running || !vitals.is_kept_busy {
+    if count == 0 || !is_running {
         return None;
     }
 
     let wait = format_coarse(longest_wait_if_busy(count.unsigned_abs()));
-    let set_aside = command!("stream set-aside").for_service(vitals.service.as_str());
+    let service = vitals.service.as_str();
+    let (blocked, way_out) = match vitals.busy_cause? {
+        BusyCause::Behind(event) => (event.describe_followers(), event.describe_ways_out(service)),
+        BusyCause::BlockedIn(WorkTable::Outbox) => {
+            let set_aside = command!("stream set-aside").for_service(service);
+            (
+                "blocked messages".to_owned(),
+                format!("Run {set_aside} to let it become idle."),
+            )
+        }
+        BusyCause::BlockedIn(_) => {
+            let list = command!("stream blocked").for_service(service);
+            (
+                "blocked projection items".to_owned(),
+                format!("Run {list} to see them."),
+            )
+        }
+    };
     Some(format!(
-        "Retrying the dead letters can take {wait}, because blocked messages keep the service \
-         busy. Run {set_aside} to let it become idle."
+        "Retrying the dead letters can take {wait}, because the service is busy with {blocked}. \
+         {way_out}"
     ))
 }
 

@@ -1,14 +1,18 @@
 //! Data that several checks share, fetched at most once per service.
 
 use std::collections::BTreeSet;
+use std::mem;
 use std::time::Duration;
 
 use super::checks::InvariantGaps;
 use crate::base::amount::Amount;
-use crate::domain::diagnosis::ServiceCircumstances;
+use crate::domain::claim_window::BusyCause;
+use crate::domain::diagnosis::{BrokerOutage, ServiceCircumstances};
 use crate::domain::invariant::Invariant;
 use crate::domain::redact::Redactor;
 use crate::domain::saga::{SagaDefinition, SagaStatus};
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::LATE_AFTER;
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -16,7 +20,7 @@ use crate::store::operator::repairs;
 use crate::store::service::dead_letters::totals::{self, DeadLetterVitals};
 use crate::store::service::partial_reads::TablePart;
 use crate::store::service::sagas;
-use crate::store::service::streams::{self, BlockedFilter, BlockedLanes};
+use crate::store::service::streams::{self, BlockedFilter, BlockedLanes, delays};
 use crate::store::service::work_rows::overview::{self, WorkCountsByTable};
 
 #[derive(Clone, Debug)]
@@ -84,8 +88,9 @@ pub struct ServiceCache {
     pub partial_tables: Vec<TablePart>,
     /// What the `invariants` check found to be unchecked, even if it is not reported.
     pub invariant_gaps: InvariantGaps,
-    /// Whether the `stopped-queue` check found blocked messages that keep the service busy.
-    pub is_kept_busy: bool,
+    /// The blocked messages that keep the service busy, if the `stopped-queue` check found any.
+    pub busy_cause: Option<BusyCause>,
+    has_looked_for_outage: bool,
     sagas: CacheEntry<SagaCounts>,
     pub states: CacheEntry<WorkCountsByTable>,
     pub circumstances: CacheEntry<ServiceCircumstances>,
@@ -99,7 +104,8 @@ impl ServiceCache {
             options,
             partial_tables: Vec::new(),
             invariant_gaps: InvariantGaps::default(),
-            is_kept_busy: false,
+            busy_cause: None,
+            has_looked_for_outage: false,
             sagas: CacheEntry::Empty,
             states: CacheEntry::Empty,
             circumstances: CacheEntry::Empty,
@@ -135,6 +141,24 @@ impl ServiceCache {
             self.circumstances = CacheEntry::from(streams::fetch_circumstances(tx).await);
         }
         self.circumstances.get()
+    }
+
+    /// The evidence that the broker is down. There is none if that can't be read, because the
+    /// messages are reported as late either way.
+    pub async fn broker_outage(&mut self, tx: &mut ReadTx<'_>) -> Option<BrokerOutage> {
+        let outbox = self.states(tx).await.ok()?.get(&WorkTable::Outbox)?;
+        if outbox.oldest_leased? >= tx.now().saturating_sub(LATE_AFTER) {
+            return None;
+        }
+
+        self.circumstances(tx).await.ok()?;
+        let CacheEntry::Loaded(circumstances) = &mut self.circumstances else {
+            return None;
+        };
+        if !mem::replace(&mut self.has_looked_for_outage, true) {
+            delays::look_for_outage(tx, circumstances).await.ok()?;
+        }
+        circumstances.broker_outage
     }
 
     pub async fn streams(&mut self, tx: &mut ReadTx<'_>) -> Result<&BlockedLanes> {

@@ -6,10 +6,13 @@
 use super::attention::unknown_results;
 use super::checks::InvariantGaps;
 use crate::base::instant::Instant;
+use crate::domain::claim_window::BusyCause;
 use crate::domain::dead_letter_state::DeadLetterTotals;
-use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, WaitCause, diagnose_row};
+use crate::domain::diagnosis::{
+    ClaimObstacle, LaneSurvey, ServiceCircumstances, WaitCause, diagnose_row,
+};
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::WorkState;
+use crate::domain::work_row::{LATE_AFTER, WorkState};
 use crate::error::{Error, ExitStatus, Result};
 use crate::health::{CacheEntry, CheckOptions, CheckResult, CheckRound, run_all_checks};
 use crate::session::context::Context;
@@ -32,8 +35,7 @@ pub struct ServiceVitals {
     /// The dead-letter totals, or `None` if they are unreadable or the service keeps none.
     pub dead_letters: Option<DeadLetterVitals>,
     pub invariant_gaps: InvariantGaps,
-    /// Whether blocked messages keep the service from ever being idle.
-    pub is_kept_busy: bool,
+    pub busy_cause: Option<BusyCause>,
     /// The errors for the data that could not be read, including those of [`Self::try_read`].
     pub errors: Vec<Error>,
 }
@@ -45,7 +47,7 @@ pub struct DiagnosedLane {
     pub cause: Option<WaitCause>,
 }
 
-/// Why the oldest message that is ready to run hasn't run.
+/// Why the oldest message that is due hasn't run.
 #[derive(Clone, Copy)]
 enum DelayCause {
     /// No instance claims anything, for this reason.
@@ -54,6 +56,9 @@ enum DelayCause {
     Blocker {
         is_stuck: bool,
     },
+    NoStream,
+    /// An instance holds it.
+    Unfinished,
     Overload,
 }
 
@@ -110,7 +115,7 @@ impl ServiceVitals {
             now: round.now,
             check_results: round.results,
             invariant_gaps: round.cache.invariant_gaps,
-            is_kept_busy: round.cache.is_kept_busy,
+            busy_cause: round.cache.busy_cause,
             partial_tables: round.cache.partial_tables,
             work_counts: states,
             circumstances,
@@ -137,7 +142,11 @@ impl ServiceVitals {
 
         let cause = match cause {
             DelayCause::Standstill(reason) => reason,
-            DelayCause::Overload | DelayCause::Blocker { is_stuck: false } if is_demo => {
+            DelayCause::Overload
+            | DelayCause::Unfinished
+            | DelayCause::Blocker { is_stuck: false }
+                if is_demo =>
+            {
                 DEMO_WORK.clone_into(&mut advice.command);
                 advice.short_command = None;
                 // Repairing a saga first would cancel the messages that are about to finish it.
@@ -145,6 +154,8 @@ impl ServiceVitals {
                 "the demo's service runs only when you tell it to"
             }
             DelayCause::Blocker { .. } => "they are blocked by another message in their stream",
+            DelayCause::NoStream => "they have no stream, so they may never run",
+            DelayCause::Unfinished => "an instance has claimed them, but hasn't finished them",
             DelayCause::Overload => "the instances are not keeping up",
         };
         advice.cause = Some(cause.to_owned());
@@ -153,12 +164,14 @@ impl ServiceVitals {
     fn oldest_wait_cause(&self) -> Option<DelayCause> {
         let (waiting_since, table) = WorkTable::ALL
             .into_iter()
-            .filter_map(|table| Some((self.oldest_waiting(table)?, table)))
+            .filter_map(|table| Some((self.oldest_due(table)?, table)))
             .min()?;
         let circumstances = self.circumstances.as_ref()?;
 
-        let has_live_instance = circumstances.instances.iter().any(|instance| instance.live);
-        if !has_live_instance && self.standby_result().is_some() {
+        let are_instances_unknown =
+            !circumstances.has_live_instance() && self.standby_result().is_some();
+        // The check itself explains an outage.
+        if are_instances_unknown || circumstances.broker_outage.is_some() {
             return None;
         }
         if let Some(standstill) = circumstances.standstill_reason() {
@@ -173,16 +186,32 @@ impl ServiceVitals {
             };
             lane.position.table == table.wh_name() && since == Some(waiting_since)
         };
+        let is_oldest_without_stream = |lane: &BlockedLaneHead| {
+            lane.position.since == waiting_since
+                && self.diagnose_lane(lane) == Some(WaitCause::Obstructed(ClaimObstacle::NoStream))
+        };
+
         if let Some(lane) = self.lanes().iter().find(blocks_oldest) {
             let is_stuck = self
                 .diagnose_lane(lane)
                 .is_none_or(|cause| cause.is_stalled());
             Some(DelayCause::Blocker { is_stuck })
+        } else if self.lanes().iter().any(is_oldest_without_stream) {
+            Some(DelayCause::NoStream)
         } else if self.partial_tables.contains(&TablePart::Outbox) || self.has_crowded_queue() {
             None
+        } else if self.is_holding_everything(table) {
+            Some(DelayCause::Unfinished)
         } else {
             Some(DelayCause::Overload)
         }
+    }
+
+    /// Whether no late message of this table is waiting for a claim.
+    fn is_holding_everything(&self, table: WorkTable) -> bool {
+        let late_since = self.now.saturating_sub(LATE_AFTER);
+        self.oldest_waiting(table)
+            .is_none_or(|since| since >= late_since)
     }
 
     fn has_crowded_queue(&self) -> bool {
@@ -257,6 +286,11 @@ impl ServiceVitals {
     /// When the table's oldest claimable row was stored.
     pub fn oldest_waiting(&self, table: WorkTable) -> Option<Instant> {
         self.table_counts(table)?.oldest_waiting
+    }
+
+    /// Since when the table's oldest unprocessed row has been due.
+    pub fn oldest_due(&self, table: WorkTable) -> Option<Instant> {
+        self.table_counts(table)?.oldest_due()
     }
 
     /// The counts of blocked and stuck streams across all tables.

@@ -10,6 +10,7 @@ use crate::invocation::suggest::SuggestedCommand;
 use crate::output::format::short_type;
 use crate::session::context::Context;
 use crate::store::service::causes::{self, CauseDetail};
+use crate::store::service::streams::{self, delays};
 
 /// Why the causes are read.
 #[derive(Clone, Copy)]
@@ -40,7 +41,19 @@ pub(super) async fn fetch(
                 redactor: &redactor,
                 has_dead_letters: tx.capabilities().has_dead_letters(),
             };
-            let causes = causes::find(tx, search.messages, detail).await?;
+            let mut causes = causes::find(tx, search.messages, detail).await?;
+
+            // Messages without an error may only be waiting for the broker. The command for their
+            // group would promote them.
+            if matches!(search.messages, FailedMessages::PoisonCandidates { .. })
+                && causes.iter().any(|cause| cause.example.is_none())
+            {
+                let mut circumstances = streams::fetch_circumstances(tx).await?;
+                delays::look_for_outage(tx, &mut circumstances).await?;
+                if circumstances.broker_outage.is_some() {
+                    causes.retain(|cause| cause.example.is_some());
+                }
+            }
             Ok(causes
                 .iter()
                 .map(|cause| describer.describe(cause))

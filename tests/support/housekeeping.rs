@@ -1,6 +1,8 @@
 //! What the service does to its tables without being asked, and a clock that tests can advance
 //! (facts §16). [`Worker`](super::worker::Worker) has the claims and the recovery scan.
 
+use std::collections::BTreeSet;
+
 use super::data::GENERATION;
 use super::database::TestDatabase;
 use super::era::Era;
@@ -11,11 +13,7 @@ use super::era::Era;
 /// The server's clock can't be set, so the stored times move back instead. Those that order the
 /// rows of a stream stay, because the audit log has copies of them.
 pub async fn advance_clock(db: &TestDatabase, interval: &str) {
-    let inbox = if db.era() >= Era::D {
-        "wh_inbox_state"
-    } else {
-        "wh_inbox"
-    };
+    let inbox = db.era().inbox_states();
     let deadlines = &["scheduled_for", "lease_expiry"][..];
     let letter_times = &[
         "dead_lettered_at",
@@ -30,11 +28,33 @@ pub async fn advance_clock(db: &TestDatabase, interval: &str) {
         ("wh_perspective_events", deadlines),
         ("wh_dead_letters", letter_times),
     ] {
-        let shift = |column: &&str| format!("{column} = {column} - interval '{interval}'");
+        // The epoch is no time, but the mark of a row that is set aside.
+        let shift = |column: &&str| {
+            format!(
+                "{column} = CASE {column} WHEN 'epoch' THEN {column} ELSE {column} - interval '{interval}' END"
+            )
+        };
         let shifts: Vec<String> = columns.iter().map(shift).collect();
         db.execute(&format!("UPDATE {table} SET {}", shifts.join(", ")))
             .await;
     }
+}
+
+/// Makes the queued messages and the leases of streams older, which [`advance_clock`] doesn't. An
+/// earlier change can't be undone afterwards.
+pub async fn age_messages(db: &TestDatabase, interval: &str) {
+    let times = BTreeSet::from([
+        ("wh_outbox", "created_at"),
+        ("wh_inbox", "received_at"),
+        (db.era().inbox_states(), "received_at"),
+        ("wh_perspective_events", "created_at"),
+        ("wh_active_streams", "lease_expiry"),
+    ]);
+    let shift = |(table, column)| {
+        format!("UPDATE {table} SET {column} = {column} - interval '{interval}';")
+    };
+    db.execute(&String::from_iter(times.into_iter().map(shift)))
+        .await;
 }
 
 /// Runs the sweep with which every instance of a `generation` starts.

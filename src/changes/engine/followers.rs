@@ -11,8 +11,9 @@ use uuid::Uuid;
 use crate::base::sentences::Sentences;
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
-use crate::domain::claim_window::{ANNOUNCEMENT, CROWDED_FROM, MovedFollowers};
+use crate::domain::claim_window::{ANNOUNCEMENT, MovedFollowers, crowded_from};
 use crate::domain::objection::Warning;
+use crate::domain::overtaking;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::invocation::suggest::command;
@@ -85,23 +86,24 @@ async fn settle_in_table(
     }
 
     for (stream, outcome) in first_outcomes {
-        record(outcome, moved.remove(&stream).unwrap_or_default());
+        record(outcome, table, moved.remove(&stream).unwrap_or_default());
     }
     Ok(())
 }
 
-/// Whether `follower_count` followers should be set aside. It is safer to do that needlessly than
-/// to leave the queue stopped, so a count that takes too long means yes.
+/// Whether `follower_count` followers should be set aside. In the outbox, doing that needlessly is
+/// harmless, so a count that takes too long means yes. It would cost a projection its order.
 async fn is_crowded(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     follower_count: usize,
 ) -> Result<bool> {
+    let limit = crowded_from(table);
     Ok(match i64::try_from(follower_count) {
         Ok(0) => false,
-        Ok(..CROWDED_FROM) => claim_window::has_blocked_rows(tx, table, CROWDED_FROM)
+        Ok(count) if count < limit => claim_window::has_blocked_rows(tx, table, limit)
             .await?
-            .unwrap_or(true),
+            .unwrap_or(table == WorkTable::Outbox),
         _ => true,
     })
 }
@@ -123,7 +125,7 @@ async fn try_to_set_aside(
     Ok(ids.filter(|id| !changed.contains(id)).collect())
 }
 
-fn record(outcome: &mut ItemOutcome, moved: MovedFollowers) {
+fn record(outcome: &mut ItemOutcome, table: WorkTable, moved: MovedFollowers) {
     if moved == MovedFollowers::default() && !outcome.message.contains(ANNOUNCEMENT) {
         return;
     }
@@ -136,6 +138,11 @@ fn record(outcome: &mut ItemOutcome, moved: MovedFollowers) {
     message.extend(moved.describe());
     outcome.message = message.to_string();
 
+    let price = overtaking::set_aside_warning();
+    if table == WorkTable::Perspective && moved.set_aside > 0 && !outcome.warnings.contains(&price)
+    {
+        outcome.warnings.push(price);
+    }
     if moved.left_due > 0 {
         let retry = command!("stream set-aside");
         outcome.warnings.push(Warning::new(

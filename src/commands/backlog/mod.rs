@@ -3,6 +3,7 @@
 
 mod screen;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
@@ -12,6 +13,7 @@ use crate::base::instant::Instant;
 use crate::domain::backoff::{ATTEMPTS_AT_MAX_DELAY, DEFAULT_MAX_ATTEMPTS, delay};
 use crate::domain::histogram::future_bucket_name;
 use crate::domain::tables::WorkTable;
+use crate::domain::work_row::LATE_AFTER;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::{
@@ -23,7 +25,7 @@ use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::service::work_rows::backlog::{self, ScheduledGroup, WaitReason};
-use crate::store::service::work_rows::overview::{self, WorkCountsByTable};
+use crate::store::service::work_rows::overview::{self, WorkCounts, WorkCountsByTable};
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct BacklogArgs {}
@@ -60,6 +62,15 @@ impl BacklogArgs {
                 .find(has_any)
                 .map(|schedule| schedule.service.as_str())
         };
+        let late_since = context.now().saturating_sub(LATE_AFTER);
+        let is_held_late =
+            |counts: &WorkCounts| counts.oldest_leased.is_some_and(|since| since < late_since);
+        if counts.iter().flat_map(BTreeMap::values).any(is_held_late) {
+            context.suggest(
+                &command!("stream blocked --oldest"),
+                "see why the oldest is late",
+            );
+        }
         if let Some(service) = first_with(WaitReason::Parked) {
             let blocked = command!("stream blocked").for_service(service);
             context.suggest(&blocked, "see what the parked messages block");

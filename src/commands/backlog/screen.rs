@@ -56,21 +56,16 @@ fn headline(counts: &WorkCountsByTable, service: Option<&str>, is_partial: bool)
 
 fn draw_details(schedule: &BacklogSchedule, counts: &WorkCountsByTable, layout: &Layout) -> Screen {
     let mut screen = Screen::default();
-    if let Some(oldest) = counts
-        .values()
-        .filter_map(|table| table.oldest_waiting)
-        .min()
-    {
-        let stored = layout.format_past(oldest);
-        screen.line(format!(
-            "The oldest that is ready to run was stored {stored}."
-        ));
+    if let Some(oldest) = counts.values().filter_map(WorkCounts::oldest_due).min() {
+        let became_due = layout.format_past(oldest);
+        screen.line(format!("The oldest became due {became_due}."));
     }
 
-    let ready = |table| counts[&table].count_in(WorkState::Waiting);
+    let in_state = |state| move |table| counts[&table].count_in(state);
     let waiting_for = |reason| move |table| schedule.with_reason(reason).in_table(table).count();
     let entries = [
-        to_entry("ready to run", ready),
+        to_entry("ready to run", in_state(WorkState::Waiting)),
+        to_entry("leased by an instance", in_state(WorkState::Leased)),
         to_entry(
             "failed and will be retried",
             waiting_for(WaitReason::BackOff),

@@ -272,8 +272,9 @@ fn era_finding(capabilities: &Capabilities) -> DoctorFinding {
     }
 
     DoctorFinding::warning("era", text).with_remedy(
-        "upgrade the service's Whizbang library to June 2026 or later. Until then, failing \
-         messages are retried indefinitely",
+        "upgrade the service's Whizbang library to June 2026 or later. This version is \
+         unsupported. It retries failing messages indefinitely, and its worker may overwrite a \
+         change",
     )
 }
 

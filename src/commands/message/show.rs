@@ -10,7 +10,9 @@ use crate::base::sentences::Sentences;
 use crate::base::sentences::as_sentence;
 use crate::changes::verbs::replay::preview_replays;
 use crate::commands::dlq;
+use crate::domain::change::ChangeAction;
 use crate::domain::correlation::Correlation;
+use crate::domain::diagnosis::UNSUPPORTED_SERVICE;
 use crate::domain::tables::WorkTable;
 use crate::domain::trace::{MessageTrace, TimelineEntry};
 use crate::domain::work_row::WorkRow;
@@ -32,6 +34,7 @@ use crate::store::service::dead_letters::damage;
 use crate::store::service::messages::bodies::StoredBody;
 use crate::store::service::messages::{self, FoundBody, journey};
 use crate::store::service::streams::{self, delays};
+use crate::store::service::work_rows::parks;
 
 /// The maximum number of messages shown for one operation.
 const MAX_PER_OPERATION: usize = 50;
@@ -55,8 +58,8 @@ pub(super) struct TracedMessage {
     /// The full error of the newest dead letter. It is fetched only along with the body.
     pub full_error: Option<String>,
     pub trace_url: Option<String>,
-    /// Reasons for waiting that the message's own rows do not show.
-    delays: Vec<String>,
+    /// What the message's own rows don't show, such as the reason why it waits.
+    remarks: Vec<String>,
 }
 
 impl MessageShowArgs {
@@ -223,7 +226,12 @@ impl TracedMessage {
         };
 
         let service = tx.capabilities().service.clone();
-        let delays = read_indirect_delays(tx, &trace, &service).await?;
+        let mut remarks = describe_lost_parks(tx, &trace).await?;
+        remarks.extend(read_indirect_delays(tx, &trace, &service).await?);
+        if !trace.keeps_dead_letters {
+            remarks.push(UNSUPPORTED_SERVICE.to_owned());
+        }
+
         Ok(Self {
             service,
             dead_letter_home: tx.capabilities().dead_letter_schema().to_owned(),
@@ -231,7 +239,7 @@ impl TracedMessage {
             body,
             full_error,
             trace_url,
-            delays,
+            remarks,
         })
     }
 
@@ -254,7 +262,7 @@ impl TracedMessage {
         self.trace
             .read_errors()
             .chain(&self.trace.not_searched)
-            .chain(&self.delays)
+            .chain(&self.remarks)
     }
 
     fn into_row(
@@ -353,11 +361,19 @@ async fn read_indirect_delays(
         .collect();
     let in_inbox = waiting.iter().any(|row| row.table == WorkTable::Inbox);
     let is_grouped = waiting.iter().any(|row| row.coalesce_group.is_some());
-    if waiting.is_empty() || !(in_inbox || is_grouped || delays::are_possible(tx).await?) {
+    let is_being_sent = waiting
+        .iter()
+        .any(|row| row.table == WorkTable::Outbox && row.instance_id.is_some());
+    let may_be_delayed = in_inbox || is_grouped || is_being_sent;
+    if waiting.is_empty() || !(may_be_delayed || delays::are_possible(tx).await?) {
         return Ok(Vec::new());
     }
 
-    let circumstances = streams::fetch_circumstances(tx).await?;
+    let mut circumstances = streams::fetch_circumstances(tx).await?;
+    if is_being_sent {
+        delays::look_for_outage(tx, &mut circumstances).await?;
+    }
+
     let mut notes = Vec::new();
     if in_inbox {
         notes.extend(circumstances.starved_inbox_note(Some(service)));
@@ -367,6 +383,7 @@ async fn read_indirect_delays(
         || circumstances.partition_map_valid == Some(false);
     if is_grouped
         || claims_stopped
+        || circumstances.broker_outage.is_some()
         || circumstances.unstamped.first.is_some()
         || !circumstances.partitions.is_empty()
     {
@@ -379,6 +396,29 @@ async fn read_indirect_delays(
     }
 
     Ok(notes)
+}
+
+/// Describes the parks of the message that should still last, but don't.
+async fn describe_lost_parks(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<String>> {
+    if !trace
+        .operations
+        .iter()
+        .any(|item| item.action == ChangeAction::Park.name())
+    {
+        return Ok(Vec::new());
+    }
+
+    let mut ids = vec![trace.message_id];
+    ids.extend(trace.work_rows.iter().map(|row| row.message_id));
+    let mut descriptions = Vec::new();
+    for park in parks::fetch_latest(tx, &ids).await? {
+        let row = trace.work_rows.iter().find(|row| park.is_about(row));
+        let is_unreadable = row.is_none() && trace.read_errors().next().is_some();
+        if !is_unreadable && park.was_lost(row, tx.now()) {
+            descriptions.push(park.to_parked_by().describe_loss(park.message_id, tx.now()));
+        }
+    }
+    Ok(descriptions)
 }
 
 /// Fetches the message ids that the audit log has for an operation or a deleted dead letter.

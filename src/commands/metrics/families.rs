@@ -51,6 +51,10 @@ pub(super) static FAMILIES: &[MetricFamily] = &[
         "Age of the oldest claimable row, apart from idle work that is not late; 0 if there is none.",
     ),
     MetricFamily::gauge(
+        "whizbang_oldest_due_row_age_seconds",
+        "Like whizbang_oldest_waiting_row_age_seconds, but including leased rows.",
+    ),
+    MetricFamily::gauge(
         "whizbang_blocked_streams",
         "Stream heads that block later rows; omitted if the scan was incomplete.",
     ),

@@ -110,6 +110,9 @@ fn expose_table(
         if let Some(age) = age_seconds(vitals.now, vitals.oldest_waiting(table)) {
             out.add("whizbang_oldest_waiting_row_age_seconds", &labels, age);
         }
+        if let Some(age) = age_seconds(vitals.now, vitals.oldest_due(table)) {
+            out.add("whizbang_oldest_due_row_age_seconds", &labels, age);
+        }
     }
 
     // Omit counts that are incomplete.

@@ -182,6 +182,12 @@ const WORK_TABLE_COLUMNS: &[Field<OverviewTableRow>] = &[
         "when the oldest waiting row was stored, apart from idle work that is not late yet",
     )
     .with_cell(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
+    Column::new(
+        "oldest_due",
+        "like oldest_waiting, but including leased rows",
+    )
+    .wide_only()
+    .with_cell(|row| row.counts.and_then(|counts| counts.oldest_due()).into()),
 ];
 
 const DEAD_LETTER_COLUMNS: &[Field<StatusCount>] = &[

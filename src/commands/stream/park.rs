@@ -56,8 +56,8 @@ impl StreamParkArgs {
         let conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
 
         context.console.note(
-            "Parked messages block the stream's later messages. In the inbox, only events that \
-             aren't stored yet do.",
+            "The stream's later messages wait in the outbox, and in the inbox behind an event that \
+             isn't stored yet. Its projections aren't paused.",
         );
         context.suggest(&command!("stream unpark {stream}"), "let them run again");
         Ok(conclusion)

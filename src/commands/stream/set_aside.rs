@@ -10,14 +10,19 @@ use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::work_rows::set_aside::SetAsideVerb;
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
+use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
+use crate::store::ReadTx;
 use crate::store::operator::bulk::MemberSelection;
+use crate::store::service::streams;
+use crate::store::service::work_rows::claim_window;
 
 #[derive(Args, Clone, Debug)]
 pub struct StreamSetAsideArgs {
-    /// The stream, or a message in it [default: every blocked stream]
+    /// The stream, or a message in it [default: every blocked stream, but projections only if they
+    /// would otherwise stop]
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Option<Uuid>,
     #[command(flatten)]
@@ -33,8 +38,15 @@ impl StreamSetAsideArgs {
             None => None,
         };
 
+        // Setting projection items aside costs their order, so it needs a reason (facts §18.4).
+        let includes_projections =
+            stream.is_some() || context.store.read(are_projections_crowded).await?;
+
         let items = SelectedItems::new(
-            MemberSelection::Crowding(stream),
+            MemberSelection::Crowding {
+                stream,
+                includes_projections,
+            },
             json!({"blocked_stream": stream}),
         );
         changes::run(
@@ -46,4 +58,13 @@ impl StreamSetAsideArgs {
         )
         .await
     }
+}
+
+/// Whether blocked items have stopped the projections, or are about to.
+async fn are_projections_crowded(tx: &mut ReadTx<'_>) -> Result<bool> {
+    let circumstances = streams::fetch_circumstances(tx).await?;
+    let crowded = claim_window::find_crowded(tx, &circumstances).await?.queues;
+    Ok(crowded
+        .iter()
+        .any(|queue| queue.table == WorkTable::Perspective))
 }

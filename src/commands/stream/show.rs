@@ -223,9 +223,8 @@ pub(in crate::commands) fn entry_status(
         Some(DecodedRow::Read(EntryContent::Row(facts))) => {
             let cause = diagnose_row(facts, circumstances);
             let blocks = is_blocking(&facts.row, circumstances);
-            let waits_for_earlier = !blocks
-                && entry.earlier_blocker_count > 0
-                && !matches!(cause, WaitCause::LiveLease { .. });
+            let waits_for_earlier =
+                !blocks && entry.earlier_blocker_count > 0 && !cause.is_with_worker();
             let state = match &cause {
                 _ if facts.row.was_refused() => "refused",
                 WaitCause::NotBlocked if facts.row.processed_at.is_some() => "done",
@@ -290,7 +289,7 @@ impl EntryProgress {
             _ if facts.row.was_refused() => Self::Refused,
             WaitCause::NotBlocked if facts.row.processed_at.is_some() => Self::Done,
             WaitCause::AwaitsStreamHead => Self::InLine,
-            _ if is_in_line && !matches!(cause, WaitCause::LiveLease { .. }) => Self::InLine,
+            _ if is_in_line && !cause.is_with_worker() => Self::InLine,
             cause => {
                 let label = WaitLabel::new(facts, &cause, circumstances);
                 Self::Waiting(cause, label)

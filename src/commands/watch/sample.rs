@@ -192,6 +192,12 @@ const TABLE_COLUMNS: &[Field<WorkTableSample>] = &[
     )
     .with_cell(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
     Column::new(
+        "oldest_due",
+        "like oldest_waiting, but including leased rows",
+    )
+    .wide_only()
+    .with_cell(|row| row.counts.and_then(|counts| counts.oldest_due()).into()),
+    Column::new(
         "stored",
         "rows inserted since the previous sample, from the server's statistics; null if unknown",
     )

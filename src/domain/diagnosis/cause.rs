@@ -8,7 +8,7 @@ use super::circumstances::{EventState, PartitionOwner, RowFacts, ServiceCircumst
 use crate::base::instant::Instant;
 use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::{MAX_IDLE_WAIT, WorkRow};
+use crate::domain::work_row::{LATE_AFTER, MAX_IDLE_WAIT, WorkRow};
 
 /// How long a row may wait for a claim, or for its event's stamp, before that needs an explanation.
 pub const USUAL_WAIT: Duration = Duration::from_secs(60);
@@ -29,6 +29,10 @@ pub enum WaitCause {
     AtMostOnce { schedule: String },
     /// A live instance is working on the row.
     LiveLease { instance_id: Uuid, expires: Instant },
+    /// A live instance holds the row, which is late. It may be catching up, or hang.
+    LateLease { instance_id: Uuid, expires: Instant },
+    /// A live instance holds the outbox row, and probably can't reach the broker.
+    BrokerDown { instance_id: Uuid },
     /// The row's lease has expired, or its instance is gone.
     DeadLease(DeadLease),
     /// The row is claimable, but no instance claims it.
@@ -116,7 +120,8 @@ pub enum UnclaimedReason {
 /// Something that keeps every instance from claiming or finishing a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClaimObstacle {
-    /// In a split inbox, the row has no stream while another instance owns some stream (facts §4).
+    /// In a split inbox, the row has no stream, and is late or another instance owns some stream
+    /// (facts §4, §18.3).
     NoStream,
     /// In a split inbox, the row has no matching row in `wh_inbox_state` (facts §1.3).
     StateMissing,
@@ -149,7 +154,8 @@ impl WaitCause {
             Self::Parked => "parked",
             Self::SetAside(_) => "set-aside",
             Self::AtMostOnce { .. } => "at-most-once",
-            Self::LiveLease { .. } => "live-lease",
+            Self::LiveLease { .. } | Self::LateLease { .. } => "live-lease",
+            Self::BrokerDown { .. } => "broker-down",
             Self::DeadLease(DeadLease::InstanceGone { .. }) => "dead-lease-instance-gone",
             Self::DeadLease(DeadLease::NotReclaimed { .. }) => "dead-lease-not-reclaimed",
             Self::DeadLease(DeadLease::InstanceAlive { .. }) => "dead-lease-instance-alive",
@@ -214,6 +220,14 @@ impl WaitCause {
         }
     }
 
+    /// Whether a live instance holds the row, and may run it whatever is ahead of it.
+    pub fn is_with_worker(&self) -> bool {
+        matches!(
+            self,
+            Self::LiveLease { .. } | Self::LateLease { .. } | Self::BrokerDown { .. }
+        )
+    }
+
     /// Whether a live instance may claim the row now.
     pub fn is_claimable(&self) -> bool {
         match self {
@@ -248,6 +262,7 @@ impl WaitCause {
             }
             Self::Parked | Self::AtMostOnce { .. } => Some(Instant::Infinity),
             Self::LiveLease { expires, .. }
+            | Self::LateLease { expires, .. }
             | Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => Some(*expires),
             Self::Obstructed(ClaimObstacle::CursorLocked { until }) => Some(*until),
             Self::InstanceStopped { freed_by, .. } => Some(*freed_by),
@@ -285,7 +300,7 @@ pub fn diagnose_row(facts: &RowFacts, circumstances: &ServiceCircumstances) -> W
     if let Some(until) = facts
         .stamp_deadline
         .filter(|until| *until > circumstances.now())
-        && has_waited_too_long(row, circumstances.now())
+        && row.has_been_due_for(USUAL_WAIT, circumstances.now())
     {
         return WaitCause::AwaitsSequence { until };
     }
@@ -303,7 +318,47 @@ pub fn diagnose_row(facts: &RowFacts, circumstances: &ServiceCircumstances) -> W
             until: row.created_at.saturating_add(MAX_IDLE_WAIT),
         };
     }
-    cause
+    if !cause.is_stalled() && is_late_without_stream(facts, circumstances) {
+        return WaitCause::Obstructed(ClaimObstacle::NoStream);
+    }
+    diagnose_lack_of_progress(facts, &cause, circumstances).unwrap_or(cause)
+}
+
+/// Whether this is an inbox row without a stream that a working service has skipped.
+fn is_late_without_stream(facts: &RowFacts, circumstances: &ServiceCircumstances) -> bool {
+    let row = &facts.row;
+    row.table == WorkTable::Inbox
+        && row.stream_id.is_none()
+        && circumstances.may_skip_streamless_rows()
+        && !facts.is_idle_work
+        && row.has_been_due_for(LATE_AFTER, circumstances.now())
+}
+
+/// Diagnoses a row that a live instance has claimed, but isn't about to finish.
+fn diagnose_lack_of_progress(
+    facts: &RowFacts,
+    lease: &WaitCause,
+    circumstances: &ServiceCircumstances,
+) -> Option<WaitCause> {
+    let row = &facts.row;
+    let is_late = !facts.is_idle_work && row.has_been_due_for(LATE_AFTER, circumstances.now());
+
+    match *lease {
+        WaitCause::LiveLease { instance_id, .. }
+        | WaitCause::DeadLease(DeadLease::InstanceAlive { instance_id, .. })
+            if circumstances.awaits_broker(row.table) =>
+        {
+            Some(WaitCause::BrokerDown { instance_id })
+        }
+        WaitCause::LiveLease {
+            instance_id,
+            expires,
+        } if is_late => Some(WaitCause::LateLease {
+            instance_id,
+            expires,
+        }),
+        _ => None,
+    }
 }
 
 /// Whether idle work looks like this in a healthy service. Its projection items are leased, but
@@ -370,7 +425,7 @@ fn find_projection_obstacle(
             EventState::Missing => return Some(ClaimObstacle::EventMissing),
             EventState::BodyMissing => return Some(ClaimObstacle::EventBodyMissing),
             // The stamp takes a moment after the event is stored (facts §1.8).
-            EventState::Unstamped if has_waited_too_long(row, circumstances.now()) => {
+            EventState::Unstamped if row.has_been_due_for(USUAL_WAIT, circumstances.now()) => {
                 return Some(ClaimObstacle::EventUnstamped);
             }
             EventState::None | EventState::Present | EventState::Unstamped => {}
@@ -464,7 +519,7 @@ fn diagnose_unclaimed(facts: &RowFacts, circumstances: &ServiceCircumstances) ->
     if let Some(queue) = circumstances.stopped_queue(facts.row.table) {
         return WaitCause::Unclaimed(UnclaimedReason::QueueStopped(queue));
     }
-    if !has_waited_too_long(&facts.row, circumstances.now()) {
+    if !facts.row.has_been_due_for(USUAL_WAIT, circumstances.now()) {
         return WaitCause::NotBlocked;
     }
     if let Some(partition) = facts.partition {
@@ -529,12 +584,4 @@ fn diagnose_partition(
     } else {
         UnclaimedReason::NotTaken(claimers)
     }
-}
-
-/// Whether the row has been due for longer than usual.
-fn has_waited_too_long(row: &WorkRow, now: Instant) -> bool {
-    let due_at = row
-        .scheduled_for
-        .map_or(row.created_at, |time| time.max(row.created_at));
-    now.since(due_at).is_some_and(|waited| waited > USUAL_WAIT)
 }

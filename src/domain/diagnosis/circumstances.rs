@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
+use super::outage::BrokerOutage;
 use crate::base::instant::Instant;
 use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::tables::WorkTable;
@@ -42,6 +43,8 @@ pub struct ServiceCircumstances {
     /// Outbox messages that should have been grouped and sent by now. The search for blocked
     /// streams fills this in.
     pub overdue_for_grouping: HeldBackMessages,
+    /// Set if the outbox looks as it does while the broker is down, and that was looked for.
+    pub broker_outage: Option<BrokerOutage>,
     /// The queues that blocked rows have stopped, or can stop. Empty unless they were looked for.
     pub crowded_queues: Vec<CrowdedQueue>,
     /// The owners of the partitions. Empty if the service has no partition map.
@@ -49,8 +52,12 @@ pub struct ServiceCircumstances {
     /// Whether an outbox row that waits to be grouped with others blocks its followers
     /// (facts §6.16).
     pub grouped_rows_block: bool,
+    /// Whether the outbox's worker stops a stream when one of its messages fails (facts §18.1).
+    pub stops_stream_at_failure: bool,
     /// Whether the inbox is split, which changes its ownership test (facts §4).
     pub has_split_inbox: bool,
+    /// Whether the inbox hands out its rows stream by stream, in order (facts §4).
+    pub has_inbox_chain: bool,
     /// Whether a stream's owner counts only while it is live, and in the outbox and the inbox only
     /// while it has the stream's lease (facts §17.2).
     pub ignores_lapsed_owners: bool,
@@ -189,6 +196,19 @@ pub struct ParkedBy {
     pub is_pause: bool,
 }
 
+impl ParkedBy {
+    /// Says that this park of a message has ended early, in whole sentences.
+    pub fn describe_loss(&self, message_id: Uuid, now: Instant) -> String {
+        format!(
+            "Message {message_id} is no longer parked, although {} parked it {} (\"{}\"). Nothing \
+             in the audit log ended the park, so the service or someone's SQL did.",
+            self.actor,
+            self.at.ago(now),
+            self.reason
+        )
+    }
+}
+
 /// A work row with its context.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RowFacts {
@@ -207,10 +227,14 @@ pub struct RowFacts {
     pub stamp_deadline: Option<Instant>,
     pub event: EventState,
     pub cursor: Option<ProjectionCursorState>,
+    /// Whether this is a postponed item whose projection has applied its event or a later one.
+    pub is_passed: bool,
     /// The row's schedule, if it is an at-most-once occurrence.
     pub occurrence: Option<ScheduleOccurrence>,
     /// The operation that parked the row, if whizbang did.
     pub parked_by: Option<ParkedBy>,
+    /// A park that should still keep the row waiting, but doesn't (facts §18.5).
+    pub lost_park: Option<ParkedBy>,
 }
 
 impl RowFacts {
@@ -250,6 +274,11 @@ impl ServiceCircumstances {
     pub fn stopped_queue(&self, table: WorkTable) -> Option<CrowdedQueue> {
         let mut queues = self.crowded_queues.iter().copied();
         queues.find(|queue| queue.table == table && queue.has_stopped)
+    }
+
+    /// Whether the rows of this table can't finish until the broker is back.
+    pub fn awaits_broker(&self, table: WorkTable) -> bool {
+        table == WorkTable::Outbox && self.broker_outage.is_some()
     }
 
     /// Whether any instance is alive. Otherwise nothing is claimed at all.
@@ -353,6 +382,16 @@ impl ServiceCircumstances {
     /// The number of instances that may claim work.
     pub fn claimer_count(&self) -> i32 {
         i32::try_from(self.ranked_claimers().len()).unwrap_or(i32::MAX)
+    }
+
+    /// Whether the service works, but may never run an inbox row without a stream (facts §18.3).
+    pub fn may_skip_streamless_rows(&self) -> bool {
+        self.has_inbox_chain && self.standstill_reason().is_none()
+    }
+
+    /// Whether the service has dead letters. One without them is unsupported.
+    pub fn has_dead_letters(&self) -> bool {
+        self.promotion != PromotionSupport::Impossible
     }
 
     /// Checks whether claims of inbox rows without a stream are restricted (facts §4, era D).

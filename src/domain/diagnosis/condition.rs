@@ -39,6 +39,7 @@ impl LaneCondition {
         match status {
             LaneStatus::Blocked if cause.is_stalled() => Self::Stuck,
             LaneStatus::Blocked if matches!(cause, WaitCause::LiveLease { .. }) => Self::Working,
+            LaneStatus::Blocked if matches!(cause, WaitCause::LateLease { .. }) => Self::Delayed,
             LaneStatus::Blocked => Self::Blocked,
             LaneStatus::Stalled if is_bypassed(facts, cause) => Self::StuckButBypassed,
             LaneStatus::Stalled => Self::Stuck,

@@ -12,6 +12,7 @@ use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::backoff;
+use crate::domain::tables::WorkTable;
 
 /// Explains why the message does not run, with one sentence for each fact.
 pub(super) fn explain_cause(
@@ -47,6 +48,13 @@ pub(super) fn explain_cause(
                 format!("the lease {}", describe_expiry(*expires, now)),
             ]
         }
+        WaitCause::LateLease { instance_id, .. } => {
+            explain_late_lease(facts, *instance_id, circumstances)
+        }
+        WaitCause::BrokerDown { instance_id } => vec![format!(
+            "{} holds it. The service also holds late messages of other streams, without an error",
+            describe_instance(*instance_id, circumstances)
+        )],
         WaitCause::DeadLease(lease) => explain_dead_lease(facts, lease, circumstances),
         WaitCause::Unclaimed(unclaimed) => explain_unclaimed(facts, unclaimed, circumstances),
         WaitCause::InstanceStopped {
@@ -99,6 +107,28 @@ fn explain_schedule(facts: &RowFacts, at: Instant, now: Instant) -> Vec<String> 
         describe_parking(facts, now)
             .unwrap_or_else(|| format!("it is {}", wait.describe(row.tries(), now))),
     ]
+}
+
+fn explain_late_lease(
+    facts: &RowFacts,
+    instance_id: Uuid,
+    circumstances: &ServiceCircumstances,
+) -> Vec<String> {
+    let row = &facts.row;
+    let instance = describe_instance(instance_id, circumstances);
+
+    let mut clauses = vec![format!("{instance} holds it, but hasn't reported a result")];
+    if row.fails_silently() {
+        clauses.push(format!(
+            "it was claimed {} times without an error, so it may be crashing the worker",
+            row.tries()
+        ));
+    }
+    if row.table == WorkTable::Outbox {
+        clauses
+            .push("the service also holds messages like this while its broker is down".to_owned());
+    }
+    clauses
 }
 
 fn explain_coalescing(
@@ -348,14 +378,11 @@ fn explain_obstacle(
     );
 
     match obstacle {
-        ClaimObstacle::NoStream => {
-            let holders: Vec<Uuid> = circumstances.stream_holders.iter().copied().collect();
-            vec![
-                "a message without a stream can't run while another instance owns any stream"
-                    .to_owned(),
-                format!("streams are owned by {}", list_instances(&holders)),
-            ]
-        }
+        ClaimObstacle::NoStream => vec![
+            "this version of the service may never run an inbox message without a stream"
+                .to_owned(),
+            "its maintenance deletes such a message after several days".to_owned(),
+        ],
         ClaimObstacle::StateMissing => vec![
             "no instance can see it without its row in wh_inbox_state".to_owned(),
             "a retry creates the missing row".to_owned(),

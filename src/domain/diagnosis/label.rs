@@ -21,6 +21,9 @@ impl WaitLabel {
             _ if is_claimed_next && has_no_attempts_left(facts, circumstances) => {
                 ("no attempts left", None)
             }
+            WaitCause::RetryScheduled(at) if facts.lost_park.is_some() => {
+                ("no longer parked, retry", Some(*at))
+            }
             WaitCause::RetryScheduled(at) if facts.is_paused() => ("paused, runs", Some(*at)),
             WaitCause::RetryScheduled(at) if facts.row.is_untried_watchdog_tick() => {
                 ("saga watchdog, runs", Some(*at))
@@ -40,6 +43,8 @@ fn label_cause(cause: &WaitCause) -> &'static str {
         WaitCause::SetAside(_) => "set aside",
         WaitCause::AtMostOnce { .. } => "failed, runs only once",
         WaitCause::LiveLease { .. } => "running",
+        WaitCause::LateLease { .. } => "leased, but late",
+        WaitCause::BrokerDown { .. } => "waiting for the broker",
         WaitCause::DeadLease(DeadLease::InstanceGone { .. } | DeadLease::NotReclaimed { .. }) => {
             "its instance is gone"
         }

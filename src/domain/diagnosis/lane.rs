@@ -6,11 +6,13 @@ use super::cause::{WaitCause, diagnose_row};
 use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::condition::LaneCondition;
 use super::label::WaitLabel;
-use super::notes::build_notes;
+use super::notes::{build_notes, describe_lost_parks};
+use super::outage::BROKER_IS_DOWN;
 use super::remedy::{LaneRemedy, sort_by_usefulness, suggest_remedies};
 use super::{explanation, wording};
 use crate::base::instant::Instant;
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::{ErrorCause, ErrorClass, Verdict};
+use crate::domain::overtaking;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 
@@ -48,6 +50,11 @@ pub struct LaneCounts {
     pub blockers: i64,
     /// Unprocessed rows behind the head.
     pub followers: Option<i64>,
+    /// Followers in the outbox that an instance holds. It sends them without waiting for the head.
+    pub leased_followers: i64,
+    /// Outbox rows that were stored at the same moment as the head, and so don't wait for it. They
+    /// count as ahead of it.
+    pub tied: i64,
     /// Followers that only the head blocks.
     pub freed: Option<i64>,
     /// When the oldest follower was stored.
@@ -87,14 +94,18 @@ pub struct LaneDiagnosis {
     pub subject: Option<(RowFacts, WaitCause)>,
     /// Whether the subject is a head, so that rows behind it cannot be claimed.
     pub is_blocked: bool,
+    /// Whether the followers may run if the head's next attempt fails.
+    pub can_be_overtaken: bool,
+    /// Whether parking the head is worth suggesting, as the way to keep its stream in order.
+    pub suggests_park: bool,
     /// The subject's state in a few words.
     pub subject_label: Option<WaitLabel>,
-    /// The earliest rows behind the head, each with a label if it is a blocker too.
+    /// The earliest rows behind the head, each with a label unless it merely waits.
     pub first_followers: Vec<(WorkRow, Option<WaitLabel>)>,
     /// The earliest blocking rows behind the head.
     pub later_blockers: Vec<(RowFacts, WaitCause)>,
     pub counts: LaneCounts,
-    /// The reason why the service claims no work at all, if there is one.
+    /// The reason why the service finishes no work in this queue, if there is one.
     pub standstill: Option<&'static str>,
     /// The state of the lane and its subject, in a few sentences.
     pub summary: String,
@@ -131,8 +142,15 @@ impl LaneDiagnosis {
         }
     }
 
+    /// Chooses the remedies that suit the error of the subject.
+    pub fn advise_for(&mut self, class: Option<ErrorClass>) {
+        let needs_fix = class.is_some_and(|class| class.cause == ErrorCause::NeedsAFix);
+        self.suggests_park = self.can_be_overtaken && needs_fix;
+        self.rank_remedies(class.map(|class| class.verdict));
+    }
+
     /// Moves the best remedy for the subject's cause and verdict to the front.
-    pub fn rank_remedies(&mut self, verdict: Option<Verdict>) {
+    pub(super) fn rank_remedies(&mut self, verdict: Option<Verdict>) {
         if let Some((_, cause)) = &self.subject {
             sort_by_usefulness(&mut self.remedies, cause, verdict);
         }
@@ -189,6 +207,9 @@ pub fn diagnose(
     }
 
     let requested = requested_id.and_then(|id| RequestedRow::find(id, &diagnosed_rows, head));
+    let mut notes = describe_lost_parks(&diagnosed_rows, circumstances.now());
+    let can_be_overtaken =
+        head.is_some_and(|head| can_be_overtaken(&diagnosed_rows[head].0, &counts, circumstances));
     let mut later_blockers = match head {
         Some(head) => diagnosed_rows.split_off(head + 1),
         None => Vec::new(),
@@ -202,13 +223,14 @@ pub fn diagnose(
         let returns_with_head = row.has_aside_mark() && row.scheduled_for <= head_waits_until;
         blocks_followers(facts, cause, circumstances) && !returns_with_head
     });
-    let notes = build_notes(
+    notes.extend(build_notes(
         &diagnosed_rows,
         head,
         &later_blockers,
         &counts,
+        can_be_overtaken,
         circumstances,
-    );
+    ));
 
     let subject = head
         .or_else(|| subject_without_head(&diagnosed_rows))
@@ -225,17 +247,23 @@ pub fn diagnose(
         _ => None,
     };
 
+    let outage = circumstances
+        .awaits_broker(lane.table)
+        .then_some(BROKER_IS_DOWN);
+
     let mut diagnosis = LaneDiagnosis {
         lane,
         status,
         condition: LaneCondition::of(status, subject.as_ref()),
         subject,
         is_blocked: head.is_some(),
+        can_be_overtaken,
+        suggests_park: false,
         subject_label,
         first_followers,
         later_blockers,
         counts,
-        standstill: circumstances.standstill_reason(),
+        standstill: circumstances.standstill_reason().or(outage),
         summary: String::new(),
         reasons: reasons.unwrap_or_default(),
         requested_row_state,
@@ -246,6 +274,18 @@ pub fn diagnose(
     diagnosis.remedies = suggest_remedies(&diagnosis, circumstances, service);
     diagnosis.rank_remedies(None);
     diagnosis
+}
+
+/// Whether this head has followers that may run if its next attempt fails.
+fn can_be_overtaken(
+    head: &RowFacts,
+    counts: &LaneCounts,
+    circumstances: &ServiceCircumstances,
+) -> bool {
+    let stops_at_failure = circumstances.stops_stream_at_failure;
+    counts.followers != Some(0)
+        && !wording::has_no_attempts_left(head, circumstances)
+        && overtaking::can_be_overtaken(&head.row, stops_at_failure, circumstances.now())
 }
 
 fn lane_status(
@@ -272,7 +312,7 @@ fn list_followers(
         .iter()
         .filter(|(facts, _)| facts.row.processed_at.is_none() && waits_for(&facts.row, head))
         .map(|(facts, cause)| {
-            let label = blocks_followers(facts, cause, circumstances)
+            let label = (cause.is_with_worker() || blocks_followers(facts, cause, circumstances))
                 .then(|| WaitLabel::new(facts, cause, circumstances));
             (facts.row.clone(), label)
         })
@@ -335,6 +375,7 @@ fn include_head_in_counts(
             .get(head + 1)
             .map(|(facts, _)| facts.row.created_at);
         counts.ahead = Some(ahead);
+        counts.tied = 0;
         counts.blockers += 1;
     }
 

@@ -13,6 +13,7 @@ mod health;
 mod label;
 mod lane;
 mod notes;
+mod outage;
 mod remedy;
 mod service;
 mod survey;
@@ -20,7 +21,7 @@ mod survey;
 mod tests;
 mod wording;
 
-pub use cause::{WaitCause, diagnose_row};
+pub use cause::{ClaimObstacle, WaitCause, diagnose_row};
 pub use circumstances::{
     EventState, HeldBackMessages, IdleInstance, InstanceFacts, OwnedPartitions, ParkedBy,
     PartitionOwner, ProjectionCursorState, PromotionSupport, RowFacts, ScheduleOccurrence,
@@ -32,6 +33,8 @@ pub use label::WaitLabel;
 pub use lane::{
     LaneCounts, LaneDiagnosis, LaneFacts, LaneStatus, StreamLane, diagnose, is_blocking,
 };
+pub use outage::{BROKER_IS_DOWN, BrokerOutage, UnsentMessages};
 pub use remedy::LaneRemedy;
+pub use service::UNSUPPORTED_SERVICE;
 pub use survey::{LaneSurvey, SurveyScope, SurveyedStreams};
 pub use wording::describe_queue;

@@ -1,12 +1,15 @@
 //! The notes that accompany the diagnosis of a blocked lane.
 
 use super::cause::WaitCause;
-use super::circumstances::{PromotionSupport, RowFacts, ServiceCircumstances};
+use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::lane::LaneCounts;
 use super::wording::{describe_message, has_no_attempts_left};
 use crate::base::duration::format_exact;
+use crate::base::instant::Instant;
 use crate::base::text::counted;
-use crate::domain::backoff;
+use crate::domain::claim_window::{MANY_WAITING_EVENTS, describe_narrowed_window};
+use crate::domain::tables::WorkTable;
+use crate::domain::{backoff, overtaking};
 
 /// Builds the notes on a lane. `diagnosed_rows` holds its rows up to and including the head.
 pub(super) fn build_notes(
@@ -14,15 +17,17 @@ pub(super) fn build_notes(
     head: Option<usize>,
     later_blockers: &[(RowFacts, WaitCause)],
     counts: &LaneCounts,
+    can_be_overtaken: bool,
     circumstances: &ServiceCircumstances,
 ) -> Vec<String> {
     let Some(head) = head else {
         return Vec::new();
     };
     let (head_facts, head_cause) = &diagnosed_rows[head];
-    let mut notes = Vec::new();
+    let mut notes = describe_overtaking(head_facts, can_be_overtaken, counts, circumstances.now());
 
-    if let Some(count) = counts.ahead.filter(|count| *count > 0) {
+    let earlier_count = counts.ahead.map(|ahead| ahead - counts.tied);
+    if let Some(count) = earlier_count.filter(|count| *count > 0) {
         notes.push(describe_rows_ahead(
             count,
             &diagnosed_rows[..head],
@@ -39,12 +44,62 @@ pub(super) fn build_notes(
         ));
     }
 
-    if circumstances.promotion != PromotionSupport::Impossible
+    if head_facts.row.is_unstored && counts.followers >= Some(MANY_WAITING_EVENTS.cast_signed()) {
+        notes.push(describe_narrowed_window());
+    }
+
+    let has_been_tried = head_facts.row.tries() > 0 || head_facts.row.status.is_failed();
+    if circumstances.has_dead_letters()
+        && has_been_tried
         && matches!(head_cause, WaitCause::RetryScheduled(_))
     {
         notes.extend(forecast_dead_lettering(head_facts, circumstances));
     }
 
+    notes
+}
+
+/// Describes the rows that should still be parked.
+pub(super) fn describe_lost_parks(rows: &[(RowFacts, WaitCause)], now: Instant) -> Vec<String> {
+    const MAX_DESCRIBED: usize = 2;
+
+    rows.iter()
+        .filter_map(|(facts, _)| Some((facts.lost_park.as_ref()?, facts.row.message_id)))
+        .map(|(park, message_id)| park.describe_loss(message_id, now))
+        .take(MAX_DESCRIBED)
+        .collect()
+}
+
+/// Says how the followers of `head` can run before it.
+fn describe_overtaking(
+    head: &RowFacts,
+    can_be_overtaken: bool,
+    counts: &LaneCounts,
+    now: Instant,
+) -> Vec<String> {
+    let mut notes = Vec::new();
+    if counts.leased_followers > 0 {
+        notes.push(overtaking::describe_leased_followers(
+            counts.leased_followers.unsigned_abs(),
+        ));
+    }
+    if counts.tied > 0 {
+        notes.push(overtaking::describe_tied_rows(counts.tied.unsigned_abs()));
+    }
+    if can_be_overtaken {
+        notes.push(overtaking::outbox_warning().about_one.to_string());
+    }
+
+    let row = &head.row;
+    let is_postponed_item = row.table == WorkTable::Perspective
+        && row.processed_at.is_none()
+        && row.scheduled_for > Some(now);
+    if head.is_passed {
+        notes
+            .push("The projection has already passed it, and has to rewind if it runs.".to_owned());
+    } else if is_postponed_item && (counts.followers != Some(0) || !row.status.is_failed()) {
+        notes.push(overtaking::PROJECTION_CAVEAT.to_owned());
+    }
     notes
 }
 
@@ -93,6 +148,6 @@ fn forecast_dead_lettering(
         )
     };
     Some(format!(
-        "{forecast} (after {cap} attempts by default). Later messages will then run without it."
+        "{forecast} (after {cap} attempts by default). Any messages behind it will then run."
     ))
 }

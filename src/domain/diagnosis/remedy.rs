@@ -11,8 +11,8 @@ use super::wording::{describe_expiry, format_message_count, has_no_attempts_left
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::judgement::Verdict;
+use crate::domain::overtaking::PROJECTION_CAVEAT;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::SuggestedCommand;
 
@@ -77,8 +77,13 @@ pub(super) fn suggest_remedies(
     {
         return vec![inputs.wait()];
     }
-    if matches!(cause, WaitCause::SetAside(_)) {
-        return vec![inputs.wait(), inputs.retry()];
+    match cause {
+        WaitCause::SetAside(_) => return vec![inputs.wait(), inputs.retry()],
+        // It is due already, so a retry could only make it run twice.
+        WaitCause::LateLease { .. } if !lane.is_blocked => {
+            return vec![inputs.wait(), inputs.promote()];
+        }
+        _ => {}
     }
 
     vec![
@@ -155,7 +160,9 @@ impl RemedyInputs<'_> {
             // Attempts mean nothing here: the row is leased repeatedly until its event is stamped.
             WaitCause::AwaitsSequence { .. } => return !row.status.is_failed(),
             WaitCause::AwaitsStreamHead
+            | WaitCause::BrokerDown { .. }
             | WaitCause::Unclaimed(UnclaimedReason::QueueStopped(_)) => return true,
+            WaitCause::LateLease { .. } => return !row.status.is_failed() && !row.fails_silently(),
             WaitCause::InstanceStopped { .. }
             | WaitCause::Unclaimed(
                 UnclaimedReason::NoInstance
@@ -364,6 +371,13 @@ impl RemedyInputs<'_> {
                 "it stops blocking {}, or when the service's maintenance deletes it",
                 at.relative_to(now)
             ),
+            WaitCause::BrokerDown { .. } => {
+                let outage = self.circumstances.broker_outage?;
+                return Some(format!("Check the broker. {}", outage.forecast()));
+            }
+            WaitCause::LateLease { .. } => {
+                return Some("If that doesn't change soon, check the instance's log.".to_owned());
+            }
             WaitCause::LiveLease { expires, .. } => format!(
                 "the instance finishes it, or its lease {}",
                 describe_expiry(*expires, now)
@@ -469,7 +483,7 @@ impl RemedyInputs<'_> {
 
         let row = &self.facts.row;
         let mut flags = Vec::new();
-        if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
+        if self.is_out_of_attempts() {
             flags.push("--reset-attempts");
         }
         if row.at_most_once_schedule.is_some() {
@@ -579,6 +593,8 @@ impl RemedyInputs<'_> {
             "it waits until you unpark it, and other messages bypass it. The service deletes inbox \
              messages after several days"
                 .to_owned()
+        } else if row.table == WorkTable::Perspective {
+            format!("its retry waits until you unpark it. {PROJECTION_CAVEAT}")
         } else if row.stream_id.is_none() {
             // A row without a stream has no followers.
             "it waits until you unpark it, and blocks no other messages".to_owned()
@@ -596,7 +612,12 @@ impl RemedyInputs<'_> {
 
         LaneRemedy {
             command: Some(self.format_command("park", &[])),
-            purpose: "keep it from running for now",
+            purpose: match row.table {
+                WorkTable::Perspective => "postpone its retry",
+                _ if self.facts.lost_park.is_some() => "park it again",
+                _ if self.lane.can_be_overtaken => "keep the order until there is a fix",
+                _ => "keep it from running for now",
+            },
             ..self.ineffective_remedy("park", &effect)
         }
     }

@@ -3,9 +3,10 @@
 use uuid::Uuid;
 
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
-use super::circumstances::{PromotionSupport, RowFacts, ServiceCircumstances};
+use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::condition::LaneCondition;
 use super::lane::LaneDiagnosis;
+use super::outage::BROKER_IS_DOWN;
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
@@ -102,7 +103,9 @@ fn describe_followers(lane: &LaneDiagnosis, now: Instant) -> String {
         None => String::new(),
     };
 
-    match lane.follower_count() {
+    let (count, is_exact) = lane.follower_count();
+    match (count - lane.counts.leased_followers, is_exact) {
+        (0, true) if count > 0 => "The messages behind it are already leased.".to_owned(),
         (0, true) => "Nothing is waiting behind it yet.".to_owned(),
         (0, false) => "The messages behind it were not counted.".to_owned(),
         (1, true) => format!("1 message is waiting behind it{oldest}."),
@@ -154,8 +157,7 @@ pub(super) fn describe_requested_row(
 /// Whether the next instance that claims the message dead-letters it without running it. A service
 /// without a dead-letter table keeps running it instead.
 pub(super) fn has_no_attempts_left(facts: &RowFacts, circumstances: &ServiceCircumstances) -> bool {
-    circumstances.promotion != PromotionSupport::Impossible
-        && facts.row.is_at_cap(backoff::DEFAULT_MAX_ATTEMPTS)
+    circumstances.has_dead_letters() && facts.row.is_at_cap(backoff::DEFAULT_MAX_ATTEMPTS)
 }
 
 /// Describes the message's state, as the rest of a sentence that begins with its id.
@@ -192,12 +194,17 @@ fn describe_state(
         WaitCause::RetryScheduled(at) => {
             format!("failed and will be retried {}", at.relative_to(now))
         }
+        WaitCause::Parked if facts.row.table == WorkTable::Perspective => {
+            "is parked and won't be retried automatically".to_owned()
+        }
         WaitCause::Parked => "is parked and won't run automatically".to_owned(),
         WaitCause::SetAside(_) => "was set aside and left behind, so it needs a retry".to_owned(),
         WaitCause::AtMostOnce { .. } => {
             "failed and won't be retried because it is an at-most-once message".to_owned()
         }
         WaitCause::LiveLease { .. } => "is running".to_owned(),
+        WaitCause::LateLease { .. } => "is late, although an instance has claimed it".to_owned(),
+        WaitCause::BrokerDown { .. } => format!("hasn't been sent, and {BROKER_IS_DOWN}"),
         WaitCause::DeadLease(lease) => describe_dead_lease(lease, now),
         WaitCause::Unclaimed(unclaimed) => describe_unclaimed(unclaimed, now),
         WaitCause::InstanceStopped { .. } => {
@@ -294,9 +301,7 @@ pub(super) fn is_untried(facts: &RowFacts) -> bool {
 
 fn describe_obstacle(obstacle: &ClaimObstacle, now: Instant) -> String {
     match obstacle {
-        ClaimObstacle::NoStream => {
-            "has no stream and can't run while another instance owns any stream".to_owned()
-        }
+        ClaimObstacle::NoStream => "has no stream, so it may never run".to_owned(),
         ClaimObstacle::StateMissing => {
             "has no row in wh_inbox_state, so no instance can see it".to_owned()
         }

@@ -3,7 +3,7 @@
 //! A narrow terminal has room for about 30 characters, and the standard messages of HTTP, AMQP,
 //! gRPC and Service Bus clients are all alike for longer than that.
 
-use super::{ExceptionChain, join_type_and_message, simple_name};
+use super::{ExceptionChain, claims_during_outage, join_type_and_message, simple_name};
 
 pub(super) fn describe(chain: &ExceptionChain<'_>, message: &str) -> String {
     let cause = chain.cause();
@@ -15,7 +15,8 @@ pub(super) fn describe(chain: &ExceptionChain<'_>, message: &str) -> String {
         .or_else(|| amqp_reply(message))
         .or_else(|| grpc_status(message))
         .or_else(|| service_bus_reason(chain, message))
-        .or_else(|| null_reference(chain));
+        .or_else(|| null_reference(chain))
+        .or_else(|| broker_outage(message));
     reworded.unwrap_or_else(|| match cause.type_name.map(simple_name) {
         Some(name) if !message.is_empty() => {
             let stem = name
@@ -31,6 +32,13 @@ fn http_status(message: &str) -> Option<String> {
     let status = message.strip_prefix("Response status code does not indicate success: ")?;
     let status = status.trim_end_matches('.').replace(['(', ')'], "");
     Some(format!("HTTP {status}"))
+}
+
+fn broker_outage(message: &str) -> Option<String> {
+    let claims = claims_during_outage(message)?;
+    Some(format!(
+        "Broker probably down: claimed {claims} times without an error"
+    ))
 }
 
 fn amqp_reply(message: &str) -> Option<String> {

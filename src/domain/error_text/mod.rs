@@ -17,8 +17,8 @@ pub(super) use self::chain::ExceptionChain;
 pub(super) use self::exception::DotNetException;
 pub use self::frames::StackFrame;
 pub(super) use self::message::useful_parts;
-pub(super) use self::worker_text::last_error;
 use self::worker_text::unwrap_error;
+pub(super) use self::worker_text::{claims_during_outage, last_error};
 use crate::base::text::{counted, first_chars};
 
 /// How many characters of an error are read. The application's first frame may follow several

@@ -40,6 +40,18 @@ pub fn last_error(text: &str) -> &str {
     if rest.trim().is_empty() { text } else { rest }
 }
 
+/// The number of claims of an outbox message that was dead-lettered after an outage of the broker.
+///
+/// A worker that can send dead-letters a row at the first claim beyond its limit. More claims than
+/// that, without any error, show that it didn't even look at the row (facts §18.2).
+pub fn claims_during_outage(text: &str) -> Option<u32> {
+    let counts = text.strip_prefix("OutboxDrainWorker dead-lettered: attempts=")?;
+    let (claims, limit) = counts.split_once(" > max=")?;
+    let claims: u32 = claims.parse().ok()?;
+    let limit: u32 = limit.parse().ok()?;
+    (claims > limit.saturating_add(1)).then_some(claims)
+}
+
 fn after_broker_reason(text: &str) -> Option<&str> {
     let (_reason, description) = text.strip_prefix("BrokerDeadLetter: ")?.split_once(" — ")?;
     Some(description)

@@ -20,6 +20,8 @@ pub(super) const UNREADABLE: &[&str] = &[
     "message size too large",
     "is larger than configured max size",
     "is larger than max size",
+    "is larger than the broker",
+    "message is too large",
     "frame_too_large",
     "serialized envelope is ",
     "stored form unreadable at ",

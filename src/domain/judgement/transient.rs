@@ -1,6 +1,7 @@
 //! Finds the evidence that an error is transient.
 
 use super::{FailureCase, phrases};
+use crate::domain::error_text::claims_during_outage;
 use crate::domain::failure_reason::FailureReason as Reason;
 
 const TRANSIENT_REASONS: [Reason; 3] = [
@@ -56,6 +57,11 @@ pub(super) fn is_transient(case: &FailureCase<'_>) -> bool {
 
 /// The status outranks the exception, and both outrank the reason.
 pub(super) fn find_transient_evidence(case: &FailureCase<'_>) -> Option<String> {
+    if let Some(claims) = case.error.and_then(claims_during_outage) {
+        return Some(format!(
+            "{claims} claims without an error point to an outage of the broker"
+        ));
+    }
     // An SMTP reply looks like an HTTP status, but its classes mean the opposite.
     if let Some(reply) = find_temporary_smtp_reply(case) {
         return Some(format!("SMTP reply {reply}"));

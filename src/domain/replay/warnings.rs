@@ -154,10 +154,9 @@ fn missing_stream_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<War
 /// The warning about a row without a stream in the inbox of era D (facts §4).
 pub fn streamless_warning() -> Warning {
     Warning::new(
-        "It has no stream, so it won't be claimed while another instance owns any stream. If that \
-         continues, it will be deleted.",
-        "They have no stream, so they won't be claimed while another instance owns any stream. If \
-         that continues, they will be deleted.",
+        "It has no stream, so it may never run. The service then deletes it after several days.",
+        "They have no stream, so they may never run. The service then deletes them after several \
+         days.",
     )
 }
 

@@ -147,6 +147,10 @@ pub struct MessageTrace {
     pub live_instances: BTreeSet<Uuid>,
     /// Whether the service has a dead-letter table. Without one, it retries indefinitely.
     pub keeps_dead_letters: bool,
+    /// Whether its projections wait for the commit sequence of an event.
+    pub has_commit_sequences: bool,
+    /// Whether it may never run an inbox row without a stream (facts §18.3).
+    pub may_skip_streamless_rows: bool,
     /// A sentence for each work row that could not be read.
     pub work_row_errors: Vec<String>,
     /// A sentence for each dead letter that could not be read.

@@ -1,5 +1,7 @@
 //! Describes what happens to a message next, reporting only what the rows show.
 
+use std::time::Duration;
+
 use uuid::Uuid;
 
 use super::MessageTrace;
@@ -8,7 +10,9 @@ use crate::base::sentences::as_sentence;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain_wait};
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
-use crate::domain::work_row::WorkRow;
+use crate::domain::overtaking::PROJECTION_CAVEAT;
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::{LATE_AFTER, WorkRow};
 use crate::invocation::suggest::{SuggestedCommand, command};
 
 /// What happens next to one work row.
@@ -112,6 +116,11 @@ impl MessageTrace {
                 "is waiting",
                 "It runs after an earlier event of its stream.",
             )
+        } else if self.is_skipped_for_lack_of_stream(row, now) {
+            QueueOutlook::new(
+                "is waiting",
+                "It has no stream, so this version of the service may never run it.",
+            )
         } else if let Some(holder) = row.instance_id
             && row.is_leased(now)
         {
@@ -119,6 +128,13 @@ impl MessageTrace {
         } else {
             self.unleased_outlook(row, now)
         }
+    }
+
+    fn is_skipped_for_lack_of_stream(&self, row: &WorkRow, now: Instant) -> bool {
+        self.may_skip_streamless_rows
+            && row.table == WorkTable::Inbox
+            && row.stream_id.is_none()
+            && row.has_been_due_for(Duration::ZERO, now)
     }
 
     fn parked_outlook(&self, row: &WorkRow) -> QueueOutlook {
@@ -141,7 +157,12 @@ impl MessageTrace {
         } else {
             ""
         };
-        QueueOutlook::new("is parked", "It won't run until someone unparks it.")
+        let forecast = if row.table == WorkTable::Perspective {
+            format!("It won't be retried until someone unparks it. {PROJECTION_CAVEAT}")
+        } else {
+            "It won't run until someone unparks it.".to_owned()
+        };
+        QueueOutlook::new("is parked", forecast)
             .with_remedy(self.row_command("unpark", row, flags), "let it run")
     }
 
@@ -159,7 +180,12 @@ impl MessageTrace {
         };
 
         let expiry = expiry.relative_exactly(now);
-        if is_live {
+        if is_live && row.has_been_due_for(LATE_AFTER, now) {
+            QueueOutlook::new(
+                "is waiting",
+                format!("Instance {holder} holds it, but hasn't reported a result."),
+            )
+        } else if is_live {
             QueueOutlook::new(
                 "is running",
                 format!("Instance {holder} is processing it. The lease expires {expiry}."),

@@ -100,7 +100,11 @@ impl MessageTrace {
                 TimelineEntry::new(receipt.first_seen_at, "first seen", detail).captioned(caption),
             );
         }
-        entries.extend(self.event.as_ref().map(event_entry));
+        entries.extend(
+            self.event
+                .as_ref()
+                .map(|event| event_entry(event, self.has_commit_sequences)),
+        );
         for row in &self.work_rows {
             add_work_row(row, &mut entries);
         }
@@ -161,14 +165,15 @@ impl MessageTrace {
     }
 }
 
-fn event_entry(event: &StoredEvent) -> TimelineEntry {
+fn event_entry(event: &StoredEvent, needs_sequence: bool) -> TimelineEntry {
     let position = match event.version {
         Some(version) => format!("version {version} of its stream, "),
         None => String::new(),
     };
     let stamp = match event.commit_sequence {
-        Some(sequence) => format!("commit {sequence}"),
-        None => "no commit sequence, so projections can't see it".to_owned(),
+        Some(sequence) => format!("commit {sequence}, "),
+        None if needs_sequence => "no commit sequence, so projections can't see it, ".to_owned(),
+        None => String::new(),
     };
     let body = if event.has_body {
         "body stored"
@@ -178,19 +183,19 @@ fn event_entry(event: &StoredEvent) -> TimelineEntry {
         "BODY MISSING"
     };
 
-    let detail = format!("{position}{stamp}, {body}");
+    let detail = format!("{position}{stamp}{body}");
     TimelineEntry::new(event.created_at, "event stored", detail)
         .with_id(event.event_id)
-        .captioned(caption_event(event))
+        .captioned(caption_event(event, needs_sequence))
 }
 
-fn caption_event(event: &StoredEvent) -> String {
+fn caption_event(event: &StoredEvent, needs_sequence: bool) -> String {
     let mut caption = match event.version {
         Some(version) => format!("Stored as event {version} of its stream"),
         None => "Stored as an event".to_owned(),
     };
 
-    if event.commit_sequence.is_none() {
+    if needs_sequence && event.commit_sequence.is_none() {
         caption += ". Projections can't see it, because it has no commit sequence";
     }
     if !event.has_body && !event.is_ephemeral() {

@@ -1,5 +1,5 @@
-//! Checks the number of rows that are waiting to be claimed, retrying or scheduled. Idle work
-//! counts only once it is late.
+//! Checks the number of rows that are due, retrying or scheduled. Idle work counts only once it is
+//! late.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
@@ -14,8 +14,8 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
         "backlog",
         "10000",
         "100000",
-        "Messages that wait for a worker, a retry or a scheduled time, apart from parked \
-             ones and idle work that isn't late.",
+        "Messages that are due, leased, or waiting for a retry or a scheduled time, apart from \
+             parked ones and idle work that isn't late.",
     )],
     prefetch: |tx, options| overview::count_queries(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
@@ -26,7 +26,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let count =
         |state: WorkState| -> i64 { states.values().map(|counts| counts.count_in(state)).sum() };
     let idle: i64 = states.values().map(|counts| counts.idle).sum();
-    let waiting = count(WorkState::Waiting) - idle;
+    let due = states.values().map(WorkCounts::due).sum::<i64>() - idle;
     let retrying = count(WorkState::Retrying);
     let scheduled = count(WorkState::Scheduled);
 
@@ -36,10 +36,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         "message is in the backlog",
         "messages are in the backlog",
     );
-    let mut message = if waiting == backlog {
+    let mut message = if due == backlog {
         advice.clone()
     } else {
-        format!("{advice} ({waiting} waiting, {retrying} retrying, {scheduled} scheduled)")
+        format!("{advice} ({due} due, {retrying} retrying, {scheduled} scheduled)")
     };
     if idle > 0 {
         message.push_str(&format!(", not counting {idle} with idle priority"));

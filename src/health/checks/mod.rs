@@ -3,6 +3,7 @@
 mod audit_chain;
 mod backlog;
 mod blocked_streams;
+mod bulk_commands;
 mod compensation_failed;
 mod dead_letters;
 mod health;
@@ -53,6 +54,7 @@ pub const CHECKS: &[HealthCheck] = &[
     paused_types::CHECK,
     backlog::CHECK,
     parked_overdue::CHECK,
+    bulk_commands::CHECK,
     compensation_failed::CHECK,
     stuck_sagas::CHECK,
     library_sagas::CHECK,
@@ -303,6 +305,14 @@ impl CheckReading {
     fn with_names(mut self, names: impl IntoIterator<Item = String>) -> Self {
         if let Some(advice) = &mut self.advice {
             advice.names = Vec::from_iter(names);
+        }
+        self
+    }
+
+    /// Gives the problem the place of another check in the order of urgency.
+    fn ranking_with(mut self, check: &'static str) -> Self {
+        if let Some(advice) = &mut self.advice {
+            advice.ranks_with = Some(check);
         }
         self
     }

@@ -1,12 +1,16 @@
-//! Checks the age of the oldest claimable row.
+//! Checks for how long the oldest message has been due, and recognizes a broker that is down.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::base::duration::{format_coarse, format_exact};
+use crate::base::instant::Instant;
 use crate::domain::check::MeasuredValue;
+use crate::domain::diagnosis::{BROKER_IS_DOWN, BrokerOutage};
 use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::store::ReadTx;
-use crate::store::service::work_rows::overview;
+use crate::store::service::streams::delays;
+use crate::store::service::work_rows::overview::{self, WorkCounts};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "oldest",
@@ -14,21 +18,27 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
         "oldest",
         "300",
         "1800",
-        "Seconds for which the oldest message has been due, even if it waits behind \
-             another. Idle work counts only after four hours.",
+        "Seconds for which the oldest message has been due, even if it is leased or waits \
+             behind another. Idle work counts only after four hours.",
     )],
-    prefetch: |tx, options| overview::count_queries(tx, options.min_attempts).into(),
+    prefetch: |tx, options| {
+        let mut queries = Vec::from(overview::count_queries(tx, options.min_attempts));
+        queries.extend(delays::outage_queries(tx));
+        queries
+    },
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
 const COMMAND: &str = "overview";
+const EXPLAIN_OLDEST: &str = "stream blocked --oldest";
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
+    let outage = cache.broker_outage(tx).await;
     let states = cache.states(tx).await?;
     let waiting = states
         .iter()
-        .filter_map(|(table, counts)| Some((counts.oldest_waiting?, *table)));
+        .filter_map(|(table, counts)| Some((counts.oldest_due()?, *table)));
     let Some((waiting_since, table)) = waiting.clone().min() else {
         let message = if states.values().any(|counts| counts.idle > 0) {
             "only idle work is waiting, which the service postpones on purpose"
@@ -58,7 +68,15 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         None => format!("the oldest waiting {table} row is dated {waiting_since}"),
     };
 
-    let waited = age.map_or_else(|| "for an unknown time".to_owned(), format_coarse);
+    if let Some(outage) = outage
+        && let Some(outbox) = states.get(&WorkTable::Outbox)
+    {
+        let reading =
+            CheckReading::new([value], format!("{message}, and {BROKER_IS_DOWN}"), COMMAND);
+        return Ok(advise_on_outage(reading, outage, outbox, table, now));
+    }
+
+    let waited = describe_wait(waiting_since, now);
     let queue = if table == WorkTable::Perspective {
         "projection"
     } else {
@@ -72,9 +90,42 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     } else {
         format!("{queue} messages have waited {waited}")
     };
-    let diagnose_command = format!("stream blocked --oldest --table {}", table.name());
+    let diagnose_command = format!("{EXPLAIN_OLDEST} --table {}", table.name());
 
     Ok(CheckReading::new([value], message, COMMAND)
         .with_advice(advice, Some(&diagnose_command))
-        .with_short_command("stream blocked --oldest"))
+        .with_short_command(EXPLAIN_OLDEST))
+}
+
+/// Replaces the advice about the oldest message, which is in `oldest_table` and may be late for
+/// another reason.
+fn advise_on_outage(
+    reading: CheckReading,
+    outage: BrokerOutage,
+    outbox: &WorkCounts,
+    oldest_table: WorkTable,
+    now: Instant,
+) -> CheckReading {
+    let waited = describe_wait(outbox.oldest_leased.unwrap_or(now), now);
+    let text = format!(
+        "{} outbox messages have waited up to {waited}",
+        outbox.count_in(WorkState::Leased)
+    );
+    let reading = reading
+        .with_advice(text, Some(&format!("stream blocked {}", outage.message_id)))
+        .with_remedy(&outage.explain())
+        // An outage is news even if a wait was already posted or acknowledged.
+        .with_names(["broker".to_owned()])
+        .ranking_with("instances");
+
+    if oldest_table == WorkTable::Outbox && outbox.oldest_due() == outbox.oldest_leased {
+        reading.with_short_command(EXPLAIN_OLDEST)
+    } else {
+        reading
+    }
+}
+
+fn describe_wait(since: Instant, now: Instant) -> String {
+    now.since(since)
+        .map_or_else(|| "for an unknown time".to_owned(), format_coarse)
 }

@@ -1,6 +1,7 @@
 //! `check`, whose states, exit codes and output follow the Monitoring Plugins guidelines.
 
 mod acknowledge;
+mod bulk_commands;
 mod failures;
 mod measures;
 mod plugin_output;

@@ -88,6 +88,7 @@ fn the_screens_repeat_the_numbers_of_the_overview() {
     let parts = [
         "# messages are in",
         "#  ready to run",
+        "#  leased by",
         "#  failed and",
         "#  scheduled for",
     ];

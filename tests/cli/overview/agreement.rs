@@ -47,17 +47,17 @@ async fn dead_letters_and_the_backlog_have_one_number_each() {
 
     for (line, phrases) in [
         ("dlq list", &[totals][..]),
-        ("overview", &[to_decide, "The backlog is 2 messages"]),
+        ("overview", &[to_decide, "The backlog is 3 messages"]),
         ("watch --samples 1 -o json", &[to_decide]),
         (
             "report --within 1m",
-            &[to_decide, totals, "Backlog now 2 (4 unprocessed"],
+            &[to_decide, totals, "Backlog now 3 (4 unprocessed"],
         ),
         (
             "check",
             &[
                 "3 open dead letters, of which 2 need a decision",
-                "2 messages are in the backlog",
+                "3 messages are in the backlog",
             ],
         ),
     ] {

@@ -17,6 +17,7 @@ use crate::support::screens::Screens;
 on_eras!([D] it_changes_no_schedule_that_someone_else_has_set);
 on_eras!([EPlus]
     it_trips_only_if_waiting_can_help,
+    it_leaves_out_projections_and_unstored_events,
     a_pause_is_shown_and_can_be_ended_alone,
     a_freeze_leaves_one_request_and_does_not_outlast_itself,
     an_approved_pause_needs_attention_until_it_is_applied,
@@ -98,6 +99,22 @@ async fn it_trips_only_if_waiting_can_help(db: TestDatabase) {
         paused,
         ["OneTenant 11", "Unknown 10", "Versioned 12", "Wrapped 10"]
     );
+}
+
+async fn it_leaves_out_projections_and_unstored_events(db: TestDatabase) {
+    add_failures(&db, 10, |_| Row::perspective_event(), TIMEOUT).await;
+    add_failures(&db, 10, |_| Row::inbox(), TIMEOUT).await;
+    let unstored = db.insert(Row::inbox().unstored()).await;
+    let stored = db.insert(Row::inbox()).await;
+
+    let paused = change(&db, "park --failing-types 10 --until +20m").run();
+
+    assert_eq!(paused.json()["summary"]["done"], 11);
+    let recorded: Vec<Uuid> = db
+        .scalar("SELECT array_agg(message_id) FROM whizbang_operator.items WHERE source_table = 'inbox'")
+        .await;
+    assert_eq!(recorded.len(), 11);
+    assert!(recorded.contains(&stored) && !recorded.contains(&unstored));
 }
 
 async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {

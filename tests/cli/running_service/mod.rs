@@ -1,6 +1,7 @@
 //! Changes do no harm beside a service that claims rows, scans its dead letters and cleans up
 //! (facts §16).
 
+mod broker;
 mod chunks;
 mod circuit_breaker;
 mod claims;
@@ -9,22 +10,29 @@ mod error_activity;
 mod handover;
 mod holds;
 mod lossy_recovery;
+mod lost_parks;
 mod outage;
+mod overtaking;
 mod previews;
 mod scan;
 mod set_aside;
 mod stopped_queue;
+mod unsupported;
 mod week;
 
 use chrono::{DateTime, Duration, Utc};
 use uuid::Uuid;
 
-use crate::support::command::Whizbang;
+use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::message::Message;
 use crate::support::row::time;
 use crate::support::worker::{RowOutcome, Worker};
+
+fn run(db: &TestDatabase, line: &str) -> Output {
+    Whizbang::new(db).args(line.split(' ')).run()
+}
 
 /// Prepares a confirmed change that reports in JSON.
 fn change(db: &TestDatabase, line: &str) -> Whizbang {

@@ -76,9 +76,9 @@ async fn a_park_of_a_long_stream_lets_the_others_run(db: TestDatabase) {
 
 async fn followers_return_when_their_head_is_released(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
-    for table in [Outbox, Perspective] {
+    for (table, length) in [(Outbox, 110), (Perspective, 210)] {
         for release in ["unpark ID", "retry ID", "promote ID --generation g", "undo"] {
-            let messages = queue_up(&db, table, Uuid::now_v7(), 110, "-50m").await;
+            let messages = queue_up(&db, table, Uuid::now_v7(), length, "-50m").await;
             let head = messages[0].to_string();
             change(&db, &format!("park {head}")).run().expect_status(0);
 
@@ -86,7 +86,8 @@ async fn followers_return_when_their_head_is_released(db: TestDatabase) {
             change(&db, &release).run().expect_status(0);
             let recorded = "SELECT after ->> 'followers_returned' FROM whizbang_operator.items
                             ORDER BY operation_id DESC LIMIT 1";
-            assert_eq!(db.scalar::<String>(recorded).await, "109", "{release}");
+            let returned: String = db.scalar(recorded).await;
+            assert_eq!(returned, (length - 1).to_string(), "{release}");
 
             let first = usize::from(release.starts_with("promote"));
             assert_eq!(run_all(&mut worker, table).await, messages[first..]);

@@ -5,17 +5,19 @@ use std::time::Duration;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{change, queue_up, run_all};
+use super::{change, queue_up, run, run_all};
 use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::data::WorkTable::{self, Outbox, Perspective};
 use crate::support::database::TestDatabase;
+use crate::support::living_service::LivingService;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 on_eras!([EPlus] quick: the_screens_lead_out_of_a_stopped_outbox);
+on_eras!([D] a_late_command_without_a_stream_is_not_stuck_on_an_older_service);
 on_eras!([EPlus]
     projections_can_stop_too,
     a_queue_counts_as_stopped_only_on_evidence,
@@ -23,6 +25,9 @@ on_eras!([EPlus]
     retries_are_reported_only_if_they_stop_the_queue,
     a_stream_park_says_whose_park_it_replaces,
     a_blocked_message_slows_the_retries_of_dead_letters,
+    a_parked_inbox_event_lets_eight_messages_stop_the_outbox,
+    a_parked_inbox_event_slows_the_retries_of_dead_letters,
+    an_inbox_message_without_a_stream_may_never_run,
 );
 
 /// Adds a stream whose first message has `length` followers, and returns the followers.
@@ -197,4 +202,97 @@ async fn a_blocked_message_slows_the_retries_of_dead_letters(db: TestDatabase) {
 
     change(&db, "stream set-aside").run().expect_status(0);
     assert!(!overview().contains("busy"), "{}", overview());
+}
+
+/// Adds `count` received events of one stream, and returns the first.
+async fn receive_events(db: &TestDatabase, count: usize) -> Uuid {
+    let stream = Uuid::now_v7();
+    let mut ids = Vec::new();
+    for _ in 0..count {
+        ids.push(db.insert(Row::inbox().unstored().stream(stream)).await);
+    }
+    ids[0]
+}
+
+async fn a_parked_inbox_event_lets_eight_messages_stop_the_outbox(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut service = LivingService::start(&db).await;
+    block(&db, Outbox, Row::outbox().parked(), 8).await;
+    db.insert(Row::outbox()).await;
+    service.run_for(5).await;
+    assert_eq!(check(&db), OK, "the usual window is far from full");
+
+    let event = receive_events(&db, 111).await;
+    let park = format!("park {event} --until +2h --reason r --yes");
+    screens.add(
+        &Whizbang::new(&db)
+            .args(park.split(' '))
+            .run()
+            .expect_status(0),
+    );
+    service.work().await;
+    screens.add(&run(&db, &format!("stream blocked {event}")));
+    let healthy = db.insert(Row::outbox()).await;
+    service.run_for(10).await;
+    assert!(!service.ran.contains(&healthy));
+
+    assert_eq!(check(&db), CRITICAL);
+    screens.add(&Whizbang::new(&db).args(["overview"]).run());
+    screens.add(&Whizbang::new(&db).args(["stream", "blocked"]).run());
+
+    // Maintenance would delete the events if they lost their leases.
+    let unleased = "SELECT count(*) FROM wh_inbox_state WHERE instance_id IS NULL";
+    change(&db, "stream set-aside").run().expect_status(0);
+    assert_eq!(db.scalar::<i64>(unleased).await, 1);
+    service.work().await;
+    assert!(service.ran.contains(&healthy));
+}
+
+async fn a_parked_inbox_event_slows_the_retries_of_dead_letters(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    db.insert(DeadLetter::outbox_in_era_e()).await;
+    let event = receive_events(&db, 3).await;
+    let parked = change(&db, &format!("park {event} --until +2h")).run();
+    assert!(
+        !parked.stdout.contains("outbox"),
+        "two followers are not many"
+    );
+    service.work().await;
+
+    let overview = || Whizbang::new(&db).args(["overview"]).run();
+    Screens::new().add(&overview());
+
+    change(&db, &format!("unpark {event} --table inbox"))
+        .run()
+        .expect_status(0);
+    service.work().await;
+    assert_eq!(service.ran.len(), 3);
+    assert!(!overview().stdout.contains("busy"));
+}
+
+async fn an_inbox_message_without_a_stream_may_never_run(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let streamless = Row::inbox().column("stream_id", Value::Null);
+    let id = db.insert(streamless.column("is_event", false)).await;
+    run(&db, "overview").assert_stdout_contains("Nothing needs attention");
+
+    service.run_for(40).await;
+
+    assert!(service.ran.is_empty());
+    let mut screens = Screens::new();
+    for line in [
+        "overview",
+        "stream blocked --oldest",
+        &format!("message show {id}"),
+    ] {
+        screens.add(&run(&db, line));
+    }
+}
+
+async fn a_late_command_without_a_stream_is_not_stuck_on_an_older_service(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let streamless = Row::inbox().column("stream_id", Value::Null).at("-1h");
+    db.insert(streamless.column("is_event", false)).await;
+
+    assert_eq!(run(&db, "check blocked-streams").status, OK);
 }

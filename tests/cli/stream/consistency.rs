@@ -409,9 +409,11 @@ fn assert_totals_agree(db: &TestDatabase, list: &Value) {
     );
 }
 
-/// A park preview reports the same followers, for the lanes that it would freeze.
+/// A park preview reports the same followers, for the lanes that it would freeze. It doesn't freeze
+/// a projection.
 fn assert_park_previews_agree(db: &TestDatabase, rows: &[Value]) {
-    for row in rows.iter().filter(|row| !row["followers"].is_null()) {
+    let can_freeze = |row: &&Value| !row["followers"].is_null() && row["table"] != "perspective";
+    for row in rows.iter().filter(can_freeze) {
         let id = row["message_id"].as_str().unwrap();
         let plan = Whizbang::new(db)
             .args(["park", id, "--dry-run", "--reason", "test", "-o", "json"])

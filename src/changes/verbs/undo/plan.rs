@@ -226,7 +226,7 @@ fn plan_restored_row(
         facts.placed_at = Some(row.created_at);
     }
 
-    warn_about_restored_row(item, row, settings, retention, now);
+    warn_about_restored_row(tx, item, row, settings, retention);
 }
 
 /// The message that runs again if an item is undone.
@@ -641,11 +641,11 @@ fn describe_effect(
 ///
 /// These are not objections, because the same would have happened without the change.
 fn warn_about_restored_row(
+    tx: &ReadTx<'_>,
     item: &mut PlannedItem<UndoItem>,
     row: WorkRow,
     settings: UndoSettings,
     retention: Duration,
-    now: Instant,
 ) {
     let current_schedule = item
         .facts
@@ -670,19 +670,23 @@ fn warn_about_restored_row(
         item.warnings.extend(
             work_rows::object_if_at_most_once(&row).map(|objection| objection.to_warning()),
         );
-        if !settings.reset_attempts && row.is_at_cap(settings.max_attempts) {
-            item.warnings
-                .push(attempt_limit::at_limit_warning(&row, settings.max_attempts));
+        if !settings.reset_attempts {
+            item.warnings.extend(attempt_limit::at_limit_warning(
+                &row,
+                settings.max_attempts,
+                tx.capabilities(),
+            ));
         }
     }
 
     if !is_leased {
+        let promote = work_rows::suggest_command("promote", row.message_id, None);
         item.warnings.extend(retention::deletion_warning(
             &row,
             restored_schedule,
             retention,
-            now,
-            None,
+            tx.now(),
+            tx.capabilities().has_dead_letters().then_some(promote),
         ));
     }
 }

@@ -57,17 +57,23 @@ impl AttemptLimitArgs {
     }
 
     /// Objects to running a row at the attempt limit, or only warns with `--keep-attempts`.
-    pub fn check(self, item: &mut PlannedItem<PlannedRow>) {
+    pub fn check(self, item: &mut PlannedItem<PlannedRow>, capabilities: &Capabilities) {
         let Some(PlannedRow { row, .. }) = &item.facts else {
             return;
         };
-        if !row.is_at_cap(self.max_attempts) {
+        let Some(warning) = at_limit_warning(row, self.max_attempts, capabilities) else {
             return;
-        }
+        };
 
-        let warning = at_limit_warning(row, self.max_attempts);
         if self.keep_attempts {
             item.warnings.push(warning);
+        } else if self.reset_attempts {
+            // The objection records the override, and is shown as a warning.
+            let message = "It has used all its attempts, and gets new ones.";
+            item.objections.push(Objection {
+                about_many: "They have used all their attempts, and get new ones.",
+                ..Objection::unless(RESET_ATTEMPTS, ObjectionCode::AtCap, message)
+            });
         } else {
             let message = format!(
                 "{} Use {RESET_ATTEMPTS} to give it new attempts, or --keep-attempts to accept \
@@ -83,15 +89,23 @@ impl AttemptLimitArgs {
     }
 }
 
-/// Warns that the next claim dead-letters a row at the attempt limit.
-pub fn at_limit_warning(row: &WorkRow, max_attempts: i32) -> Warning {
+/// Warns if the next claim dead-letters a row. A service without dead letters has no attempt limit.
+pub fn at_limit_warning(
+    row: &WorkRow,
+    max_attempts: i32,
+    capabilities: &Capabilities,
+) -> Option<Warning> {
+    if !row.is_at_cap(max_attempts) || !capabilities.has_dead_letters() {
+        return None;
+    }
+
     let unit = if row.failures.is_some() {
         "failures"
     } else {
         "attempts"
     };
 
-    Warning::new(
+    Some(Warning::new(
         format!(
             "It has used {} of {max_attempts} {unit}, so the service will dead-letter it without \
              running it.",
@@ -99,7 +113,7 @@ pub fn at_limit_warning(row: &WorkRow, max_attempts: i32) -> Warning {
         ),
         "They have used all their attempts, so the service will dead-letter them without running \
          them.",
-    )
+    ))
 }
 
 /// Warns if maintenance dead-letters an inbox row past the attempt limit, even while it is parked

@@ -9,9 +9,12 @@ use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::domain::change::PlannedItem;
-use crate::domain::claim_window::{ANNOUNCEMENT, CROWDED_FROM};
+use crate::domain::claim_window::{
+    ANNOUNCEMENT, MANY_WAITING_EVENTS, crowded_from, describe_narrowed_window,
+};
 use crate::domain::followers::{self, BlockingImpact, OtherBlockers, QueuedRow};
 use crate::domain::objection::Warning;
+use crate::domain::overtaking;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -93,9 +96,35 @@ impl StreamQueues {
         follower_ids
     }
 
+    /// Says what postponing a row does to other messages.
+    ///
+    /// The sentence announces that its followers are set aside, and is `None` if that depends on
+    /// the rest of the queue.
+    pub fn describe_postponing(
+        &self,
+        row: &WorkRow,
+        capabilities: &Capabilities,
+    ) -> (Option<&'static str>, Vec<Warning>) {
+        let sets_aside = capabilities.has_claim_window(row.table)
+            && self.follower_count(row) >= Some(crowded_from(row.table).unsigned_abs());
+        let price =
+            (sets_aside && row.table == WorkTable::Perspective).then(overtaking::set_aside_warning);
+
+        let warnings = [
+            self.blocking_warning(row),
+            self.tie_warning(row),
+            self.narrowed_window_warning(row),
+            price,
+        ];
+        (
+            sets_aside.then_some(ANNOUNCEMENT),
+            warnings.into_iter().flatten().collect(),
+        )
+    }
+
     /// Builds the warning for scheduling a row for later: either the followers that it blocks, or
     /// that later messages can overtake it.
-    pub fn blocking_warning(&self, row: &WorkRow) -> Option<Warning> {
+    fn blocking_warning(&self, row: &WorkRow) -> Option<Warning> {
         // A row without a stream has no followers.
         row.stream_id?;
         if row.coalesce_group.is_some() {
@@ -111,13 +140,20 @@ impl StreamQueues {
                 ));
             }
             WorkTable::Outbox => "its stream",
-            WorkTable::Perspective => "its stream in this projection",
+            WorkTable::Perspective => return Some(overtaking::projection_warning()),
         };
 
         match self.rows_behind(row, &BTreeSet::new()) {
             Some(BlockingImpact {
                 follower_count: 0, ..
             }) => None,
+            Some(BlockingImpact {
+                leased_count: leased @ 1..,
+                ..
+            }) if row.table == WorkTable::Outbox => Some(Warning::new(
+                overtaking::describe_leased_followers(leased),
+                "Some messages behind them are already leased, and may still be sent.",
+            )),
             Some(BlockingImpact {
                 follower_count: rows,
                 ..
@@ -138,16 +174,31 @@ impl StreamQueues {
         }
     }
 
-    /// Says that the followers of a row are set aside if it is postponed. Returns `None` if that
-    /// depends on the rest of the queue.
-    pub fn announce_setting_aside(
-        &self,
-        row: &WorkRow,
-        capabilities: &Capabilities,
-    ) -> Option<&'static str> {
-        let followers = self.follower_count(row)?;
-        (capabilities.has_claim_window(row.table) && followers >= CROWDED_FROM.unsigned_abs())
-            .then_some(ANNOUNCEMENT)
+    /// Warns if postponing a received event leaves so many leased that other queues can stop.
+    fn narrowed_window_warning(&self, row: &WorkRow) -> Option<Warning> {
+        let has_many = self
+            .follower_count(row)
+            .is_none_or(|count| count >= MANY_WAITING_EVENTS);
+        (row.is_unstored && has_many).then(|| Warning::general(describe_narrowed_window()))
+    }
+
+    /// Warns if other messages of the stream have the same place as an outbox row.
+    pub fn tie_warning(&self, row: &WorkRow) -> Option<Warning> {
+        let count = self.rows_behind(row, &BTreeSet::new())?.tied_count;
+        (row.table == WorkTable::Outbox && count > 0).then(|| {
+            Warning::new(
+                overtaking::describe_tied_rows(count),
+                "Messages that were stored at the same moment can overtake them.",
+            )
+        })
+    }
+
+    /// Warns if the followers of a row may run before it once it is due.
+    pub fn overtaking_warning(&self, row: &WorkRow, tx: &ReadTx<'_>) -> Option<Warning> {
+        let stops_at_failure = tx.capabilities().stops_stream_at_failure();
+        let is_at_risk = self.may_have_followers(row)
+            && overtaking::can_be_overtaken(row, stops_at_failure, tx.now());
+        is_at_risk.then(overtaking::outbox_warning)
     }
 
     /// Describes the effect on the followers of removing this row and those in `removed`.

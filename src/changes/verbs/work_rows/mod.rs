@@ -3,6 +3,7 @@
 pub mod attempt_limit;
 pub mod followers;
 mod lookup;
+mod outage;
 pub mod park;
 pub mod promote;
 pub mod release_lease;
@@ -46,8 +47,8 @@ overrides! {
     // Overrides for the guards on work rows.
     #[command(next_help_heading = "Guards")]
     pub struct WorkRowOverrides {
-        /// Include messages that a live instance is working on; what it reports may overwrite the
-        /// change
+        /// Include messages that a live instance is working on; that doesn't stop it, and what it
+        /// reports may overwrite the change
         steal = "steal",
         /// Include scheduled messages that must run only once; they may run twice
         break_at_most_once = "break-at-most-once",

@@ -11,7 +11,8 @@ use crate::changes::verbs::work_rows::{self, attempt_limit};
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, ScheduledWait, explain_wait};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
-use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
@@ -21,6 +22,8 @@ use crate::store::{AuditedTx, ReadTx};
 
 /// The recorded end of a park without `--until`.
 const INDEFINITELY: &str = "infinity";
+const CANT_STOP_WORKER: &str =
+    "A park can't stop a worker that already has a message, or the messages behind it.";
 
 #[derive(Deserialize, Serialize)]
 pub struct ParkOptions {
@@ -116,13 +119,18 @@ impl WorkRowRule for ParkRule {
             facts.new_schedule = Some(until);
             let PlannedRow { row, batch, .. } = &*facts;
 
-            item.effect = match until {
-                Instant::Infinity => "It doesn't run until you unpark it.".into(),
-                time => format!("It doesn't run until {}.", time.rfc3339()).into(),
-            };
+            let is_stolen = item
+                .objections
+                .iter()
+                .any(|objection| objection.code == ObjectionCode::Leased);
+            item.effect = describe_wait(row, until, is_stolen).into();
+            if is_stolen {
+                item.warnings.push(Warning::general(CANT_STOP_WORKER));
+            }
 
-            item.effect
-                .extend(batch.queues.announce_setting_aside(row, tx.capabilities()));
+            let (announcement, warnings) = batch.queues.describe_postponing(row, tx.capabilities());
+            item.effect.extend(announcement);
+            item.warnings.extend(warnings);
 
             if row.is_parked() && until == Instant::Infinity {
                 item.objections.push(Objection::new(
@@ -143,7 +151,6 @@ impl WorkRowRule for ParkRule {
             item.objections
                 .extend(work_rows::object_if_state_missing(row, batch.table));
             item.objections.extend(work_rows::object_if_coalescing(row));
-            item.warnings.extend(batch.queues.blocking_warning(row));
 
             if let Some(warning) = attempt_limit::parked_past_limit_warning(row, tx.capabilities())
             {
@@ -157,12 +164,12 @@ impl WorkRowRule for ParkRule {
                     ObjectionCode::PastCap,
                     message,
                 ));
-            } else if until != Instant::Infinity
-                && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
-                && !self.reset.reset_attempts
-            {
-                item.warnings
-                    .push(attempt_limit::at_limit_warning(row, DEFAULT_MAX_ATTEMPTS));
+            } else if until != Instant::Infinity && !self.reset.reset_attempts {
+                item.warnings.extend(attempt_limit::at_limit_warning(
+                    row,
+                    DEFAULT_MAX_ATTEMPTS,
+                    tx.capabilities(),
+                ));
             }
 
             retention::check(item, retention);
@@ -181,6 +188,21 @@ impl WorkRowRule for ParkRule {
         items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
         reschedule(tx, items, self.reset.reset_attempts).await
+    }
+}
+
+/// Says what a park achieves. It stops neither a projection nor a worker that holds the row.
+fn describe_wait(row: &WorkRow, until: Instant, is_stolen: bool) -> String {
+    let end = match until {
+        Instant::Infinity => "you unpark it".to_owned(),
+        time => time.rfc3339(),
+    };
+    if row.table == WorkTable::Perspective {
+        format!("Its retry is postponed until {end}.")
+    } else if is_stolen {
+        format!("It isn't claimed again until {end}.")
+    } else {
+        format!("It doesn't run until {end}.")
     }
 }
 

@@ -94,11 +94,11 @@ impl WorkRowRule for ReleaseLeaseRule {
                 });
             }
 
-            if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
-                item.warnings
-                    .push(attempt_limit::at_limit_warning(row, DEFAULT_MAX_ATTEMPTS));
-            }
-
+            item.warnings.extend(attempt_limit::at_limit_warning(
+                row,
+                DEFAULT_MAX_ATTEMPTS,
+                tx.capabilities(),
+            ));
             item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
 

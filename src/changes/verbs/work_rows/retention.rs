@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::rule::{PlannedRow, RowBatch};
-use super::{rows, suggest_command};
+use super::rows;
+use super::rule::PlannedRow;
 use crate::base::instant::Instant;
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
@@ -67,8 +67,8 @@ pub fn renew_or_check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     }
 
     if facts.row.is_unstored {
-        let table = facts.batch.table;
-        let Some(deletion) = deletion_warning(&facts.row, Some(runs_at), retention, now, table)
+        let promote = facts.suggest_promote();
+        let Some(deletion) = deletion_warning(&facts.row, Some(runs_at), retention, now, promote)
         else {
             return;
         };
@@ -112,9 +112,9 @@ pub async fn apply_renewals(
 /// if the row is due right after the change.
 pub fn check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     let Some(facts) = &item.facts else { return };
-    let RowBatch { now, table, .. } = *facts.batch;
+    let (now, promote) = (facts.batch.now, facts.suggest_promote());
 
-    match deletion_warning(&facts.row, facts.new_schedule, retention, now, table) {
+    match deletion_warning(&facts.row, facts.new_schedule, retention, now, promote) {
         Some(warning) if !facts.will_be_due() => item.objections.push(deletion_objection(warning)),
         warning => item.warnings.extend(warning),
     }
@@ -124,13 +124,14 @@ fn deletion_objection(warning: Warning) -> Objection {
     Objection::unless(ACCEPT_DELETION, ObjectionCode::Deletion, warning.about_one)
 }
 
-/// Describes the deletion, if it would come before the row is due or shortly after.
+/// Describes the deletion, if it would come before the row is due or shortly after. `promote` is
+/// the command that keeps the row, if there is one.
 pub fn deletion_warning(
     row: &WorkRow,
     due_at: Option<Instant>,
     retention: Duration,
     now: Instant,
-    table: Option<WorkTable>,
+    promote: Option<String>,
 ) -> Option<Warning> {
     let deleted_at = row.created_at.saturating_add(retention);
     let due_at = due_at.map_or(now, |due_at| due_at.max(now));
@@ -140,15 +141,18 @@ pub fn deletion_warning(
 
     let deleted_at_text = deleted_at.rfc3339();
     Some(if due_at > now {
-        let promote = suggest_command("promote", row.message_id, table);
-        Warning::new(
-            format!(
-                "The service will delete this inbox row after {deleted_at_text}, even if it is \
-                 unprocessed. Use {promote} to keep it permanently."
+        let about_one = format!(
+            "The service will delete this inbox row after {deleted_at_text}, even if it is \
+             unprocessed."
+        );
+        let about_many = "The service will delete them before they are due.";
+        match promote {
+            Some(promote) => Warning::new(
+                format!("{about_one} Use {promote} to keep it permanently."),
+                format!("{about_many} Promote them to keep them permanently."),
             ),
-            "The service will delete them before they are due. Promote them to keep them \
-             permanently.",
-        )
+            None => Warning::new(about_one, about_many),
+        }
     } else if deleted_at > now {
         Warning::new(
             format!(

@@ -104,15 +104,18 @@ impl WorkRowRule for RetryRule {
                 .extend(work_rows::object_if_at_most_once(row));
             item.objections.extend(work_rows::object_if_coalescing(row));
             if at.is_some() {
-                item.warnings.extend(batch.queues.blocking_warning(row));
-                item.effect
-                    .extend(batch.queues.announce_setting_aside(row, tx.capabilities()));
+                let (announcement, warnings) =
+                    batch.queues.describe_postponing(row, tx.capabilities());
+                item.effect.extend(announcement);
+                item.warnings.extend(warnings);
             }
 
             item.warnings
+                .extend(batch.queues.overtaking_warning(row, tx));
+            item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
             retention::renew_or_check(item, retention);
-            self.attempt_limit.check(item);
+            self.attempt_limit.check(item, tx.capabilities());
         }
 
         work_rows::warn_about_parked(tx, planned).await

@@ -5,10 +5,12 @@ use std::rc::Rc;
 use serde_json::{Value, json};
 
 use super::followers::StreamQueues;
-use super::{WorkRowGuardArgs, is_due, lookup, rows_in_table};
+use super::{WorkRowGuardArgs, is_due, lookup, outage, rows_in_table, suggest_command};
 use crate::base::instant::Instant;
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::diagnosis::UNSUPPORTED_SERVICE;
+use crate::domain::objection::Warning;
 use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -103,6 +105,12 @@ pub struct PlannedRow {
 }
 
 impl PlannedRow {
+    /// The command that dead-letters the row, if the service has dead letters.
+    pub fn suggest_promote(&self) -> Option<String> {
+        let promote = suggest_command("promote", self.row.message_id, self.batch.table);
+        self.batch.has_dead_letters.then_some(promote)
+    }
+
     /// Whether the row's own schedule lets it be claimed after the change.
     pub fn will_be_due(&self) -> bool {
         is_due(self.new_schedule, self.batch.now)
@@ -115,6 +123,7 @@ pub struct RowBatch {
     pub table: Option<WorkTable>,
     pub now: Instant,
     pub queues: StreamQueues,
+    pub has_dead_letters: bool,
 }
 
 /// The verb that applies a [`WorkRowRule`].
@@ -189,6 +198,7 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             table,
             now: tx.now(),
             queues,
+            has_dead_letters: tx.capabilities().has_dead_letters(),
         });
         let unchanged = |row: WorkRow| PlannedRow {
             batch: Rc::clone(&batch),
@@ -203,6 +213,13 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             .map(|item| item.map_facts(unchanged))
             .collect();
         self.rule.plan(tx, &mut planned).await?;
+
+        outage::warn_about_unsent(tx, &mut planned).await?;
+        if !batch.has_dead_letters {
+            for item in &mut planned {
+                item.warnings.push(Warning::general(UNSUPPORTED_SERVICE));
+            }
+        }
         Ok(planned)
     }
 

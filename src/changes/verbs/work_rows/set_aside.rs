@@ -10,6 +10,8 @@ use crate::changes::done;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::claim_window::ANNOUNCEMENT;
 use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::overtaking;
+use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -46,14 +48,16 @@ impl WorkRowRule for SetAsideRule {
                     .push(Objection::new(ObjectionCode::MovedOn, message));
             }
 
-            item.effect = match facts.batch.queues.follower_count(&facts.row) {
-                Some(count) => format!(
-                    "It still blocks {}. The stream continues in order when it is released.",
-                    counted(count, "message", "messages")
-                )
-                .into(),
-                None => "The stream continues in order when it is released.".into(),
-            };
+            if let Some(count) = facts.batch.queues.follower_count(&facts.row) {
+                let messages = counted(count, "message", "messages");
+                item.effect.push(format!("It still blocks {messages}."));
+            }
+            if facts.row.table == WorkTable::Perspective {
+                item.warnings.push(overtaking::set_aside_warning());
+            } else {
+                item.effect
+                    .push("The stream continues in order when it is released.");
+            }
             item.effect.push(ANNOUNCEMENT);
         }
         Ok(())

@@ -158,11 +158,17 @@ impl WorkRowRule for UnparkRule {
                 .extend(work_rows::object_if_at_most_once(row));
             item.objections.extend(work_rows::object_if_coalescing(row));
             item.warnings
+                .extend(batch.queues.overtaking_warning(row, tx));
+            item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
 
             facts.new_schedule = restored.and_then(|restored| restored.scheduled_for);
+            if !facts.will_be_due() {
+                item.warnings
+                    .extend(facts.batch.queues.tie_warning(&facts.row));
+            }
             retention::renew_or_check(item, retention);
-            self.attempt_limit.check(item);
+            self.attempt_limit.check(item, tx.capabilities());
         }
 
         work_rows::warn_about_parked(tx, planned).await

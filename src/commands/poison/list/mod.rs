@@ -13,9 +13,10 @@ use uuid::Uuid;
 use self::table::{PoisonTotals, TABLE};
 use crate::base::cursor::CursorKey;
 use crate::base::instant::Instant;
+use crate::base::sentences::as_sentence;
 use crate::changes::check_exclusions_of_list;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, time_until_dead_lettered};
-use crate::domain::diagnosis::diagnose_row;
+use crate::domain::diagnosis::{BrokerOutage, UNSUPPORTED_SERVICE, diagnose_row};
 use crate::domain::filter::WorkFilter;
 use crate::domain::sort_order::{CandidateOrder, TimeOrder, TimePosition};
 use crate::domain::tables::WorkTable;
@@ -37,7 +38,7 @@ use crate::reporting::verdicts::{
 use crate::session::context::Context;
 use crate::store::Store;
 use crate::store::operator::bulk::MemberSelection;
-use crate::store::service::streams;
+use crate::store::service::streams::{self, delays};
 use crate::store::service::work_rows::RowKey;
 use crate::store::service::work_rows::poison::{
     self, CandidateKey, PoisonPageStart, PoisonSelection,
@@ -107,6 +108,8 @@ impl PoisonListArgs {
             by_signature: self.by_signature,
             order: self.sort,
             shown: PoisonTotals::default(),
+            broker_outage: None,
+            is_unsupported: false,
         };
 
         listing::run(context, &mut list, &self.page).await
@@ -129,6 +132,8 @@ pub async fn fetch_candidates(
         by_signature: false,
         order: CandidateOrder::Attempts,
         shown: PoisonTotals::default(),
+        broker_outage: None,
+        is_unsupported: false,
     };
     listing::fetch_first(store, &mut list, limit).await
 }
@@ -142,6 +147,10 @@ struct PoisonListing {
     by_signature: bool,
     order: CandidateOrder,
     shown: PoisonTotals,
+    /// Set if it explains the attempts of some messages.
+    broker_outage: Option<BrokerOutage>,
+    /// Whether the service has no dead letters, and so no attempt limit.
+    is_unsupported: bool,
 }
 
 /// A poison candidate, as of the transaction's snapshot.
@@ -150,6 +159,8 @@ pub struct PoisonRow {
     state: WorkState,
     /// Whether it is due, but no instance will claim or finish it.
     is_stuck: bool,
+    /// Whether it has no error, and its attempts are only leases that ran out during an outage.
+    awaits_broker: bool,
     has_attempts_left: bool,
     pub dead_lettered_in: Option<Duration>,
     judged: RowJudgement,
@@ -299,8 +310,12 @@ impl listing::PagedList for PoisonListing {
         rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
 
         let now = tx.now();
-        let stalled = read_stalled_rows(tx, &rows).await?;
+        let Obstacles {
+            stalled,
+            broker_outage,
+        } = read_obstacles(tx, &rows).await?;
         let has_dead_letters = tx.capabilities().has_dead_letters();
+        self.is_unsupported |= !has_dead_letters;
         let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
         let needs_verdicts = columns.needs(ColumnLookup::Verdict)
             || !messages.classes.is_empty()
@@ -316,12 +331,19 @@ impl listing::PagedList for PoisonListing {
                 message_id: key.message_id,
             };
             let is_stuck = stalled.contains(&row_key);
+            let awaits_broker = broker_outage.is_some()
+                && row.as_read().is_some_and(|row| row.may_await_broker(now));
+            if awaits_broker {
+                self.broker_outage = broker_outage;
+            }
+
             // A service without dead letters retries indefinitely.
-            let can_be_dead_lettered = has_dead_letters && !is_stuck;
+            let can_be_dead_lettered = has_dead_letters && !is_stuck && !awaits_broker;
             let candidate = row.map(|work| PoisonRow {
                 state: work.state(now),
                 is_stuck,
-                has_attempts_left: work.tries() < self.max_attempts,
+                awaits_broker,
+                has_attempts_left: !has_dead_letters || work.tries() < self.max_attempts,
                 dead_lettered_in: if can_be_dead_lettered {
                     time_to_dead_letter(&work, self.max_attempts, now)
                 } else {
@@ -373,12 +395,28 @@ impl listing::PagedList for PoisonListing {
     }
 
     fn notes(&self) -> Vec<String> {
-        self.filter.messages.local_time_notes()
+        let mut notes = self.filter.messages.local_time_notes();
+        if let Some(outage) = self.broker_outage {
+            notes.push(format!(
+                "The unsent messages haven't failed. {}",
+                outage.explain()
+            ));
+        }
+        if self.is_unsupported {
+            notes.push(as_sentence(UNSUPPORTED_SERVICE));
+        }
+        notes
     }
 
     fn next_steps(&self, (key, _): &Self::Row, service: &str) -> Vec<NextStep> {
         let id = key.message_id;
-        let promote = match &self.promote_flags {
+        if self.broker_outage.is_some() {
+            let explain = command!("stream blocked {id}").for_service(service);
+            return vec![NextStep::new(&explain, "see why the first one waits")];
+        }
+
+        let last_step = match &self.promote_flags {
+            _ if self.is_unsupported => ("see what it blocks", command!("stream blocked {id}")),
             Some(promote_flags) => (
                 "dead-letter all that match",
                 command!("promote{promote_flags}"),
@@ -388,7 +426,7 @@ impl listing::PagedList for PoisonListing {
         let steps = [
             ("look at the first one", command!("message show {id}")),
             ("see its contents", command!("message show {id} --payload")),
-            promote,
+            last_step,
         ];
 
         steps
@@ -406,25 +444,36 @@ impl listing::PagedList for PoisonListing {
     }
 }
 
-/// Finds the rows that are due, but that no instance will claim or finish.
-///
-/// They are never dead-lettered, because the service dead-letters only what it claims.
-async fn read_stalled_rows(
+/// What keeps candidates from running, other than their own failures.
+#[derive(Default)]
+struct Obstacles {
+    /// The rows that are due, but that no instance will claim or finish. They are never
+    /// dead-lettered, because the service dead-letters only what it claims.
+    stalled: BTreeSet<RowKey>,
+    broker_outage: Option<BrokerOutage>,
+}
+
+async fn read_obstacles(
     tx: &mut ReadTx<'_>,
     rows: &[poison::PoisonCandidate],
-) -> Result<BTreeSet<RowKey>> {
+) -> Result<Obstacles> {
     let now = tx.now();
-    let waiting_ids: Vec<Uuid> = rows
-        .iter()
-        .filter_map(|(_, row)| row.as_read())
+    let readable = rows.iter().filter_map(|(_, row)| row.as_read());
+    let waiting_ids: Vec<Uuid> = readable
+        .clone()
         .filter(|row| row.state(now) == WorkState::Waiting)
         .map(|row| row.message_id)
         .collect();
-    if waiting_ids.is_empty() {
-        return Ok(BTreeSet::new());
+    let has_unsent = readable.clone().any(|row| row.may_await_broker(now));
+    if waiting_ids.is_empty() && !has_unsent {
+        return Ok(Obstacles::default());
     }
 
-    let circumstances = streams::fetch_circumstances(tx).await?;
+    let mut circumstances = streams::fetch_circumstances(tx).await?;
+    if has_unsent {
+        delays::look_for_outage(tx, &mut circumstances).await?;
+    }
+
     let mut stalled = BTreeSet::new();
     for (key, facts) in streams::fetch_rows_with_context(tx, &waiting_ids, None).await? {
         if let DecodedRow::Read(facts) = facts
@@ -433,7 +482,10 @@ async fn read_stalled_rows(
             stalled.insert(key);
         }
     }
-    Ok(stalled)
+    Ok(Obstacles {
+        stalled,
+        broker_outage: circumstances.broker_outage,
+    })
 }
 
 /// Estimates the shortest time until the service dead-letters the row, if it keeps failing.

@@ -11,9 +11,6 @@ use crate::output::format::{Cell, Column, Field, InService, Tone};
 use crate::reporting::columns::{ERROR, MESSAGE, queue_name};
 use crate::reporting::error_cells::error_cell;
 
-/// After this many attempts without an error, chance is no longer a likely explanation.
-const MIN_SILENT_ATTEMPTS: i32 = 3;
-
 pub(super) const TABLE: &[Field<InService<PoisonRow>>] = &[
     Column::titled("ID")
         .showing("message_id")
@@ -31,7 +28,7 @@ pub(super) const TABLE: &[Field<InService<PoisonRow>>] = &[
         .medium_priority()
         .with_cell(|row| row.status_cell()),
     ERROR.with_cell(|row| match &row.work.error {
-        None if row.fails_silently() => Cell::Absent("(none reported)"),
+        None if row.work.fails_silently() => Cell::Absent("(none reported)"),
         error => error_cell(error.as_deref()),
     }),
 ];
@@ -41,6 +38,7 @@ impl PoisonRow {
     pub fn status_cell(&self) -> Cell {
         match self.state {
             _ if self.is_stuck => Cell::text("stuck").toned(Tone::Urgent),
+            _ if self.awaits_broker => "unsent".into(),
             WorkState::Parked => Cell::text("parked").toned(Tone::Warning),
             _ if self.work.at_most_once_schedule.is_some() => {
                 Cell::text("at most once").toned(Tone::Warning)
@@ -48,13 +46,6 @@ impl PoisonRow {
             WorkState::Leased => "leased".into(),
             _ => Cell::None,
         }
-    }
-
-    /// Whether it has had several attempts, and none of them reported an error.
-    pub fn fails_silently(&self) -> bool {
-        self.work.error.is_none()
-            && !self.work.status.is_failed()
-            && self.work.tries() >= MIN_SILENT_ATTEMPTS
     }
 }
 
@@ -80,7 +71,12 @@ impl PoisonTotals {
             return;
         };
 
-        self.silent += u64::from(row.fails_silently());
+        // The list's note explains these.
+        if row.awaits_broker {
+            return;
+        }
+
+        self.silent += u64::from(row.work.fails_silently());
         if row.has_attempts_left {
             self.with_attempts_left += 1;
             let waits = [self.earliest_if_failing, row.dead_lettered_in];
@@ -123,7 +119,7 @@ impl PoisonTotals {
                 "never reported an error, so they may be crashing the worker.",
             ));
         }
-        Some(sentences.join(" "))
+        (!sentences.is_empty()).then(|| sentences.join(" "))
     }
 
     fn describe_dead_lettering(&self) -> Option<String> {

@@ -9,12 +9,14 @@ use uuid::Uuid;
 
 use super::lane_report::LaneReport;
 pub use super::lane_report::{KIND, remedy_lines, useful_remedies};
-use super::queue::deliberate_park;
+use super::queue::{deliberate_park, lost_park};
 use super::screen::StreamScreen;
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_clause;
 use crate::domain::claim_window::CrowdedQueue;
-use crate::domain::diagnosis::{HealthTopic, LaneDiagnosis, LaneStatus, diagnose};
+use crate::domain::diagnosis::{
+    HealthTopic, LaneDiagnosis, LaneStatus, UNSUPPORTED_SERVICE, diagnose,
+};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{ClassFilter, Judgement};
 use crate::domain::tables::WorkTable;
@@ -129,7 +131,7 @@ impl StreamDiagnosis {
         let parks = self
             .lanes
             .iter()
-            .filter_map(|(lane, _)| deliberate_park(lane));
+            .filter_map(|(lane, _)| deliberate_park(lane).or(lost_park(lane)));
         console.abbreviate(IdSpace::Operations, parks.map(|park| park.operation_id));
     }
 
@@ -285,6 +287,9 @@ async fn examine(
 
     // A lane that is starved names the queue as its reason.
     let mut problems = checkup.notes;
+    if !tx.capabilities().has_dead_letters() {
+        problems.push(UNSUPPORTED_SERVICE.to_owned());
+    }
     for description in crowded_queues.iter().map(CrowdedQueue::describe) {
         if !lanes
             .iter()
@@ -395,7 +400,7 @@ async fn judge_lanes(
         };
         let class = judgement.as_ref().map(Judgement::class);
 
-        lane.rank_remedies(class.map(|class| class.verdict));
+        lane.advise_for(class);
         if filter.classes.admits(class) {
             admitted.push((lane, judgement));
         }

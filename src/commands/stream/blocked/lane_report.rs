@@ -19,10 +19,9 @@ use crate::reporting::verdicts::{rule_cell, verdict_cell};
 /// Selects the remedies worth showing. If the message neither fails nor blocks others, these are
 /// only the ones that make it run sooner.
 pub fn useful_remedies(lane: &LaneDiagnosis) -> impl Iterator<Item = &LaneRemedy> {
-    let is_failing = lane
-        .subject
-        .as_ref()
-        .is_some_and(|(facts, _)| facts.row.status.is_failed());
+    let is_failing = lane.subject.as_ref().is_some_and(|(facts, cause)| {
+        facts.row.status.is_failed() || matches!(cause, WaitCause::LateLease { .. })
+    });
     let is_healthy = matches!(lane.status, LaneStatus::Waiting | LaneStatus::Moving) && !is_failing;
 
     lane.remedies.iter().filter(move |remedy| {
@@ -261,7 +260,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
              partition-handover-overdue, awaits-commit-sequence, coalescing, never-no-stream, \
              never-state-missing, never-no-partition, never-event-missing, never-event-unstamped, \
              never-lease-without-end, cursor-locked, cursor-rewinding, finished-but-scheduled, \
-             set-aside, queue-stopped, \
+             set-aside, queue-stopped, broker-down, \
              idle-work, not-blocked or unknown",
         )
         .with_cell(|lane| lane.cause().map(WaitCause::name).into()),

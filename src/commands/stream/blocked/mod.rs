@@ -24,7 +24,8 @@ use crate::base::time_input::parse_duration;
 use crate::domain::circuit_breaker::PausedType;
 use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{
-    LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, WaitLabel, diagnose_row,
+    BrokerOutage, LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, WaitLabel,
+    diagnose_row,
 };
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::Judgement;
@@ -59,7 +60,7 @@ pub struct StreamBlockedArgs {
     /// Stream to explain, or a message, event or dead letter in it
     #[arg(value_name = "ID", value_parser = parse_uuid, conflicts_with_all = ["limit", "after"])]
     id: Option<Uuid>,
-    /// Explain the oldest message that is ready to run but still waiting
+    /// Explain the oldest message that is due but hasn't been processed
     #[arg(
         long,
         conflicts_with_all = [
@@ -151,6 +152,7 @@ impl StreamBlockedArgs {
         };
 
         let status = listing::run(context, &mut list, &self.page).await?;
+        list.report_outages(context);
         list.report_crowded_queues(context);
         list.report_pauses(context);
         list.suggest_next_steps(context);
@@ -214,6 +216,22 @@ impl BlockedStreams {
         self.by_service.values().map(|service| service.survey).sum()
     }
 
+    /// Warns about the services that can't send, although none of their streams need be blocked.
+    fn report_outages(&self, context: &mut Context<'_>) {
+        for (name, service) in &self.by_service {
+            let Some(outage) = service.broker_outage else {
+                continue;
+            };
+            let console = &mut *context.console;
+            console.abbreviate(IdSpace::Messages, [outage.message_id]);
+            let warning = format!("outbox messages are late. {}", outage.explain());
+            self.warn_about(name, &warning, console);
+
+            let explain = command!("stream blocked {}", outage.message_id);
+            context.suggest(&explain.for_service(name.as_str()), "look at one of them");
+        }
+    }
+
     /// Warns about the queues that blocked messages have stopped, or can stop.
     fn report_crowded_queues(&self, context: &mut Context<'_>) {
         for (name, service) in &self.by_service {
@@ -222,9 +240,9 @@ impl BlockedStreams {
                 console.abbreviate(IdSpace::Messages, [queue.largest_stream]);
                 self.warn_about(name, &as_clause(&queue.describe()), console);
             }
-            if !service.crowded_queues.is_empty() {
-                context.console.suggest([queue::way_out_step(name)]);
-            }
+            context
+                .console
+                .suggest(queue::way_out_steps(&service.crowded_queues, name));
         }
     }
 
@@ -287,6 +305,7 @@ struct ServiceSurvey {
     gaps: Vec<String>,
     /// The reason why the service claims no work at all, if there is one.
     standstill: Option<&'static str>,
+    broker_outage: Option<BrokerOutage>,
     crowded_queues: Vec<CrowdedQueue>,
     paused_types: Vec<PausedType>,
     /// Notes about the service as a whole.
@@ -414,6 +433,7 @@ impl listing::PagedList for BlockedStreams {
             survey,
             gaps: blocked.gaps,
             standstill: circumstances.standstill_reason(),
+            broker_outage: circumstances.broker_outage,
             crowded_queues: circumstances.crowded_queues.clone(),
             paused_types: match after {
                 None => work_rows::pauses::list_types(tx).await?,
@@ -506,8 +526,9 @@ impl listing::PagedList for BlockedStreams {
                 continue;
             }
             // The totals would promise that nothing needs attention.
-            let has_warning =
-                !service.crowded_queues.is_empty() || !service.paused_types.is_empty();
+            let has_warning = service.broker_outage.is_some()
+                || !service.crowded_queues.is_empty()
+                || !service.paused_types.is_empty();
             if survey.stalled == 0 && has_warning {
                 continue;
             }

@@ -3,10 +3,12 @@
 use super::lane_report::{raw_columns, useful_remedies};
 use crate::base::duration::format_largest_unit;
 use crate::base::text::counted;
+use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{
     LaneCondition, LaneDiagnosis, ParkedBy, RowFacts, WaitCause, WaitLabel,
 };
 use crate::domain::judgement::ErrorCause;
+use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Layout, Mark, NextStep, Screen, Text, Tone, short_type};
@@ -23,7 +25,15 @@ pub fn describe_lane(name: &str, lane: &LaneDiagnosis) -> String {
     });
     let has_stream = lane.subject_row().is_none_or(|row| row.stream_id.is_some());
 
+    let is_parked_item = lane
+        .subject_row()
+        .is_some_and(|row| row.table == WorkTable::Perspective && row.is_parked());
+
     match (lane.condition, lane.standstill) {
+        // The projection may well get past it.
+        (LaneCondition::Stuck, _) if is_parked_item => {
+            format!("{name} has a parked item in {queue}.")
+        }
         (LaneCondition::StuckButBypassed, _) if has_stream => {
             format!("{name} has a stuck message in {queue}. Other messages bypass it.")
         }
@@ -51,7 +61,7 @@ pub fn describe_lane(name: &str, lane: &LaneDiagnosis) -> String {
 
 /// Says how many messages wait behind the head, and for how long.
 pub fn describe_backlog(lane: &LaneDiagnosis, layout: &Layout) -> Option<String> {
-    let count = lane.counts.followers.filter(|_| lane.is_blocked)?;
+    let count = lane.counts.followers.filter(|_| lane.is_blocked)? - lane.counts.leased_followers;
     let waited = layout.now.since(lane.counts.oldest_follower_at?)?;
     let waited = format_largest_unit(waited);
 
@@ -85,7 +95,9 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
         screen
             .line("A circuit breaker has paused its type, because many of those messages failed.");
     }
-    screen.lines(error_cause.map(ErrorCause::advice));
+    if !matches!(cause, WaitCause::BrokerDown { .. }) {
+        screen.lines(error_cause.map(ErrorCause::advice));
+    }
     screen.lines(advise_waiting(lane, cause));
     screen.lines(deliberate_park(lane).map(|park| {
         let advice = format!(
@@ -94,7 +106,8 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
         );
         Text::data(advice).toned(Tone::Warning)
     }));
-    if facts.row.is_parked() && lane.counts.followers > Some(0) && deliberate_park(lane).is_none() {
+    let keeps_order = facts.row.is_parked() && facts.row.table != WorkTable::Perspective;
+    if keeps_order && lane.counts.followers > Some(0) && deliberate_park(lane).is_none() {
         screen.line("If the others may depend on it, leave the stream blocked.");
     }
 
@@ -174,7 +187,10 @@ pub fn subject_entry(lane: &LaneDiagnosis, layout: &Layout) -> Option<Entry> {
         (None, WaitCause::RetryScheduled(_)) if row.status.is_failed() && row.tries() > 0 => {
             format!("failed {}, {label}", counted(row.tries(), "time", "times"))
         }
-        (None, WaitCause::Unclaimed(_)) => {
+        (
+            None,
+            WaitCause::Unclaimed(_) | WaitCause::LateLease { .. } | WaitCause::BrokerDown { .. },
+        ) => {
             format!("{label}, stored {}", layout.format_past(row.created_at))
         }
         (None, _) => label,
@@ -269,6 +285,8 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause) -> Option<String> {
         .filter(|best| best.command.is_none())?;
 
     match cause {
+        _ if lost_park(lane).is_some() || lane.suggests_park => None,
+        WaitCause::RetryScheduled(_) if deliberate_park(lane).is_some() => None,
         WaitCause::RetryScheduled(_)
         | WaitCause::LiveLease { .. }
         | WaitCause::InstanceStopped { .. } => lane
@@ -297,18 +315,29 @@ pub(super) fn only_awaits_claim(lane: &LaneDiagnosis) -> bool {
 
 /// The commands that help, the recommended one first.
 pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
+    // Someone didn't want it to run, so nothing that hurries it is suggested.
+    if let Some(park) = lost_park(lane) {
+        let park_again = lane.remedies.iter().find(|remedy| remedy.name == "park");
+        let park_again = park_again.and_then(|remedy| {
+            Some(NextStep {
+                line: remedy.command.clone()?,
+                purpose: remedy.purpose.to_owned(),
+            })
+        });
+        return [read_reason_step(park)]
+            .into_iter()
+            .chain(park_again)
+            .collect();
+    }
     if only_awaits_claim(lane) {
         return Vec::new();
     }
 
     let park = deliberate_park(lane);
-    let read_reason = park.map(|park| {
-        let show = command!("audit show {}", park.operation_id);
-        NextStep::new(&show, "read the reason and the ticket")
-    });
+    let read_reason = park.map(read_reason_step);
     let remedies = useful_remedies(lane)
-        // Parking the head would only keep its followers waiting longer.
-        .filter(|remedy| !(lane.is_blocked && remedy.name == "park"))
+        // Parking the head would usually just keep its followers waiting longer.
+        .filter(|remedy| remedy.name != "park" || !lane.is_blocked || lane.suggests_park)
         .filter_map(|remedy| {
             let purpose = match (park, remedy.name) {
                 (Some(_), "promote") => "dead-letter it, once that is agreed",
@@ -323,6 +352,16 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
     read_reason.into_iter().chain(remedies).collect()
 }
 
+fn read_reason_step(park: &ParkedBy) -> NextStep {
+    let show = command!("audit show {}", park.operation_id);
+    NextStep::new(&show, "read the reason and the ticket")
+}
+
+/// The park that should keep the lane's first message waiting, but no longer does.
+pub fn lost_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
+    lane.subject.as_ref()?.0.lost_park.as_ref()
+}
+
 /// The park that keeps the lane's first message waiting, if a person decided on it.
 pub fn deliberate_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
     let (facts, cause) = lane.subject.as_ref()?;
@@ -330,8 +369,20 @@ pub fn deliberate_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
     park.filter(|park| !park.is_pause && is_scheduled(cause))
 }
 
-/// The command for a queue that blocked messages have stopped, or can stop.
-pub(super) fn way_out_step(service: &str) -> NextStep {
+/// The commands for the queues that blocked messages have stopped, or can stop.
+pub(super) fn way_out_steps(queues: &[CrowdedQueue], service: &str) -> Vec<NextStep> {
+    if queues.is_empty() {
+        return Vec::new();
+    }
+
     let set_aside = command!("stream set-aside").for_service(service);
-    NextStep::new(&set_aside, "let the other streams run, and keep the order")
+    let mut steps = vec![NextStep::new(&set_aside, "let the other streams run")];
+    if let Some(event) = queues.iter().find_map(|queue| queue.narrowed_by) {
+        let explain = command!("stream blocked {} --table inbox", event.message_id);
+        steps.push(NextStep::new(
+            &explain.for_service(service),
+            "see how to release the inbox event",
+        ));
+    }
+    steps
 }

@@ -5,7 +5,7 @@ use uuid::Uuid;
 use super::explain::{LaneFilter, StreamDiagnosis};
 use super::queue::{
     describe_backlog, describe_lane, draw_lane, draw_lane_details, only_awaits_claim, remedy_steps,
-    subject_entry, way_out_step,
+    subject_entry, way_out_steps,
 };
 use crate::base::text::counted;
 use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis, WaitCause};
@@ -128,7 +128,7 @@ impl<'a> StreamScreen<'a> {
             steps.insert(0, pauses::resume_step(name, service));
         }
         if !self.diagnosis.crowded_queues.is_empty() {
-            steps.insert(0, way_out_step(service));
+            steps.splice(..0, way_out_steps(&self.diagnosis.crowded_queues, service));
         } else if self.drawn.iter().any(|(lane, _)| only_awaits_claim(lane)) {
             let backlog = command!("backlog").for_service(service);
             steps.push(NextStep::new(&backlog, "see how far behind the service is"));

@@ -86,6 +86,8 @@ fn the_head_is_the_earliest_row_that_blocks() {
         waiting: Some(5),
         blockers: 2,
         followers: Some(3),
+        leased_followers: 0,
+        tied: 0,
         freed: Some(1),
         oldest_follower_at: Some(minutes_ago(6)),
         ahead: Some(1),

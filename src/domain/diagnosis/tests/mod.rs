@@ -97,8 +97,10 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
             EventState::None
         },
         cursor: None,
+        is_passed: false,
         occurrence: None,
         parked_by: None,
+        lost_park: None,
     }
 }
 

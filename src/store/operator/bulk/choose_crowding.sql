@@ -4,6 +4,6 @@ SELECT $operation::uuid AS operation_id, row_number() OVER (ORDER BY lane.blocke
 FROM (
     SELECT 'wh_outbox' AS source_table, l.* FROM crowding_lanes(outbox_queue) AS l
     UNION ALL
-    SELECT 'wh_perspective_events', l.* FROM crowding_lanes(projection_queue) AS l
+    SELECT 'wh_perspective_events', l.* FROM crowding_lanes(projection_queue) AS l WHERE $includes_projections
 ) AS lane
 WHERE $has_window AND ($stream::uuid IS NULL OR lane.stream_id = $stream)

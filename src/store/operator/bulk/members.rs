@@ -31,7 +31,10 @@ pub enum MemberSelection {
     /// The rows that quarantines of a stream have parked.
     Quarantined(Uuid),
     /// The rows whose followers compete for the window of a claim, in one stream or any.
-    Crowding(Option<Uuid>),
+    Crowding {
+        stream: Option<Uuid>,
+        includes_projections: bool,
+    },
     /// Work rows, in one table or any, and their followers.
     WithFollowers(Vec<Uuid>, Option<WorkTable>),
     /// Explicit ids, each judged when its turn comes.

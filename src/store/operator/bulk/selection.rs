@@ -287,11 +287,15 @@ async fn selection_statement(
                 .param("service", tx.service())
                 .param("stream", stream.to_string())
         }
-        MemberSelection::Crowding(stream) => {
+        MemberSelection::Crowding {
+            stream,
+            includes_projections,
+        } => {
             let has_window = tx.capabilities().has_claim_window(WorkTable::Outbox);
             statement(mode.pick(SELECT_CROWDING, STORE_CROWDING))
                 .param("operation", operation)
                 .param("has_window", has_window)
+                .param("includes_projections", *includes_projections)
                 .param("stream", *stream)
         }
         MemberSelection::WithFollowers(heads, table) => {

@@ -88,6 +88,10 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         operations: Vec::new(),
         live_instances: BTreeSet::new(),
         keeps_dead_letters: tx.capabilities().has_dead_letters(),
+        has_commit_sequences: tx
+            .capabilities()
+            .has_column("wh_event_store", "commit_sequence"),
+        may_skip_streamless_rows: tx.capabilities().has_split_inbox(),
         work_row_errors: Vec::new(),
         dead_letter_errors: Vec::new(),
         not_searched: Vec::new(),

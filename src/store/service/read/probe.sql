@@ -41,6 +41,7 @@ WHERE c.relname = ANY ('{
     wh_archive_restore_requests, wh_receptor_handled, wh_receptor_handled_coverage, wh_perspective_applied,
     wh_collective_apply_progress, wh_mixed_stream_allowances,
     wh_role_assignments, wh_published_partition_assignment, wh_perspective_registry, wh_unique_emission_claims,
+    wh_multi_stream_runs, wh_multi_stream_run_streams,
     operations, items, approvals, findings, repairs, pruned, requests, notifications, jobs,
     idx_outbox_stream_run, wh_dead_letters_source_lookup_idx, repairs_messages_idx
 }'::name[])
@@ -53,5 +54,7 @@ FROM pg_catalog.pg_proc AS p
 WHERE p.proname = ANY ('{
     wh_instance_may_claim, wh_role_is_held, wh_partition_map_is_valid,
     wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_drop_exhausted_inbox_rows,
-    erase_items, finish_job_run, submit_request, cancel_operation, refuse_decision_of_outsider
-}'::name[]);
+    claim_orphaned_outbox, erase_items, finish_job_run, submit_request, cancel_operation, refuse_decision_of_outsider
+}'::name[])
+  -- Every service has this claim. Only the version that takes a stream's rows in runs is of interest.
+  AND (p.proname <> 'claim_orphaned_outbox' OR 'p_run_length' = ANY (p.proargnames));

@@ -131,6 +131,12 @@ impl Capabilities {
         table != WorkTable::Inbox && self.has_split_inbox()
     }
 
+    /// Whether the outbox's worker stops a stream when one of its messages fails (facts §18.1).
+    /// The probe lists the claim only if it has the argument that came with that.
+    pub fn stops_stream_at_failure(&self) -> bool {
+        self.has_function("claim_orphaned_outbox")
+    }
+
     /// Whether an index covers all waiting outbox rows of a stream. The probe lists this index
     /// among the tables.
     pub fn has_outbox_stream_index(&self) -> bool {

@@ -24,7 +24,7 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::max_attempts_by_reason;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::stream_hold::{ASIDE_HOLD_INSTANCE, HOLD_INSTANCE};
-use crate::domain::work_row::{MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
+use crate::domain::work_row::{LATE_AFTER, MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 use crate::store::postgres::sql_text::{replace_parameters, strip_comments};
 
 const FILES: [&str; 7] = [
@@ -96,6 +96,7 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "max_idle_wait" => |_, _| Some(format!("interval '{} s'", MAX_IDLE_WAIT.as_secs())),
         "max_retry_delay" => |_, _| Some(format!("interval '{} s'", MAX_DELAY.as_secs())),
         "usual_wait" => |_, _| Some(format!("interval '{} s'", USUAL_WAIT.as_secs())),
+        "late_after" => |_, _| Some(format!("interval '{} s'", LATE_AFTER.as_secs())),
         "hold_instance" => |_, _| Some(format!("uuid '{HOLD_INSTANCE}'")),
         "aside_hold_instance" => |_, _| Some(format!("uuid '{ASIDE_HOLD_INSTANCE}'")),
         "aside_mark" => |_, _| Some(format!("timestamptz '{}'", SET_ASIDE_MARK.rfc3339())),

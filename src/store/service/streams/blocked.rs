@@ -480,6 +480,10 @@ impl TableSearch<'_> {
                     .flatten()
                     .and_then(|rank| i32::try_from(rank).ok());
                 find.param("instances_own_streams", streamless_claim_limit.is_some())
+                    .param(
+                        "may_skip_streamless",
+                        self.circumstances.may_skip_streamless_rows(),
+                    )
                     .param("only_owner_rank", rank)
                     .param("instance_count", self.circumstances.claimer_count())
                     .param("has_schedule_index", !self.circumstances.has_split_inbox)

@@ -1,6 +1,6 @@
 //! Causes of delay outside a message's stream: events without a commit sequence, partitions without
-//! an owner, and instances that claim nothing (facts §4). Each query is empty, and so free, if the
-//! schema lacks the feature.
+//! an owner, instances that claim nothing (facts §4), and a broker that is down. Each query is
+//! empty, and so free, if the schema lacks the feature.
 
 use std::collections::BTreeMap;
 
@@ -10,11 +10,12 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::diagnosis::{
-    HeldBackMessages, IdleInstance, OwnedPartitions, PartitionOwner, RowFacts, ServiceCircumstances,
+    BrokerOutage, HeldBackMessages, IdleInstance, OwnedPartitions, PartitionOwner, RowFacts,
+    ServiceCircumstances, UnsentMessages,
 };
 use crate::error::Result;
 use crate::store::postgres::read::{DecodedRow, ReadTx, columns, read};
-use crate::store::postgres::statement::{Statement, statement_if};
+use crate::store::postgres::statement::{Statement, statement, statement_if};
 use crate::store::service::work_rows::RowKey;
 
 queries! {
@@ -29,6 +30,8 @@ queries! {
         WHERE e.commit_sequence IS NULL AND w.processed_at IS NULL AND w.sequence_hold_until > now()
           AND w.created_at < now() - interval '60 seconds'"],
         needs: ["wh_outbox.sequence_hold_until", "wh_event_store.commit_sequence"];
+
+    UNSENT = [include_str!("delays/unsent.sql")];
 
     PARTITIONS = [include_str!("delays/partitions.sql")],
         needs: ["wh_partition_ownership", "wh_settings"];
@@ -72,6 +75,14 @@ columns!(IdleInstance {
     stage
 });
 columns!(HeldBackMessages { count, first });
+columns!(UnsentMessages {
+    instance_id,
+    stream_count,
+    reclaimed_stream_count,
+    oldest_id,
+    oldest_due_at,
+    has_unclaimed_rows
+});
 columns!(OwnedPartitions {
     instance_id,
     count,
@@ -112,6 +123,28 @@ pub async fn are_possible(tx: &mut ReadTx<'_>) -> Result<bool> {
 /// [`HeldBackMessages`].
 pub(super) fn unstamped_query(tx: &ReadTx<'_>) -> Statement {
     statement_if(has_commit_sequences(tx), UNSTAMPED)
+}
+
+/// The queries behind [`look_for_outage`], for prefetching.
+pub fn outage_queries(tx: &ReadTx<'_>) -> [Statement; 2] {
+    const SAMPLE_ROWS: i32 = 1_000;
+    [
+        statement(UNSENT).param("max_rows", SAMPLE_ROWS),
+        unstamped_query(tx),
+    ]
+}
+
+/// Adds to the circumstances whether the broker seems to be down. They are read without this, so
+/// that the instances are known even if the outbox is locked.
+pub async fn look_for_outage(
+    tx: &mut ReadTx<'_>,
+    circumstances: &mut ServiceCircumstances,
+) -> Result<()> {
+    let [unsent, unstamped] = tx.batch(ERROR_CONTEXT, outage_queries(tx)).await?;
+    circumstances.unstamped = read(ERROR_CONTEXT, &unstamped)?.pop().unwrap_or_default();
+    let unsent = read(ERROR_CONTEXT, &unsent)?;
+    circumstances.broker_outage = BrokerOutage::detect(&unsent, circumstances);
+    Ok(())
 }
 
 /// The query for the owners of the partitions, as [`OwnedPartitions`].

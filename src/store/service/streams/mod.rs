@@ -28,7 +28,7 @@ use super::health::{self, CheckupExtent, ServiceCheckup, instances};
 use super::work_rows::claim_window;
 use super::writes::promotion;
 use crate::base::instant::Instant;
-use crate::domain::claim_window::CROWDED_FROM;
+use crate::domain::claim_window::SMALLEST_WINDOW;
 use crate::domain::diagnosis::{
     InstanceFacts, LaneCounts, LaneFacts, PromotionSupport, RowFacts, ServiceCircumstances,
     StreamLane, diagnose_row,
@@ -99,6 +99,12 @@ struct LaneRow {
     waiting: Option<i64>,
     blockers: i64,
     followers: Option<i64>,
+    /// Only set for the outbox.
+    #[sqlx(default)]
+    leased_followers: i64,
+    /// Only set for the outbox.
+    #[sqlx(default)]
+    tied: i64,
     freed: Option<i64>,
     oldest_follower_at: Option<Instant>,
     ahead: Option<i64>,
@@ -186,6 +192,9 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
         }
     }
 
+    if !tx.is_aborted() && stream_facts.lanes.iter().any(may_depend_on_broker) {
+        delays::look_for_outage(tx, &mut stream_facts.circumstances).await?;
+    }
     let is_affected = |lane| may_depend_on_window(lane, &stream_facts.circumstances);
     if !tx.is_aborted() && stream_facts.lanes.iter().any(is_affected) {
         let circumstances = &mut stream_facts.circumstances;
@@ -194,10 +203,16 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
     Ok(stream_facts)
 }
 
+/// Whether an instance has taken a row of this outbox lane. Other lanes are spared the search.
+fn may_depend_on_broker(lane: &LaneFacts) -> bool {
+    let mut rows = lane.rows.iter();
+    lane.lane.table == WorkTable::Outbox && rows.any(|facts| facts.row.instance_id.is_some())
+}
+
 /// Whether a lane may be a victim or a cause of a stopped queue. Other lanes are spared the search.
 fn may_depend_on_window(lane: &LaneFacts, circumstances: &ServiceCircumstances) -> bool {
     if lane.counts.blockers > 0 {
-        return lane.counts.followers >= Some(CROWDED_FROM);
+        return lane.counts.followers >= Some(SMALLEST_WINDOW);
     }
     let mut causes = lane.rows.iter().map(|row| diagnose_row(row, circumstances));
     lane.lane.table != WorkTable::Inbox && causes.any(|cause| cause.is_claimable())
@@ -312,17 +327,19 @@ pub async fn fetch_circumstances(tx: &mut ReadTx<'_>) -> Result<ServiceCircumsta
     Ok(circumstances)
 }
 
-/// Like [`fetch_circumstances`], with the crowded queues. It prefetches a quick search for
-/// [`health::run_checkup`] in the same round trip.
+/// Like [`fetch_circumstances`], with the crowded queues and an outage. It prefetches a quick search
+/// for [`health::run_checkup`] in the same round trip.
 pub async fn fetch_circumstances_and_prefetch_health(
     tx: &mut ReadTx<'_>,
 ) -> Result<ServiceCircumstances> {
     let mut queries = Vec::from(circumstances_queries(tx));
     queries.extend(health::checkup_queries(tx, CheckupExtent::Quick));
     queries.extend(claim_window::crowding_queries(tx));
+    queries.extend(delays::outage_queries(tx));
     tx.prefetch("check the service's health", queries).await;
 
     let mut circumstances = fetch_circumstances(tx).await?;
+    delays::look_for_outage(tx, &mut circumstances).await?;
     circumstances.crowded_queues = claim_window::find_crowded(tx, &circumstances).await?.queues;
     Ok(circumstances)
 }
@@ -363,7 +380,9 @@ fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Service
         instances,
         is_audit_log_hidden: tx.capabilities().is_audit_log_hidden(),
         grouped_rows_block: tx.capabilities().grouped_rows_block(),
+        stops_stream_at_failure: tx.capabilities().stops_stream_at_failure(),
         has_split_inbox: tx.capabilities().has_split_inbox(),
+        has_inbox_chain: tx.capabilities().has_inbox_chain(),
         ignores_lapsed_owners: tx.capabilities().ignores_lapsed_owners(),
         promotion: if tx.capabilities().has_dead_letters() {
             PromotionSupport::default()
@@ -523,6 +542,8 @@ fn merge_lanes(lanes: &mut Vec<LaneFacts>, lane_rows: &[LaneRow]) {
             waiting: row.waiting,
             blockers: row.blockers,
             followers: row.followers,
+            leased_followers: row.leased_followers,
+            tied: row.tied,
             freed: row.freed,
             oldest_follower_at: row.oldest_follower_at,
             ahead: row.ahead,

@@ -1,4 +1,4 @@
-//! Finds the message that has waited longest despite being ready to run.
+//! Finds the message that has been due for longest, whether or not an instance holds it.
 
 use sqlx::FromRow;
 use uuid::Uuid;

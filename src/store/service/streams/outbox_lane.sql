@@ -5,7 +5,7 @@
 -- outlasts all that are ahead of it, because it otherwise returns with them.
 SELECT
     'wh_outbox' AS source_table, NULL::text AS perspective_name, w.waiting, b.blockers, w.followers, w.freed,
-    w.oldest_follower_at, w.ahead, coalesce(b.ids[:$max_ids], '{}') || coalesce(w.ids[:$max_ids], '{}')
+    w.leased_followers, w.tied, w.oldest_follower_at, w.ahead, coalesce(b.ids[:$max_ids], '{}') || coalesce(w.ids[:$max_ids], '{}')
         || coalesce(b.coalescing[:1], '{}') AS ids
 FROM (
     SELECT count(*) FILTER (WHERE row.blocks) AS blockers,
@@ -26,15 +26,17 @@ FROM (
 CROSS JOIN LATERAL (
     SELECT count(*) AS waiting,
            count(*) FILTER (WHERE row.behind) AS followers,
+           count(*) FILTER (WHERE row.behind AND row.is_leased) AS leased_followers,
            count(*) FILTER (WHERE row.behind AND row.free AND NOT row.behind_second) AS freed,
            min(row.created_at) FILTER (WHERE row.behind) AS oldest_follower_at,
            count(*) FILTER (WHERE NOT row.behind AND NOT row.blocks) AS ahead,
+           count(*) FILTER (WHERE row.created_at = b.times[1] AND NOT row.blocks) AS tied,
            array_agg(row.message_id ORDER BY row.created_at, row.message_id) AS ids
     FROM (
         SELECT o.message_id, o.created_at,
                coalesce(o.created_at > b.times[1], false) AS behind,
                coalesce(o.created_at > b.times[2], false) AS behind_second,
-               is_postponed(o) AS blocks,
+               is_postponed(o) AS blocks, NOT is_free_of_workers(o) AND is_due(o) AS is_leased,
                NOT has_own_wait(o) AND is_unleased(o) AS free
         FROM outbox_rows AS o
         WHERE o.stream_id = $stream

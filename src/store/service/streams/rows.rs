@@ -7,9 +7,7 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use super::delays;
-use crate::domain::diagnosis::{
-    EventState, ParkedBy, ProjectionCursorState, RowFacts, StreamOwner,
-};
+use crate::domain::diagnosis::{EventState, ProjectionCursorState, RowFacts, StreamOwner};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -76,15 +74,12 @@ pub async fn fetch_rows_with_context(
         };
         facts.is_in_several_tables = in_several_tables.contains(&facts.row.message_id);
 
-        if facts.row.scheduled_for.is_some() {
-            let park = parks.iter().find(|park| park.is_in_effect(&facts.row));
-            facts.parked_by = park.map(|park| ParkedBy {
-                operation_id: park.operation_id,
-                actor: park.actor.clone(),
-                reason: park.reason.clone(),
-                at: park.started_at,
-                is_pause: park.is_pause,
-            });
+        if let Some(park) = parks.iter().find(|park| park.is_about(&facts.row)) {
+            if park.is_in_effect(&facts.row) {
+                facts.parked_by = Some(park.to_parked_by());
+            } else if park.was_lost(Some(&facts.row), tx.now()) {
+                facts.lost_park = Some(park.to_parked_by());
+            }
         }
     }
     delays::add_to_rows(&mut rows, &held, &owners)?;
@@ -170,8 +165,10 @@ impl FromRow<'_, PgRow> for RowFacts {
             stamp_deadline: None,
             event,
             cursor: Some(cursor),
+            is_passed: row.try_get("is_passed")?,
             occurrence: None,
             parked_by: None,
+            lost_park: None,
         })
     }
 }

@@ -6,13 +6,15 @@ use sqlx::FromRow;
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
-use crate::domain::claim_window::{CrowdedQueue, LARGEST_WINDOW, SMALLEST_WINDOW};
+use crate::domain::claim_window::{
+    BlockingEvent, CrowdedQueue, LARGEST_WINDOW, SMALLEST_WINDOW, USUAL_WINDOW,
+};
 use crate::domain::diagnosis::{ServiceCircumstances, diagnose_row};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
-use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::{Statement, statement};
+use crate::store::postgres::read::{ReadTx, columns, read};
+use crate::store::postgres::statement::{Statement, statement, statement_if};
 use crate::store::service::streams::fetch_rows_with_context;
 
 queries! {
@@ -23,6 +25,7 @@ queries! {
         tables: ["outbox_queue", "projection_queue"];
     CONTENTS = [include_str!("claim_window/contents.sql")],
         tables: ["outbox_queue", "projection_queue"];
+    BLOCKING_EVENT = [include_str!("claim_window/blocking_event.sql")];
     IS_ANY_UNTOUCHED = [include_str!("claim_window/untouched.sql")],
         tables: ["wh_outbox", "wh_perspective_events"];
 }
@@ -79,8 +82,9 @@ struct WindowContents {
 #[derive(Default)]
 pub struct Crowding {
     pub queues: Vec<CrowdedQueue>,
-    /// Whether some will be blocked for long. The service counts them as work to do (facts §16.3).
-    pub keeps_service_busy: bool,
+    /// The last table in which some will be blocked for long. The service counts them as work to do
+    /// (facts §16.3).
+    pub busy_table: Option<WorkTable>,
 }
 
 /// The queries behind [`find_crowded`], for prefetching.
@@ -110,17 +114,24 @@ pub async fn find_crowded(
         let mut contents: Option<WindowContents> = read(ERROR_CONTEXT, &rows)?.pop();
         if contents
             .as_ref()
-            .is_some_and(|first| first.is_lower_bound && first.blocked >= SMALLEST_WINDOW)
+            .is_some_and(|first| first.is_lower_bound && first.blocked >= USUAL_WINDOW)
         {
             let query = contents_query(tx, table, LARGEST_WINDOW);
             contents = tx.fetch_all(ERROR_CONTEXT, query).await?.pop();
         }
         let Some(contents) = contents else { continue };
-        crowding.keeps_service_busy |= contents.lasting > 0;
+        if contents.lasting > 0 {
+            crowding.busy_table = Some(table);
+        }
 
         // Streams that wait for the service's own retries are normal while the others run.
         let has_stopped = has_stopped(tx, table, &contents, circumstances).await?;
-        if has_stopped || contents.lasting >= SMALLEST_WINDOW {
+        if has_stopped || contents.lasting >= USUAL_WINDOW {
+            let narrowed_by = if contents.blocked < USUAL_WINDOW {
+                find_blocking_event(tx).await?
+            } else {
+                None
+            };
             crowding.queues.push(CrowdedQueue {
                 table,
                 has_stopped,
@@ -129,10 +140,27 @@ pub async fn find_crowded(
                 stream_count: contents.streams,
                 largest_stream: contents.largest_stream,
                 largest_count: contents.largest_count,
+                narrowed_by,
             });
         }
     }
     Ok(crowding)
+}
+
+columns!(BlockingEvent {
+    message_id,
+    follower_count
+});
+
+/// The query behind [`find_blocking_event`], for prefetching.
+pub fn blocking_event_query(tx: &ReadTx<'_>) -> Statement {
+    statement_if(tx.capabilities().has_inbox_chain(), BLOCKING_EVENT)
+}
+
+/// Finds the inbox event that blocks the most others. This reads the whole inbox's state.
+pub async fn find_blocking_event(tx: &mut ReadTx<'_>) -> Result<Option<BlockingEvent>> {
+    let [events] = tx.batch(ERROR_CONTEXT, [blocking_event_query(tx)]).await?;
+    Ok(read(ERROR_CONTEXT, &events)?.pop())
 }
 
 /// Whether there is evidence that the window is full. Its size is unknown, so the number of blocked

@@ -1,14 +1,13 @@
 //! Counts the rows of each work table by state.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::WorkState;
+use crate::domain::work_row::{LATE_AFTER, WorkState};
 use crate::error::Result;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{ReadTx, read};
@@ -25,23 +24,25 @@ queries! {
     COUNT_INBOX = [UNPROCESSED_INBOX, COUNTS];
     COUNT_PERSPECTIVE = [UNPROCESSED_PERSPECTIVE, COUNTS];
 
-    OLDEST_OUTBOX = [UNPROCESSED_OUTBOX, OLDEST_SINCE_CHANGE];
-    OLDEST_INBOX = [UNPROCESSED_INBOX, OLDEST_SINCE_CHANGE];
-    OLDEST_PERSPECTIVE = [UNPROCESSED_PERSPECTIVE, OLDEST_SINCE_CHANGE];
+    LONGEST_OUTBOX = [UNPROCESSED_OUTBOX, WAITS, LONGEST_WAITS];
+    LONGEST_INBOX = [UNPROCESSED_INBOX, WAITS, LONGEST_WAITS];
+    LONGEST_PERSPECTIVE = [UNPROCESSED_PERSPECTIVE, WAITS, LONGEST_WAITS];
+
+    OLDEST_OUTBOX = [UNPROCESSED_OUTBOX, WAITS, OLDEST_MESSAGE];
+    OLDEST_INBOX = [UNPROCESSED_INBOX, WAITS, OLDEST_MESSAGE];
+    OLDEST_PERSPECTIVE = [UNPROCESSED_PERSPECTIVE, WAITS, OLDEST_MESSAGE];
 
     // The changes of the last day that have let messages run again.
     RECENT_RETURNS = ["
         SELECT o.operation_id, coalesce(o.settled_at, now())
         FROM whizbang_operator.operations AS o
-        WHERE o.service = $service AND o.action IN ('replay', 'edit', 'unpark', 'undo')
+        WHERE o.service = $service AND returns_messages(o)
           AND o.started_at > now() - interval '1 day' AND (o.done > 0 OR o.state = 'running')"];
 }
 
-const OLDEST_SINCE_CHANGE: &str = include_str!("overview/oldest_since_change.sql");
-
-/// A shorter wait alarms nobody, so it isn't worth another look at the table.
-const NOTABLE_WAIT: Duration = Duration::from_mins(5);
-
+const WAITS: &str = include_str!("overview/waits.sql");
+const LONGEST_WAITS: &str = include_str!("overview/longest_waits.sql");
+const OLDEST_MESSAGE: &str = include_str!("overview/oldest_message.sql");
 const COUNTS: &str = include_str!("overview/counts.sql");
 
 /// The counts of one work table's unprocessed rows.
@@ -58,6 +59,8 @@ pub struct WorkCounts {
     pub failed: i64,
     /// Poison candidates of any state.
     pub poison: i64,
+    /// Poison candidates without an error.
+    pub silent_poison: i64,
     /// Outbox rows to which the service's recovery gave an unreadable envelope type (facts §3.6).
     pub damaged: i64,
     /// Rows that may need an operator but that no index finds: their lease has no expiry, or their
@@ -66,22 +69,30 @@ pub struct WorkCounts {
     pub oldest: Option<Instant>,
     /// Since when the longest-waiting row has been due, among those that are not [`idle`](Self::idle).
     pub oldest_waiting: Option<Instant>,
-    /// Waiting rows that a running service postpones on purpose.
+    /// The same for the rows that an instance holds.
+    pub oldest_leased: Option<Instant>,
+    /// Due rows that a running service postpones on purpose.
     pub idle: i64,
     oldest_idle: Option<Instant>,
 }
 
 impl WorkCounts {
-    /// The rows that will run without an operator, and that no instance is working on.
+    /// The rows that will run without an operator.
     pub fn backlog(&self) -> i64 {
-        [
-            WorkState::Waiting,
-            WorkState::Retrying,
-            WorkState::Scheduled,
-        ]
-        .into_iter()
-        .map(|state| self.count_in(state))
-        .sum()
+        self.due() + self.count_in(WorkState::Retrying) + self.count_in(WorkState::Scheduled)
+    }
+
+    /// The rows whose time has come, whether or not an instance holds them.
+    pub fn due(&self) -> i64 {
+        self.count_in(WorkState::Waiting) + self.count_in(WorkState::Leased)
+    }
+
+    /// Since when the longest-waiting of the [`due`](Self::due) rows has been due.
+    pub fn oldest_due(&self) -> Option<Instant> {
+        [self.oldest_waiting, self.oldest_leased]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Counts idle work as late, like any other waiting row.
@@ -147,11 +158,15 @@ async fn discount_time_outside_queue(
     returns: &RecentReturns,
 ) -> Result<()> {
     for (&table, counts) in states {
-        if let Some(since) = counts.oldest_waiting
+        if let Some(since) = counts.oldest_due()
             && returns.may_shorten(since, tx.now())
         {
-            let oldest = returns.find_oldest(tx, table).await?;
-            counts.oldest_waiting = oldest.map(|oldest| oldest.since);
+            let queries = [LONGEST_OUTBOX, LONGEST_INBOX, LONGEST_PERSPECTIVE];
+            let query = returns.bind(for_table(tx, table, queries));
+            let longest = tx
+                .fetch_optional(RecentReturns::ERROR_CONTEXT, query)
+                .await?;
+            (counts.oldest_waiting, counts.oldest_leased) = longest.unwrap_or_default();
         }
     }
     Ok(())
@@ -173,9 +188,10 @@ impl RecentReturns {
         Ok(Self(read(Self::ERROR_CONTEXT, &rows)?))
     }
 
-    /// Whether they could notably shorten a wait that seems to have begun at `since`.
+    /// Whether they could shorten a wait that seems to have begun at `since`. One that isn't late
+    /// alarms nobody, so it isn't worth another look at the table.
     pub fn may_shorten(&self, since: Instant, now: Instant) -> bool {
-        !self.0.is_empty() && since < now.saturating_sub(NOTABLE_WAIT)
+        !self.0.is_empty() && since < now.saturating_sub(LATE_AFTER)
     }
 
     /// Finds the message that has waited longest, counting from its return if it had one.
@@ -184,12 +200,15 @@ impl RecentReturns {
         tx: &mut ReadTx<'_>,
         table: WorkTable,
     ) -> Result<Option<OldestWaiting>> {
+        let query = for_table(tx, table, [OLDEST_OUTBOX, OLDEST_INBOX, OLDEST_PERSPECTIVE]);
+        tx.fetch_optional(Self::ERROR_CONTEXT, self.bind(query))
+            .await
+    }
+
+    /// Sets the parameters of `waits.sql`.
+    fn bind(&self, query: Statement) -> Statement {
         let (operations, times): (Vec<Uuid>, Vec<Instant>) = self.0.iter().copied().unzip();
-        let query = for_table(tx, table, [OLDEST_OUTBOX, OLDEST_INBOX, OLDEST_PERSPECTIVE])
-            .param("operations", operations)
-            .param("times", times);
-        let mut rows = tx.fetch_all(Self::ERROR_CONTEXT, query).await?;
-        Ok(rows.pop())
+        query.param("operations", operations).param("times", times)
     }
 }
 

@@ -4,6 +4,8 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::backoff::MAX_DELAY;
+use crate::domain::diagnosis::ParkedBy;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, read};
@@ -42,10 +44,34 @@ impl RecordedPark {
     /// A different schedule means that someone else changed it. So does a different attempt count,
     /// even with the same schedule, because parked rows are never claimed.
     pub fn is_in_effect(&self, row: &WorkRow) -> bool {
-        self.message_id == row.message_id
-            && self.source_table == row.table.name()
+        self.is_about(row)
             && self.parked_for == row.scheduled_for
             && self.attempts_before == Some(row.attempts)
+    }
+
+    pub fn is_about(&self, row: &WorkRow) -> bool {
+        self.message_id == row.message_id && self.source_table == row.table.name()
+    }
+
+    /// Whether the park should still last, but its row is due, is backing off, or is gone
+    /// (facts §18.5).
+    pub fn was_lost(&self, row: Option<&WorkRow>, now: Instant) -> bool {
+        let waiting = row.filter(|row| row.processed_at.is_none());
+        let runs_at = waiting
+            .and_then(WorkRow::own_schedule)
+            .unwrap_or(now)
+            .max(now);
+        self.parked_for > Some(runs_at) && runs_at <= now.saturating_add(MAX_DELAY)
+    }
+
+    pub fn to_parked_by(&self) -> ParkedBy {
+        ParkedBy {
+            operation_id: self.operation_id,
+            actor: self.actor.clone(),
+            reason: self.reason.clone(),
+            at: self.started_at,
+            is_pause: self.is_pause,
+        }
     }
 }
 

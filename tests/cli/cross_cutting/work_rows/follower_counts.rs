@@ -51,7 +51,7 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
                 table
                     .row()
                     .stream(stream)
-                    .failed("boom")
+                    .failed("The message is too large.")
                     .attempts(3)
                     .scheduled_in("5m"),
             )
@@ -63,9 +63,10 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
         let message = first_item(&promoted)["message"].to_string();
         assert!(message.contains("They were not counted."), "{message}");
 
-        // Without a count, a park has to assume that the followers fill the window of a claim.
-        let has_window = db.era() != Era::C;
-        assert_eq!(message.contains("set aside"), has_window, "{message}");
+        // Without a count, a park has to assume that the followers fill the window of a claim. That
+        // would cost a projection its order.
+        let sets_aside = db.era() != Era::C && table == WorkTable::Outbox;
+        assert_eq!(message.contains("set aside"), sets_aside, "{message}");
     }
 }
 

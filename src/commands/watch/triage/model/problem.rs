@@ -201,6 +201,7 @@ fn label_of_check(check: &'static str) -> &'static str {
         "audit-chain" => "Audit log",
         "backlog" => "Backlog",
         "blocked-streams" => "Stuck streams",
+        "bulk-commands" => "Bulk commands",
         "compensation-failed" => "Failed compensations",
         "damaged-deliveries" => "Sent damaged",
         "damaged-messages" => "Damaged messages",

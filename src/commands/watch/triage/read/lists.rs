@@ -102,7 +102,7 @@ async fn failing_messages(context: &mut Context<'_>, min_attempts: i32) -> Resul
         let status = candidate.status_cell();
         Some(Item::Message(QueuedMessage {
             dead_lettered_in: candidate.dead_lettered_in,
-            fails_silently: candidate.fails_silently(),
+            fails_silently: candidate.work.fails_silently(),
             ..QueuedMessage::new(candidate.work, status)
         }))
     }))

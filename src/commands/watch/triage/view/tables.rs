@@ -243,7 +243,7 @@ pub const QUEUES: &[Field<QueueFigures>] = &[
         .with_cell(|queue| count_cell(queue, WorkState::Parked)),
     Column::titled("Oldest")
         .align_right()
-        .with_cell(|queue| queue.counts.oldest_waiting.map(Cell::Age).into()),
+        .with_cell(|queue| queue.counts.oldest_due().map(Cell::Age).into()),
 ];
 
 fn count_cell(queue: &QueueFigures, state: WorkState) -> Cell {

@@ -59,6 +59,12 @@ wh_table_name($name) := CASE $name WHEN 'perspective' THEN 'wh_perspective_event
 -- Whether an operation sets a row's schedule or moves the row, which ends an earlier park.
 can_end_park($operation) := $operation.action IN ('park', 'unpark', 'retry', 'promote', 'replay');
 
+-- Whether an operation can return messages to their queues. They keep their time, but have only waited since then.
+returns_messages($operation) := $operation.action IN ('replay', 'edit', 'unpark', 'undo');
+
+-- Whether an operation can let old messages of its streams run.
+frees_messages($operation) := returns_messages($operation) OR $operation.action IN ('retry', 'promote');
+
 -- Whether an attempt at a repair has had an effect, or may have.
 may_have_effect($repair) := $repair.state <> 'refused' AND ($repair.state <> 'started' OR $repair.outside);
 

@@ -99,7 +99,9 @@ is_overdue_for_grouping($row) := coalesce($row.scheduled_for, $row.created_at) <
 is_idle_work($priority, $stored_at) :=
     ($priority >= min_idle_priority() AND $stored_at > now() - max_idle_wait()) IS TRUE;
 
-is_idle_event($row) := $row.is_event AND $row.instance_id IS NULL AND is_idle_work($row.priority, $row.received_at);
+-- One whose lease has run out is claimed at once.
+is_idle_event($row) :=
+    $row.is_event AND ($row.instance_id IS NULL OR is_leased($row)) AND is_idle_work($row.priority, $row.received_at);
 
 -- Whether a projection item belongs to the sink for collective events, which has no cursor and no single event.
 is_collective($item) := $item.perspective_name = '__collective__';

@@ -22,6 +22,12 @@ WITH suspect (stream_id, message_id, received_at, blocks, stalled) AS (
       AND is_due(s)
       AND ($only_owner_rank::int IS NULL OR s.partition_number % $instance_count::int <> $only_owner_rank)
     UNION ALL
+    -- A row without a stream may never be given to a worker at all, and this one is late (facts §18.3).
+    SELECT s.stream_id, s.message_id, s.received_at, false, true
+    FROM inbox_states AS s
+    WHERE $may_skip_streamless AND s.processed_at IS NULL AND s.stream_id IS NULL AND NOT is_idle_event(s)
+      AND greatest(s.received_at, s.scheduled_for) < now() - late_after()
+    UNION ALL
     -- The row has no state row, so nothing claims it.
     SELECT w.stream_id, w.message_id, w.received_at, false, true
     FROM inbox_rows AS w

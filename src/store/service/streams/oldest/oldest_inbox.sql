@@ -2,7 +2,6 @@
 SELECT w.message_id, w.received_at AS since
 FROM inbox_states AS w
 WHERE w.processed_at IS NULL
-  AND is_unleased(w)
   AND is_due(w)
   AND ($include_idle OR NOT is_idle_event(w))
 ORDER BY w.received_at, w.message_id

@@ -1,5 +1,6 @@
 -- The outbox message that has waited longest although it can run.
--- Rows without a lease and rows with an expired one are searched apart, because each has an index of its own.
+-- Rows with and without a lease are searched apart, because each has an index of its own. No index has a lease without
+-- an end, which the search for stuck streams reports too.
 WITH ready AS NOT MATERIALIZED (
     SELECT w.message_id, w.created_at AS since, w.instance_id, w.lease_expiry
     FROM outbox_rows AS w
@@ -7,6 +8,9 @@ WITH ready AS NOT MATERIALIZED (
 )
 (SELECT message_id, since FROM ready WHERE instance_id IS NULL ORDER BY since, message_id LIMIT 1)
 UNION ALL
-(SELECT message_id, since FROM ready WHERE instance_id IS NOT NULL AND lease_expiry < now() ORDER BY since, message_id LIMIT 1)
+(SELECT message_id, since FROM ready WHERE instance_id IS NOT NULL AND lease_expiry IS NOT NULL ORDER BY since, message_id LIMIT 1)
+UNION ALL
+(SELECT message_id, since FROM ready WHERE is_leased_forever(ready) AND NOT is_large_work_table('wh_outbox')
+ ORDER BY since, message_id LIMIT 1)
 ORDER BY since, message_id
 LIMIT 1

@@ -4,7 +4,7 @@ SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_
        a.assigned_instance_id IS NOT NULL AND is_connected(a.assigned_instance_id) AS owner_connected,
        NULL::boolean AS stamped, false AS event_missing, false AS body_missing, NULL::uuid AS lock_instance_id,
        NULL::timestamptz AS lock_expiry, NULL::text AS lock_reason, NULL::boolean AS rewinding,
-       NULL::timestamptz AS rewind_flagged_at
+       NULL::timestamptz AS rewind_flagged_at, false AS is_passed
 FROM (
     SELECT outbox_columns(w), NULL::timestamptz AS claimed_at, false AS is_idle
     FROM outbox_rows AS w

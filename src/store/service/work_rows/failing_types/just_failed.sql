@@ -1,12 +1,13 @@
 -- The rows that have just failed, if their type has enough of those.
 --
 -- No column has the time of a failure. A row has just failed if it still waits for the service's own retry. One whose
--- schedule an operator has set doesn't count, so that a parked row has to fail again before it is parked again.
+-- schedule an operator has set doesn't count, so that a parked row has to fail again before it is parked again. A park doesn't
+-- pause a projection (facts §18.4).
 , just_failed AS (
     SELECT p.source_table, p.message_id, queued_type_of(p) AS type, p.tenant, error_start(p.error) AS error,
            count(*) OVER (PARTITION BY queued_type_of(p)) AS type_count
     FROM passing AS p
-    WHERE has_failed(p) AND has_retry_wait(p)
+    WHERE p.source_table <> 'wh_perspective_events' AND has_failed(p) AND has_retry_wait(p)
       AND (
           SELECT true FROM recorded_items AS i
           WHERE i.message_id = p.message_id AND schedule_after(i) = p.scheduled_for

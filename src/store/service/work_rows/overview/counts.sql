@@ -8,6 +8,7 @@ SELECT count(*) AS total,
        count(*) FILTER (WHERE delayed AND NOT is_parked(w) AND failed) AS retrying,
        count(*) FILTER (WHERE failed) AS failed,
        count(*) FILTER (WHERE w.tries >= $poison_tries) AS poison,
+       count(*) FILTER (WHERE w.tries >= $poison_tries AND w.error IS NULL AND is_due(w)) AS silent_poison,
        count(*) FILTER (WHERE w.is_damaged) AS damaged,
        count(*) FILTER (
            WHERE is_leased_forever(w)
@@ -15,7 +16,8 @@ SELECT count(*) AS total,
        ) AS hidden,
        min(w.created_at) AS oldest,
        min(due_since(w)) FILTER (WHERE NOT held AND NOT delayed AND w.coalesce_group IS NULL AND NOT w.is_idle) AS oldest_waiting,
-       count(*) FILTER (WHERE w.is_idle AND NOT held AND NOT delayed) AS idle,
+       min(due_since(w)) FILTER (WHERE held AND is_due(w) AND w.coalesce_group IS NULL AND NOT w.is_idle) AS oldest_leased,
+       count(*) FILTER (WHERE w.is_idle AND NOT delayed) AS idle,
        min(w.created_at) FILTER (WHERE w.is_idle AND NOT held AND NOT delayed) AS oldest_idle
 FROM unprocessed AS w,
      LATERAL (SELECT has_failed(w)) AS status (failed),

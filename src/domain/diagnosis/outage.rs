@@ -1,0 +1,80 @@
+//! Recognizes a broker that is down.
+//!
+//! A worker gives its transport nothing while that isn't ready. It keeps claiming and renewing, and
+//! records no error (facts §18.2). No table shows the state of the transport, so this is inferred
+//! from the outbox.
+
+use uuid::Uuid;
+
+use super::circumstances::ServiceCircumstances;
+use crate::base::instant::Instant;
+
+/// The conclusion, as a clause.
+pub const BROKER_IS_DOWN: &str = "the broker is probably down";
+
+/// One stream that doesn't move may well have a poison message.
+const MIN_STREAMS: i64 = 2;
+
+/// The late outbox rows without an error that one instance holds.
+#[derive(Clone, Copy, Debug)]
+pub struct UnsentMessages {
+    pub instance_id: Uuid,
+    pub stream_count: i64,
+    /// The number of streams in which such a row was claimed more than once.
+    pub reclaimed_stream_count: i64,
+    pub oldest_id: Uuid,
+    pub oldest_due_at: Instant,
+    /// Whether other rows that could run have waited for a claim for longer than usual.
+    pub has_unclaimed_rows: bool,
+}
+
+/// Evidence that the service can't send.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BrokerOutage {
+    /// One of the oldest messages that the service holds.
+    pub message_id: Uuid,
+    has_dead_letters: bool,
+}
+
+impl BrokerOutage {
+    /// What the end of the outage will bring, in whole sentences.
+    pub fn forecast(self) -> &'static str {
+        if self.has_dead_letters {
+            "When the broker returns, the service may dead-letter some messages without sending \
+             them. You can then replay those."
+        } else {
+            "The service sends the messages when the broker returns."
+        }
+    }
+
+    /// The evidence and the forecast, in sentences that follow one about the messages.
+    pub fn explain(self) -> String {
+        format!(
+            "The service holds them and reports no error. Unless their number is falling, \
+             {BROKER_IS_DOWN}. {}",
+            self.forecast()
+        )
+    }
+
+    pub fn detect(unsent: &[UnsentMessages], circumstances: &ServiceCircumstances) -> Option<Self> {
+        // Rows that wait for their commit sequence look the same.
+        if circumstances.unstamped.first.is_some() {
+            return None;
+        }
+
+        let live = unsent
+            .iter()
+            .filter(|held| circumstances.is_live(held.instance_id));
+        let oldest = live.clone().min_by_key(|held| held.oldest_due_at)?;
+        let streams: i64 = live.clone().map(|held| held.stream_count).sum();
+        let reclaimed_streams: i64 = live.map(|held| held.reclaimed_stream_count).sum();
+
+        // A service that works off a backlog holds late rows too. But it finishes them within one
+        // lease, and leaves the rest unclaimed meanwhile.
+        let is_catching_up = oldest.has_unclaimed_rows && reclaimed_streams < MIN_STREAMS;
+        (streams >= MIN_STREAMS && !is_catching_up).then_some(Self {
+            message_id: oldest.oldest_id,
+            has_dead_letters: circumstances.has_dead_letters(),
+        })
+    }
+}

@@ -1,0 +1,44 @@
+-- For each instance, the late outbox rows without an error that it holds (facts §18.2). A sample of $max_rows is
+-- evidence enough, and idx_outbox_instance_lease finds it.
+SELECT i.instance_id, unsent.*,
+       (SELECT true
+        FROM (
+            SELECT r.stream_id, r.created_at
+            FROM outbox_rows AS r
+            WHERE is_in_line(r) AND r.instance_id IS NULL AND is_due(r) AND due_since(r) < now() - usual_wait()
+            LIMIT $max_rows
+        ) AS r
+        WHERE (
+            SELECT true FROM outbox_rows AS head
+            WHERE head.stream_id = r.stream_id AND head.scheduled_for > now() AND head.created_at < r.created_at
+            LIMIT 1
+        ) IS NULL
+        LIMIT 1) IS NOT NULL AS has_unclaimed_rows
+FROM wh_service_instances AS i
+CROSS JOIN LATERAL (
+    SELECT count(*) AS stream_count,
+           count(*) FILTER (WHERE lane.is_reclaimed) AS reclaimed_stream_count,
+           (array_agg(lane.oldest_id ORDER BY lane.since, lane.oldest_id))[1] AS oldest_id,
+           min(lane.since) AS oldest_due_at
+    FROM (
+        SELECT held.lane_id, bool_or(held.attempts > 1) AS is_reclaimed, min(held.since) AS since,
+               (array_agg(held.message_id ORDER BY held.since, held.message_id))[1] AS oldest_id
+        FROM (
+            SELECT w.message_id, coalesce(w.stream_id, w.message_id) AS lane_id, w.attempts, due_since(w) AS since
+            FROM outbox_rows AS w
+            WHERE w.instance_id = i.instance_id AND w.lease_expiry >= now() AND w.processed_at IS NULL
+              AND w.error IS NULL AND is_due(w) AND due_since(w) < now() - late_after()
+            ORDER BY w.lease_expiry DESC
+            LIMIT $max_rows
+        ) AS held
+        GROUP BY held.lane_id
+    ) AS lane
+    -- A healthy service holds the old rows of a stream for a moment after an operator has freed them.
+    WHERE lane.is_reclaimed OR (
+        SELECT true FROM readable_items AS item JOIN readable_operations AS o ON o.operation_id = item.operation_id
+        WHERE (item.stream_id = lane.lane_id OR item.message_id = lane.oldest_id) AND item.result = 'done'
+          AND frees_messages(o) AND coalesce(o.settled_at, now()) > now() - late_after()
+        LIMIT 1
+    ) IS NULL
+    HAVING count(*) > 0
+) AS unsent

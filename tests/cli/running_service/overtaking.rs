@@ -1,0 +1,203 @@
+//! No screen promises that later messages wait, if a worker may run them (facts §18.1, §18.4).
+
+use uuid::Uuid;
+
+use super::{change, queue_up, run, send_stream};
+use crate::support::data::WorkTable::Perspective;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::living_service::{Broker, LivingService, TOO_LARGE, UNREACHABLE};
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+use crate::{on_eras, on_every_era, on_two_eras};
+
+on_every_era!(quick: the_followers_of_a_rejected_message_can_overtake_it);
+on_every_era!(
+    in_an_outage_only_an_older_service_loses_the_order,
+    a_park_keeps_the_order,
+);
+on_two_eras!(
+    a_message_without_followers_cannot_be_overtaken,
+    messages_that_were_stored_together_do_not_wait_for_each_other,
+    a_stolen_message_and_its_followers_may_still_be_sent,
+    a_park_does_not_pause_a_projection,
+);
+on_eras!([D, EPlus]
+    projection_items_are_set_aside_only_if_their_queue_would_stop,
+    set_aside_leaves_projections_alone_unless_it_is_given_their_stream,
+);
+
+const WARNING: &str = "can overtake it";
+
+/// Adds a stream whose first message waits for its retry, and returns its three messages.
+async fn failed_stream(db: &TestDatabase, error: &str) -> [Uuid; 3] {
+    let ids = send_stream(db).await.map(|message| message.id);
+    db.execute(&format!(
+        "UPDATE wh_outbox SET attempts = 2, status = status | 32768, error = '{error}',
+             scheduled_for = now() + interval '2 minutes'
+         WHERE message_id = '{}'",
+        ids[0]
+    ))
+    .await;
+    ids
+}
+
+/// Whether `stream blocked` and `retry` warn. They have to agree.
+fn is_warned_about(db: &TestDatabase, head: Uuid) -> bool {
+    let explained = run(db, &format!("stream blocked {head}"));
+    let preview = run(db, &format!("retry {head} --dry-run"));
+    assert_eq!(
+        explained.stdout.contains(WARNING),
+        preview.stderr.contains(WARNING)
+    );
+    preview.stderr.contains(WARNING)
+}
+
+async fn the_followers_of_a_rejected_message_can_overtake_it(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let [head, followers @ ..] = failed_stream(&db, TOO_LARGE).await;
+    service.rejected.insert(head);
+
+    assert!(is_warned_about(&db, head));
+    let explained = run(&db, &format!("stream blocked {head}"));
+    let steps = explained.next_steps();
+    let park = steps.iter().position(|step| step.starts_with("park "));
+    assert!(park > Some(0), "{steps:?}");
+
+    service.run_for(5).await;
+    assert_eq!(service.ran, followers);
+}
+
+async fn in_an_outage_only_an_older_service_loses_the_order(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    service.broker = Broker::Failing;
+    let [head, ..] = failed_stream(&db, UNREACHABLE).await;
+
+    assert_eq!(is_warned_about(&db, head), db.era() < Era::D);
+    let explained = run(&db, &format!("stream blocked {head}"));
+    assert!(!explained.next_steps().concat().contains("park "));
+
+    service.run_for(5).await;
+    let failed: i64 = db.scalar("SELECT count(error) FROM wh_outbox").await;
+    assert_eq!(failed > 1, db.era() < Era::D, "the followers were tried");
+}
+
+async fn a_park_keeps_the_order(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let ids = failed_stream(&db, TOO_LARGE).await;
+    change(&db, &format!("park {}", ids[0]))
+        .run()
+        .expect_status(0);
+
+    service.run_for(10).await;
+
+    assert!(service.ran.is_empty());
+    let unparked = change(&db, &format!("unpark {}", ids[0])).run();
+    unparked.assert_stdout_contains(WARNING);
+    service.run_for(5).await;
+    assert_eq!(service.ran, ids);
+}
+
+async fn a_message_without_followers_cannot_be_overtaken(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let failed = Row::outbox().attempts(2).failed(TOO_LARGE);
+    let alone = db.insert(failed.scheduled_in("2m")).await;
+
+    assert!(!is_warned_about(&db, alone));
+}
+
+async fn messages_that_were_stored_together_do_not_wait_for_each_other(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let [head, others @ ..] = failed_stream(&db, TOO_LARGE).await;
+    db.execute("UPDATE wh_outbox SET created_at = now()").await;
+
+    let mut screens = Screens::new();
+    screens.add(&run(&db, &format!("park {head} --dry-run")));
+    screens.add(&run(&db, &format!("stream blocked {head}")));
+
+    // The head gets its back-off again, and the others become due.
+    change(&db, &format!("stream park {head}"))
+        .run()
+        .expect_status(0);
+    let unparked = change(&db, &format!("stream unpark {head}")).run();
+    unparked.assert_stdout_contains("at the same moment");
+
+    service.work().await;
+    assert_eq!(service.ran, others);
+}
+
+async fn a_stolen_message_and_its_followers_may_still_be_sent(db: TestDatabase) {
+    let instance = db.insert(Row::live_instance()).await;
+    let stream = Uuid::now_v7();
+    let mut ids = Vec::new();
+    for age in ["-3m", "-2m", "-1m"] {
+        let row = Row::outbox().stream(stream).at(age).attempts(1);
+        ids.push(db.insert(row.leased_by(instance, "4m")).await);
+    }
+
+    let mut screens = Screens::new();
+    screens.add(&run(
+        &db,
+        &format!("park {} --steal --reason r --yes", ids[0]),
+    ));
+    screens.add(&run(&db, &format!("stream blocked {stream}")));
+}
+
+async fn a_park_does_not_pause_a_projection(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let stream = Uuid::now_v7();
+    let item = |event| Row::perspective_event().stream(stream).event(event);
+    let first = db.insert(Row::stored_event(stream, 1)).await;
+    let second = db.insert(Row::stored_event(stream, 2)).await;
+    let head = db.insert(item(first).at("-2m")).await;
+    let follower = db.insert(item(second).at("-1m")).await;
+
+    let mut screens = Screens::new();
+    let explain = format!("stream blocked {stream}");
+    screens.add(&run(&db, &format!("park {head} --reason r --yes")));
+    screens.add(&run(&db, &explain));
+
+    // Another projection's work makes the instance fetch the whole stream.
+    db.insert(item(second).perspective("Revenue")).await;
+    service.work().await;
+
+    assert!(service.ran.contains(&follower));
+    screens.add(&run(&db, &explain));
+}
+
+async fn count_postponed(db: &TestDatabase) -> i64 {
+    db.scalar("SELECT count(*) FROM wh_perspective_events WHERE scheduled_for > now()")
+        .await
+}
+
+async fn projection_items_are_set_aside_only_if_their_queue_would_stop(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let price = "ewer events will overtake";
+
+    let items = queue_up(&db, Perspective, Uuid::now_v7(), 150, "-50m").await;
+    let parked = change(&db, &format!("park {}", items[0])).run();
+    assert_eq!(count_postponed(&db).await, 1);
+    assert!(!parked.stdout.contains(price));
+    change(&db, "undo").run().expect_status(0);
+
+    let items = queue_up(&db, Perspective, Uuid::now_v7(), 210, "-50m").await;
+    let park = format!("park {}", items[0]);
+    run(&db, &format!("{park} --dry-run")).assert_stderr_contains(price);
+    change(&db, &park).run().assert_stdout_contains(price);
+    assert_eq!(count_postponed(&db).await, 210);
+}
+
+async fn set_aside_leaves_projections_alone_unless_it_is_given_their_stream(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let stream = Uuid::now_v7();
+    let head = Row::perspective_event().stream(stream).at("-1h");
+    db.insert(head.parked()).await;
+    queue_up(&db, Perspective, stream, 20, "-50m").await;
+
+    change(&db, "stream set-aside").run();
+    assert_eq!(count_postponed(&db).await, 1);
+
+    let set_aside = change(&db, &format!("stream set-aside {stream}")).run();
+    set_aside.assert_stdout_contains("will overtake");
+    assert_eq!(count_postponed(&db).await, 21);
+}
