@@ -140,16 +140,16 @@ fn replace_in_columns(line: &str, pattern: &Regex, placeholder: &str) -> String 
 
 /// Masks the times and ages in a redacted screen.
 ///
-/// A value whose length varies also moves the columns around it. Padding is therefore ignored in a
-/// paragraph that has such a value, and compared exactly everywhere else. So is the point at which
-/// a last column is cut.
+/// A value whose length varies also moves the columns around it. Padding and indentation are
+/// therefore ignored in a paragraph that has such a value, and compared exactly everywhere else. So
+/// is the point at which a last column is cut.
 pub fn for_comparison(redacted: &str) -> String {
     static MASKS: LazyLock<[(Regex, &str); 6]> =
         LazyLock::new(|| TIMING.map(|(pattern, mask)| (Regex::new(pattern).unwrap(), mask)));
     static VARIES: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"\[(time|span|socket|temp|port|version|era|actor)\]|\bnow\b").unwrap()
     });
-    static PADDING: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(\S)  +").unwrap());
+    static PADDING: LazyLock<Regex> = LazyLock::new(|| Regex::new("  +").unwrap());
     static CUT_CELL: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"(?m)(  (?:\S ?){8})(?:\S ?)*…$").unwrap());
 
@@ -162,7 +162,7 @@ pub fn for_comparison(redacted: &str) -> String {
         .split("\n\n")
         .map(|paragraph| {
             if VARIES.is_match(paragraph) {
-                let unpadded = PADDING.replace_all(paragraph, "$1  ");
+                let unpadded = PADDING.replace_all(paragraph, "  ");
                 CUT_CELL.replace_all(&unpadded, "$1…").into_owned()
             } else {
                 paragraph.to_owned()
@@ -192,6 +192,13 @@ ID                                    SINCE              ROLE                   
 fn a_slow_run_has_the_same_screen_as_a_fast_one() {
     let fast = "parked now by maria   in 5m      took 3ms\nheld 1m 2s ago, last: now";
     let slow = "parked 3s ago by maria  in 4m 57s  took 12.5 ms\nheld 1m 5s ago, last: 2s ago";
+    assert_eq!(for_comparison(fast), for_comparison(slow));
+}
+
+#[test]
+fn a_continuation_line_may_move_with_an_age() {
+    let fast = "  now  Dead-lettered\n       the stream refused it";
+    let slow = "  1s ago  Dead-lettered\n          the stream refused it";
     assert_eq!(for_comparison(fast), for_comparison(slow));
 }
 
