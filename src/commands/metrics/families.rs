@@ -52,7 +52,8 @@ pub(super) static FAMILIES: &[MetricFamily] = &[
     ),
     MetricFamily::gauge(
         "whizbang_oldest_due_row_age_seconds",
-        "Like whizbang_oldest_waiting_row_age_seconds, but including leased rows.",
+        "Age of the oldest due row, leased or not, apart from idle work that is not late; 0 if there \
+         is none.",
     ),
     MetricFamily::gauge(
         "whizbang_blocked_streams",

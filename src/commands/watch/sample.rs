@@ -193,7 +193,7 @@ const TABLE_COLUMNS: &[Field<WorkTableSample>] = &[
     .with_cell(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
     Column::new(
         "oldest_due",
-        "like oldest_waiting, but including leased rows",
+        "when the oldest due row became due, whether or not it is leased",
     )
     .wide_only()
     .with_cell(|row| row.counts.and_then(|counts| counts.oldest_due()).into()),

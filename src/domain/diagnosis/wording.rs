@@ -104,7 +104,8 @@ fn describe_followers(lane: &LaneDiagnosis, now: Instant) -> String {
     };
 
     let (count, is_exact) = lane.follower_count();
-    match (count - lane.counts.leased_followers, is_exact) {
+    let waiting_count = count - lane.counts.leased_followers;
+    match (waiting_count, is_exact) {
         (0, true) if count > 0 => "The messages behind it are already leased.".to_owned(),
         (0, true) => "Nothing is waiting behind it yet.".to_owned(),
         (0, false) => "The messages behind it were not counted.".to_owned(),

@@ -59,7 +59,7 @@ pub(super) fn is_transient(case: &FailureCase<'_>) -> bool {
 pub(super) fn find_transient_evidence(case: &FailureCase<'_>) -> Option<String> {
     if let Some(claims) = case.error.and_then(claims_during_outage) {
         return Some(format!(
-            "{claims} claims without an error point to an outage of the broker"
+            "it was claimed {claims} times without an error, so the broker was probably down"
         ));
     }
     // An SMTP reply looks like an HTTP status, but its classes mean the opposite.

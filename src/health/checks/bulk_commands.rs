@@ -20,7 +20,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
             "bulk-commands",
             "0",
             "",
-            "Streams in which a bulk command or a rebuild has failed for good, until the service \
+            "Streams in which a bulk command or a rebuild has failed permanently, until the service \
              deletes its run after a week. `check` runs it only if you name it.",
         ),
         MeasureDefinition::count(
@@ -139,7 +139,9 @@ fn describe(run: &TroubledRun, redactor: &Redactor, now: Instant) -> String {
         "."
     };
 
-    if let (Some(stream), Some(error)) = (run.stream_id, &run.error) {
+    if let Some(stream) = run.stream_id
+        && let Some(error) = &run.error
+    {
         let error = headline(&redactor.redact_text(error));
         text += &format!(
             " Stream {stream} has the error \"{}\".",

@@ -112,7 +112,8 @@ pub async fn apply_renewals(
 /// if the row is due right after the change.
 pub fn check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     let Some(facts) = &item.facts else { return };
-    let (now, promote) = (facts.batch.now, facts.suggest_promote());
+    let now = facts.batch.now;
+    let promote = facts.suggest_promote();
 
     match deletion_warning(&facts.row, facts.new_schedule, retention, now, promote) {
         Some(warning) if !facts.will_be_due() => item.objections.push(deletion_objection(warning)),

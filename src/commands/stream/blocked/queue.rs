@@ -61,7 +61,12 @@ pub fn describe_lane(name: &str, lane: &LaneDiagnosis) -> String {
 
 /// Says how many messages wait behind the head, and for how long.
 pub fn describe_backlog(lane: &LaneDiagnosis, layout: &Layout) -> Option<String> {
-    let count = lane.counts.followers.filter(|_| lane.is_blocked)? - lane.counts.leased_followers;
+    if !lane.is_blocked {
+        return None;
+    }
+
+    // A follower that is leased doesn't wait for the head.
+    let count = lane.counts.followers? - lane.counts.leased_followers;
     let waited = layout.now.since(lane.counts.oldest_follower_at?)?;
     let waited = format_largest_unit(waited);
 
