@@ -32,6 +32,15 @@ impl TimeBound {
         })
     }
 
+    /// Parses a time that is meant to be in the future, such as `+2h` or `08:00`.
+    pub fn parse_future(text: &str) -> Result<Self, String> {
+        Ok(Self {
+            text: text.trim().to_owned(),
+            input: text.parse::<TimeInput>()?.with_default_day(LocalDay::Next),
+            resolved: OnceCell::new(),
+        })
+    }
+
     /// Fails if the bound is a local time such as `today 02:30` that a clock change skips.
     pub fn reject_dst_gap(self, now: Instant) -> Result<Self, String> {
         self.input.reject_dst_gap(now)?;

@@ -3,6 +3,7 @@
 use clap::Args;
 use serde_json::{Map, Value, json};
 
+use crate::changes::consent::others;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::{self, SelectedItems, Verb};
 use crate::domain::conclusion::Conclusion;
@@ -138,6 +139,27 @@ pub fn check_id_arguments(context: &Context<'_>, ids: &[String]) -> Result<()> {
     Ok(())
 }
 
+#[derive(Args, Clone, Copy, Debug)]
+pub struct PostponedArgs {
+    /// Also select messages that someone else or the application has postponed
+    #[arg(long, help_heading = "Filter")]
+    include_postponed: bool,
+}
+
+impl PostponedArgs {
+    /// Tells a filter whose postponements it may change: the operator's own, or everyone's.
+    pub fn apply_to(self, context: &Context<'_>, items: &mut SelectedItems) -> Result<()> {
+        if let Some(spared) = items.members.spared_mut() {
+            spared.actor = context.actor()?.name;
+            if self.include_postponed {
+                spared.effect = None;
+                items.selection["include_postponed"] = true.into();
+            }
+        }
+        Ok(())
+    }
+}
+
 // Ids or a filter, with the flags for many items.
 #[derive(Args, Clone, Debug)]
 pub struct SelectionArgs<F: ItemFilter> {
@@ -149,6 +171,8 @@ pub struct SelectionArgs<F: ItemFilter> {
     /// Select every message, without a filter
     #[arg(long, help_heading = "Filter")]
     all: bool,
+    #[command(flatten)]
+    postponed: PostponedArgs,
     #[command(flatten)]
     bulk: BulkArgs,
 }
@@ -180,14 +204,20 @@ impl<F: ItemFilter> SelectionArgs<F> {
         change_args: &ChangeArgs,
     ) -> Result<Conclusion> {
         let bulk = self.bulk.clone();
-        let items = self.resolve(context, verb)?;
+        let mut items = self.resolve(context, verb)?;
+        let will_prompt = !change_args.yes && !change_args.dry_run && !bulk.plan_only;
+        others::ask_before_release(context, verb.action(), &mut items.members, will_prompt).await?;
         changes::run(context, verb, &items, change_args, &bulk).await
     }
 
     /// Validates the combination of ids and filter, and reads the ids if there are any.
     fn resolve<V: Verb>(self, context: &mut Context<'_>, verb: &V) -> Result<SelectedItems> {
         let Self {
-            ids, filter, all, ..
+            ids,
+            filter,
+            all,
+            postponed,
+            ..
         } = self;
         check_id_arguments(context, &ids)?;
 
@@ -219,7 +249,9 @@ impl<F: ItemFilter> SelectionArgs<F> {
 
             let audit_json = json!({"filter": filter.to_audit_json(&context.settings), "all": all});
             let selection = verb.adjust_selection(filter.into_selection(&context.settings)?);
-            return Ok(SelectedItems::new(selection, audit_json));
+            let mut items = SelectedItems::new(selection, audit_json);
+            postponed.apply_to(context, &mut items)?;
+            return Ok(items);
         }
 
         if has_filter || all {
@@ -244,6 +276,13 @@ impl SelectionArgs<DeadLetterFilterArgs> {
     /// Whether the selection is a filter without `--status`.
     pub fn is_filter_without_status(&self) -> bool {
         self.ids.is_empty() && !self.filter.conditions_by_flag().contains_key("status")
+    }
+
+    /// Formats the filter without the flags in `except`, unless the selection is by ids.
+    pub fn format_filter(&self, except: &[&str]) -> Option<String> {
+        self.ids
+            .is_empty()
+            .then(|| self.filter.format_flags(except))
     }
 }
 
@@ -289,6 +328,7 @@ impl SelectionArgs<WorkFilterArgs> {
             filter,
             all,
             bulk,
+            ..
         } = self;
         check_id_arguments(context, &ids)?;
 

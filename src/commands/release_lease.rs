@@ -13,6 +13,7 @@ use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
+#[command(mut_arg("include_postponed", |arg| arg.hide(true)))]
 pub struct ReleaseLeaseArgs {
     #[command(flatten)]
     selection: SelectionArgs<WorkFilterArgs>,

@@ -1,12 +1,18 @@
 //! `whizbang replay`: requeues dead letters in their work tables.
 
-use clap::Args;
+use std::collections::{BTreeMap, BTreeSet};
 
+use clap::Args;
+use uuid::Uuid;
+
+use crate::base::sentences::as_clause;
+use crate::changes::engine::declined::MAX_SUGGESTED_IDS;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb};
 use crate::commands::operation::watch::OperationWatchArgs;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::runbook::worst_exit_status;
+use crate::domain::tables::SourceTable;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::reason::ChangeArgs;
@@ -54,7 +60,16 @@ impl ReplayArgs {
             );
         }
 
+        let filter_flags = self.selection.format_filter(&["--status", "--table"]);
         let mut conclusion = self.selection.run(context, &replay, &self.change).await?;
+        let is_sample = conclusion.preview_counts.is_some_and(|it| it.is_estimated);
+        warn_about_retries(
+            context,
+            &replay.retried_anyway.take(),
+            is_sample,
+            filter_flags,
+        );
+
         if self.follow
             && let Some(operation) = conclusion.operation_id
         {
@@ -84,5 +99,48 @@ impl ReplayArgs {
                     && !self.selection.is_plan_only()
             }
         }
+    }
+}
+
+/// Says that skipping these dead letters doesn't keep them in order, and how to hold them.
+fn warn_about_retries(
+    context: &mut Context<'_>,
+    letters: &BTreeMap<Uuid, SourceTable>,
+    is_sample: bool,
+    filter_flags: Option<String>,
+) {
+    if letters.is_empty() {
+        return;
+    }
+
+    let advice = match filter_flags {
+        Some(mut flags) if is_sample || letters.len() > MAX_SUGGESTED_IDS => {
+            for table in BTreeSet::from_iter(letters.values().map(|table| table.name())) {
+                flags += &format!(" --table {table}");
+            }
+            // Until the replay, this filter also matches those that are in order.
+            let hold = command!("dlq hold{flags} --status will-be-retried");
+            format!("To prevent that, run {hold} after the replay.")
+        }
+        _ => {
+            let ids = Vec::from_iter(letters.keys().map(Uuid::to_string)).join(" ");
+            format!("To prevent that, run {}.", command!("dlq hold {ids}"))
+        }
+    };
+    let count = format!(
+        "{}{}",
+        if is_sample { "at least " } else { "" },
+        letters.len()
+    );
+    let text = format!(
+        "The service will retry {count} of the skipped dead letters by itself, possibly out of \
+         order. {advice}"
+    );
+
+    // Cron would mail a warning after every run.
+    if context.is_runbook_step() {
+        context.console.note(&text);
+    } else {
+        context.console.warn(&as_clause(&text));
     }
 }

@@ -7,17 +7,21 @@ use uuid::Uuid;
 use super::operation::show::fetch_operation;
 use crate::base::ids::IdSpace;
 use crate::base::ids::parse_uuid;
+use crate::base::text::counted;
 use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::engine::declined::HOLD_KEY;
 use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::undo::{UndoSettings, UndoVerb, check_undoable, format_item_count};
 use crate::changes::{self, SelectedItems};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::conclusion::Conclusion;
+use crate::domain::runbook::worst_exit_status;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
-use crate::session::context::Context;
+use crate::output::terminal::Console;
+use crate::session::context::{ChangeRoute, Context};
 use crate::store::ReadTx;
 use crate::store::operator::bulk::{self, MemberSelection, OperationProgress};
 use crate::store::operator::undo::find_last_change;
@@ -86,16 +90,58 @@ impl UndoArgs {
         };
         let id = target.id;
 
-        let (method, action) = check_undoable(id, &operation).map_err(|error| match self.id {
-            Some(_) => error,
-            None => error.hint(format!(
-                "to undo an earlier change, pass its id from {}",
-                command!("audit list")
-            )),
-        })?;
+        let (verb, items) = self
+            .prepare(id, &operation)
+            .map_err(|error| match self.id {
+                Some(_) => error,
+                None => error.hint(format!(
+                    "to undo an earlier change, pass its id from {}",
+                    command!("audit list")
+                )),
+            })?;
         self.announce(context, target, &operation)?;
 
         context.store.narrow_to_service(&operation.service)?;
+        let hold = operation.selection[HOLD_KEY].as_str();
+        let hold = hold.and_then(|id| id.parse::<Uuid>().ok());
+        if let Some(hold) = hold {
+            context.console.abbreviate(IdSpace::Operations, [hold]);
+            context.console.note(&format!(
+                "This also undoes operation {hold}, which held the skipped dead letters. The \
+                 service will then retry them, possibly out of order."
+            ));
+        }
+
+        let mut conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
+        if let Some(previewed) = &mut conclusion.preview_counts {
+            previewed.last_change = self.id.is_none().then_some(id);
+        }
+
+        if let Some(hold) = hold.filter(|_| !self.change.dry_run) {
+            let is_undone = matches!(conclusion.status, ExitStatus::Ok | ExitStatus::Partial)
+                && !self.bulk.plan_only;
+            let undo = command!("undo {hold}");
+            if is_undone && matches!(context.route, ChangeRoute::Direct) {
+                let status = self.undo_hold(context, hold).await.map_err(|error| {
+                    error.hint(format!("only the hold is left to undo; run {undo}"))
+                })?;
+                conclusion.status = worst_exit_status([conclusion.status, status]);
+            } else {
+                context.console.note(&format!(
+                    "The skipped dead letters are still on hold. To release them, run {undo}."
+                ));
+            }
+        }
+        Ok(conclusion)
+    }
+
+    /// Fails if the operation can't be undone.
+    fn prepare(
+        &self,
+        id: Uuid,
+        operation: &OperationProgress,
+    ) -> Result<(UndoVerb, SelectedItems)> {
+        let (method, action) = check_undoable(id, operation)?;
         let verb = UndoVerb::new(UndoSettings {
             operation: id,
             action,
@@ -110,14 +156,40 @@ impl UndoArgs {
             operation: id,
             by_message: method.is_keyed_by_message(),
         };
-        let items = SelectedItems::new(members, json!({"operation": id}));
+        Ok((verb, SelectedItems::new(members, json!({"operation": id}))))
+    }
 
-        let mut conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
-        if let Some(previewed) = &mut conclusion.preview_counts {
-            previewed.last_change = self.id.is_none().then_some(id);
+    /// Undoes the hold that went with a change. It prints only a summary, because a script expects
+    /// one report from a command.
+    async fn undo_hold(&self, context: &mut Context<'_>, hold: Uuid) -> Result<ExitStatus> {
+        let operation = fetch_operation(context, hold).await?;
+        let (verb, items) = self.prepare(hold, &operation)?;
+        let flags = ChangeArgs {
+            yes: true,
+            expect: None,
+            ..self.change.clone()
+        };
+        let bulk = BulkArgs {
+            max_items: Some(operation.tally().done),
+            ..BulkArgs::default()
+        };
+
+        let silent = Console::recording(context.console.layout().clone(), Vec::new());
+        let console = std::mem::replace(context.console, silent);
+        let result = changes::run(context, &verb, &items, &flags, &bulk).await;
+        *context.console = console;
+
+        if result?.status == ExitStatus::Ok {
+            let letters = counted(operation.tally().done, "dead letter", "dead letters");
+            context.console.note(&format!("Took {letters} off hold."));
+            return Ok(ExitStatus::Ok);
         }
 
-        Ok(conclusion)
+        context.console.warn(&format!(
+            "not all of the hold could be undone; {} says why",
+            command!("undo {hold} --dry-run")
+        ));
+        Ok(ExitStatus::Partial)
     }
 
     /// Prints which change is about to be undone.

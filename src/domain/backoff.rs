@@ -14,6 +14,8 @@ const BASE_SECONDS: u64 = 30;
 /// The maximum delay, as a multiple of [`BASE_SECONDS`].
 const MAX_FACTOR: u64 = 10;
 pub const MAX_DELAY: Duration = Duration::from_secs(BASE_SECONDS * MAX_FACTOR);
+/// The longest wait that can be a back-off. A failure may commit after our snapshot's time.
+pub const MAX_RETRY_WAIT: Duration = MAX_DELAY.saturating_add(Duration::from_secs(5));
 /// The number of attempts at which the delay stops growing.
 pub const ATTEMPTS_AT_MAX_DELAY: i64 = 4;
 

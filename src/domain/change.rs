@@ -87,6 +87,12 @@ impl ChangeAction {
         matches!(self, Self::Compensate | Self::Complete | Self::Reconcile)
     }
 
+    /// Whether it refuses a message of unknown order even without a prompt, and so has the flag
+    /// that allows one. The other actions only warn a script.
+    pub const fn refuses_unknown_order(self) -> bool {
+        matches!(self, Self::Replay | Self::Edit)
+    }
+
     /// Whether `undo` can reverse the action. Purged rows are brought back with `restore` instead,
     /// and an undo is reversed by making the change again.
     pub const fn can_be_undone(self) -> bool {

@@ -69,6 +69,8 @@ pub struct PreviewCounts {
     pub unknown: u64,
     /// The operation that `undo` chose, because it was given no id.
     pub last_change: Option<Uuid>,
+    /// Whether only a sample of the items was checked.
+    pub is_estimated: bool,
 }
 
 impl PreviewCounts {
@@ -89,6 +91,7 @@ impl PreviewCounts {
             skipped: 0,
             unknown: 0,
             last_change: None,
+            is_estimated: false,
         }
     }
 }

@@ -32,6 +32,15 @@ impl DeadLetter {
         }
     }
 
+    /// When the service is due to retry it by itself, if it will.
+    pub fn automatic_retry_at(&self) -> Option<Instant> {
+        match self.state {
+            DeadLetterState::WillBeRetried(Some(Instant::Infinity)) => None,
+            DeadLetterState::WillBeRetried(at) => Some(at.unwrap_or(Instant::NegInfinity)),
+            _ => None,
+        }
+    }
+
     /// Whether an operator has asked the service to requeue the message, and it has yet to do so.
     pub fn is_handed_over(&self) -> bool {
         self.disposition == Disposition::RETRY_NOW

@@ -4,9 +4,8 @@
 use uuid::Uuid;
 
 use super::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
+use super::postponement::Postponement;
 use super::recovery_policy::{SCAN_INTERVAL, next_step};
-use super::replay::holder;
-use super::status::RecoveryStatus;
 use super::tables::SourceTable;
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
@@ -24,6 +23,7 @@ pub struct Incarnation {
     /// The builds of the service under which the message was retried.
     pub retried_on_generations: Vec<String>,
     pub operator_notes: Option<String>,
+    pub postponement: Option<Postponement>,
     /// The operator who acted last.
     pub operator_actor: Option<String>,
     /// The event that a projection's dead letter is about.
@@ -41,13 +41,6 @@ pub const NEVER_RAN: &str =
     "it never ran: maintenance closed it because its stream has no stored events";
 
 impl Incarnation {
-    /// Whether the compensation of its saga has put it on hold, and nobody has decided since.
-    pub fn is_held_by_compensation(&self) -> bool {
-        let holder = self.operator_notes.as_deref().and_then(holder::from_notes);
-        self.letter.recovery_status == RecoveryStatus::HELD
-            && holder.is_some_and(|holder| holder.is_for_compensation)
-    }
-
     /// Whether maintenance marked the dead letter as recovered without running the message. Only
     /// the operator notes show that (facts §1.17).
     pub fn never_ran(&self) -> bool {

@@ -41,6 +41,7 @@ pub mod other_id;
 pub mod outcome;
 pub mod overtaking;
 pub mod partitions;
+pub mod postponement;
 pub mod recovery_policy;
 pub mod redact;
 pub mod replay;

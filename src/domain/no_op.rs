@@ -4,9 +4,11 @@
 //! A filter leaves such rows out. They accumulate over time, so a recurring job would otherwise
 //! reach its limits, or fail because it changed nothing.
 
+use super::postponement::{INCLUDE_POSTPONED, PostponedMatches};
 use super::status::RecoveryStatus;
 use super::status_filter::StatusFilter;
 use crate::base::sentences::list_in_prose;
+use crate::base::text::counted;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
@@ -14,6 +16,8 @@ pub enum NoOp {
     Recovered,
     /// A newer dead letter stands for the message, or did until the message ran.
     Replaced,
+    /// A corrected copy was sent in its place.
+    Edited,
     /// Given up by an operator or by the service.
     GivenUp,
     GivenUpByOperator,
@@ -76,6 +80,7 @@ impl NoOp {
         match self {
             Self::Recovered => "recovered",
             Self::Replaced => "replaced",
+            Self::Edited => "replaced by an edited copy",
             Self::GivenUp => "given up",
             Self::GivenUpByOperator => "already given up",
             Self::GivenUpByService => "already given up by the service",
@@ -90,24 +95,40 @@ impl NoOp {
     }
 }
 
-/// The matches of a filter that a change leaves out, counted by state.
+/// How many people a note names.
+const MAX_NAMED_POSTPONERS: usize = 3;
+
+/// The matches of a filter that a change leaves out.
 #[derive(Clone, Debug, Default)]
-pub struct NoOpCounts(pub Vec<(NoOp, u64)>);
+pub struct NoOpCounts {
+    pub by_state: Vec<(NoOp, u64)>,
+    /// Those that someone else has postponed, the largest group first.
+    pub postponed: Vec<PostponedMatches>,
+}
 
 impl NoOpCounts {
     pub fn total(&self) -> u64 {
-        self.0.iter().map(|(_, count)| count).sum()
+        self.by_state.iter().map(|(_, count)| count).sum::<u64>() + self.postponed_count()
+    }
+
+    pub fn postponed_count(&self) -> u64 {
+        self.postponed.iter().map(|group| group.count).sum()
     }
 
     pub fn count(&self, wanted: NoOp) -> u64 {
-        let mut counts = self.0.iter();
+        let mut counts = self.by_state.iter();
         counts
             .find(|(state, _)| *state == wanted)
             .map_or(0, |(_, count)| *count)
     }
 
-    /// Describes the ignored matches in one sentence, if there are any.
-    pub fn describe(&self) -> Option<String> {
+    /// Describes the matches that are left out, with a note for each kind of reason.
+    pub fn describe(&self) -> Vec<String> {
+        let notes = [self.describe_states(), self.describe_postponed()];
+        notes.into_iter().flatten().collect()
+    }
+
+    fn describe_states(&self) -> Option<String> {
         let part = |(position, &(state, count)): (usize, &(NoOp, u64))| {
             let matches = match (position, count) {
                 (0, 1) => "match that is",
@@ -117,14 +138,40 @@ impl NoOpCounts {
             };
             format!("{count} {matches} {}", state.adjective())
         };
-        let parts: Vec<String> = self.0.iter().enumerate().map(part).collect();
+        let parts: Vec<String> = self.by_state.iter().enumerate().map(part).collect();
         let sentence = format!("Ignoring {}.", list_in_prose(&parts));
 
-        match self.0[..] {
+        match self.by_state[..] {
             [] => None,
             [(NoOp::GivenUp, _)] => Some(format!("{sentence} See --override-disposition.")),
             [(NoOp::OnHold, _)] => Some(format!("{sentence} See --status on-hold.")),
             _ => Some(sentence),
         }
+    }
+
+    fn describe_postponed(&self) -> Option<String> {
+        let mut parts = Vec::new();
+        let mut unnamed_count = self.postponed_count();
+        for group in self.postponed.iter().take(MAX_NAMED_POSTPONERS) {
+            let matches = if parts.is_empty() {
+                counted(group.count, "match", "matches")
+            } else {
+                group.count.to_string()
+            };
+            let who = group.postponer_name();
+            let how = group.kind.participle();
+            parts.push(format!("{matches} that {who} has {how}"));
+            unnamed_count -= group.count;
+        }
+        if unnamed_count > 0 {
+            parts.push(format!("{unnamed_count} that others have postponed"));
+        }
+
+        (!parts.is_empty()).then(|| {
+            format!(
+                "Leaving out {}. See {INCLUDE_POSTPONED}.",
+                list_in_prose(&parts)
+            )
+        })
     }
 }

@@ -1,8 +1,11 @@
 //! Decides whether a message may run again. Every change that makes a message runnable applies
 //! these rules.
 
+use std::time::Duration;
+
 use uuid::Uuid;
 
+use super::change::PlannedItem;
 use super::failure_reason::FailureReason;
 use super::replay::order::LaterRan;
 use super::tables::WorkTable;
@@ -19,6 +22,8 @@ pub const MAX_INCARNATIONS: &str = "--max-incarnations";
 pub const ALLOW_OUT_OF_ORDER: &str = "--allow-out-of-order";
 /// The flag that allows a replay if nothing shows whether newer messages have run.
 pub const ALLOW_UNKNOWN_ORDER: &str = "--allow-unknown-order";
+/// The flag that allows a second run of a message that must run at most once.
+pub const BREAK_AT_MOST_ONCE: &str = "--break-at-most-once";
 
 /// The failure reasons of messages that were never stored, so that their events are not in the
 /// event store (facts §6.34).
@@ -170,8 +175,8 @@ pub fn purged_objection(StreamPurge { stream_id, at }: StreamPurge) -> Objection
 
 /// Objects to running a message after newer ones of its stream. `evidence` says how we know.
 ///
-/// Only a replay is refused when we can't tell. The other routes would then refuse nearly every
-/// command, because commands leave no trace after they run.
+/// Only a replay is refused when we can't tell. Released scripts rely on the other routes accepting
+/// such a message, so those only warn, and ask if there is a prompt ([`question_unknown_order`]).
 pub fn out_of_order_objection(
     later: LaterRan,
     evidence: &str,
@@ -195,6 +200,51 @@ pub fn unknown_order_objection() -> Objection {
     let message = "Newer messages of its stream may have run already.";
     Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OrderUnknown, message)
         .or_confirmed_as(ALLOW_UNKNOWN_ORDER)
+}
+
+/// Turns the warning that an item's order is unknown into an objection, for a prompt to ask about.
+pub fn question_unknown_order<F>(item: &mut PlannedItem<F>) {
+    let objection = unknown_order_objection().with_suggestion(None);
+    let warning = objection.to_warning();
+    if let Some(index) = item.warnings.iter().position(|known| *known == warning) {
+        item.warnings.remove(index);
+        item.objections.push(objection);
+    }
+}
+
+/// Objects to running an occurrence of a schedule that must run at most once (facts §6.10).
+pub fn at_most_once_objection(schedule: &str) -> Objection {
+    let message = format!(
+        "It belongs to schedule {schedule}, and must run at most once. It may already have run, \
+         and would run again."
+    );
+    Objection::unless(BREAK_AT_MOST_ONCE, ObjectionCode::AtMostOnce, message)
+}
+
+/// An inbox row that arrived at or before this time is too old to run at `runs_at`. A row needs
+/// half of its retention left, so that the service doesn't delete it first (facts §6.11).
+pub fn stale_arrival(runs_at: Instant, inbox_retention: Duration) -> Instant {
+    runs_at.saturating_sub(inbox_retention / 2)
+}
+
+/// Objects to running the original of a message that `dlq edit` has sent as `copy`.
+///
+/// No override is suggested, neither for this nor for the give-up that the edit has made, because
+/// it is hardly ever right.
+pub fn object_if_edited(objections: &mut Vec<Objection>, copy: Option<Uuid>) {
+    let Some(copy) = copy else { return };
+    for objection in objections.iter_mut() {
+        if objection.code == ObjectionCode::GivenUp {
+            objection.suggested_flag = None;
+        }
+    }
+
+    let message = format!(
+        "It was edited, and its copy was sent as message {copy}. Running the original would send \
+         it a second time."
+    );
+    let edited = Objection::unless(AGAIN, ObjectionCode::Edited, message);
+    objections.push(edited.with_suggestion(None));
 }
 
 /// Objects to requeuing an event whose stream refused it, while the service still keeps its inbox

@@ -70,6 +70,12 @@ impl StatusFilter {
         entry.map(|(name, _)| *name)
     }
 
+    /// Whether it asks for dead letters that nobody has decided about. It can still match one that
+    /// is held until the next deploy, because that is stored like the service's own hold.
+    pub fn means_undecided(self) -> bool {
+        matches!(self, Self::Undecided | Self::NeedsDecision)
+    }
+
     /// The stored status that this selects, if any.
     pub fn stored_status(self) -> Option<RecoveryStatus> {
         match self {

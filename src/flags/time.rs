@@ -69,6 +69,11 @@ impl FutureTime {
         self.at.get().copied()
     }
 
+    /// The time for a filter, which is evaluated before the change resolves it.
+    pub fn to_bound(&self) -> Option<TimeBound> {
+        TimeBound::parse_future(self.text.as_deref()?).ok()
+    }
+
     /// The value to record: the resolved time, or the original text if it is not resolved yet.
     pub fn to_recorded(&self) -> Option<String> {
         // Going through JSON gives the format in which times are stored.

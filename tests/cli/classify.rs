@@ -139,7 +139,7 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
         let row = if rule == "at-most-once" {
             row.parked().occurrence_of(schedule, 1)
         } else {
-            row.scheduled_in("1h")
+            row.scheduled_in("4m")
         };
         expected.push((db.insert(row).await.to_string(), verdict, rule));
 

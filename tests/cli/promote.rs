@@ -161,6 +161,7 @@ async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
                 &text(stream),
                 "--attempts",
                 "7",
+                "--include-postponed",
             ],
         );
         assert!(names_the_blocker(&found.stdout), "{}", found.stdout);

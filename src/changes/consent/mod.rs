@@ -2,5 +2,6 @@
 //! approval.
 
 pub mod approver;
+pub mod others;
 pub mod prompt;
 pub mod requirements;

@@ -3,7 +3,6 @@
 
 use crate::changes::engine::preview::Preview;
 use crate::changes::report::order;
-use crate::changes::report::wording::ActionWording;
 use crate::domain::approval::{self, ApprovalStatus};
 use crate::domain::change::ChangeAction;
 use crate::error::{Error, ExitStatus, Result};
@@ -59,7 +58,7 @@ pub fn ask_about(
         return ask_to_continue(context, needs_reason).map(|()| RiskAnswer::Avoided);
     }
     if let Some(host) = context.console.host() {
-        let (answers, options): (Vec<_>, _) = risk_options(preview).into_iter().unzip();
+        let (answers, options): (Vec<_>, _) = risk_options(action, preview).into_iter().unzip();
         let form = ConsentForm {
             options,
             ..consent_form(context, needs_reason)
@@ -84,17 +83,20 @@ pub fn ask_about(
 }
 
 /// The alternatives of a form, beginning with the one that takes no risk, if there is one.
-fn risk_options(preview: &Preview) -> Vec<(RiskAnswer, ConsentOption)> {
+fn risk_options(action: ChangeAction, preview: &Preview) -> Vec<(RiskAnswer, ConsentOption)> {
     let avoid = describe_safe_items(preview).map(|safe_items| ConsentOption {
         label: format!("only {safe_items}"),
+        takes_risk: false,
         overrides: Vec::new(),
     });
+    let flags = preview.offer.flags.iter().copied();
     let accept = ConsentOption {
         label: match preview.ready_if_confirmed() {
             1 => "accept the risk".to_owned(),
             _ => format!("all {}", count_all(preview)),
         },
-        overrides: preview.offer.flags.iter().copied().collect(),
+        takes_risk: true,
+        overrides: flags.filter(|_| action.refuses_unknown_order()).collect(),
     };
 
     let avoid = avoid.map(|option| (RiskAnswer::Avoided, option));
@@ -118,12 +120,13 @@ fn count_all(preview: &Preview) -> String {
 
 /// Names the items that carry no risk. Returns `None` if there are none.
 fn describe_safe_items(preview: &Preview) -> Option<String> {
-    Some(match preview.ready_at_most() {
-        0 => return None,
-        _ if !preview.covers_all_members() => "those in order".to_owned(),
-        1 => "the 1 in order".to_owned(),
-        count => format!("the {count} in order"),
-    })
+    preview
+        .has_safe_part()
+        .then(|| match preview.ready_at_most() {
+            _ if !preview.covers_all_members() => "those in order".to_owned(),
+            1 => "the 1 in order".to_owned(),
+            count => format!("the {count} in order"),
+        })
 }
 
 fn ask_which_items(
@@ -131,7 +134,6 @@ fn ask_which_items(
     action: ChangeAction,
     preview: &Preview,
 ) -> Result<RiskAnswer> {
-    let verb = ActionWording::of(action).imperative;
     let all = count_all(preview);
     let safe_items = describe_safe_items(preview);
     let only = safe_items
@@ -139,7 +141,11 @@ fn ask_which_items(
         .map(|safe_items| format!(" [o]nly {safe_items},"))
         .unwrap_or_default();
 
-    let question = format!("{verb} [a]ll {all},{only} or [n]one?");
+    let choices = format!("[a]ll {all},{only} or [n]one");
+    let question = match action {
+        ChangeAction::Replay => format!("Replay {choices}?"),
+        _ => format!("Continue with {choices}?"),
+    };
     loop {
         match terminal::ask_for_word(&question, "n, ? explains")?.as_str() {
             "?" | "h" | "help" => {

@@ -1,12 +1,13 @@
 //! The exact change that the operator agreed to, whether at this command's prompt or elsewhere.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::any_verb::AnyVerb;
 use super::interference::GuardedVerb;
+use super::preview::RiskOffer;
 use crate::base::text::counted;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
@@ -27,6 +28,8 @@ pub(super) struct Consent {
     /// The outcomes that a prompt previewed for the other items, which the result need not repeat.
     /// This is `None` if there was no prompt, and empty if it was shown elsewhere.
     pub previewed: Option<Vec<ItemOutcome>>,
+    /// The declined dead letters that the service would retry anyway, by the ids of their items.
+    pub retried_anyway: BTreeMap<Uuid, Uuid>,
 }
 
 impl Consent {
@@ -37,6 +40,7 @@ impl Consent {
             preview: None,
             left_out: Vec::new(),
             previewed: None,
+            retried_anyway: BTreeMap::new(),
         }
     }
 
@@ -60,7 +64,6 @@ impl Consent {
         };
 
         Self {
-            overrides: verb.overrides(),
             left_out: preview
                 .refused
                 .iter()
@@ -69,6 +72,28 @@ impl Consent {
                 .collect(),
             preview: Some(preview),
             previewed: Some(Vec::new()),
+            ..Self::without_preview(verb)
+        }
+    }
+
+    /// Includes the items that the prompt offered despite a risk.
+    pub fn accept(&mut self, offer: RiskOffer) {
+        self.overrides.extend(&offer.flags);
+        if let Some(confirmed) = &mut self.preview {
+            confirmed.granted_at_prompt = offer.flags.into_iter().map(str::to_owned).collect();
+        }
+    }
+
+    /// Leaves those items out. A plan then neither counts nor reserves them.
+    pub fn decline(&mut self, offer: RiskOffer) {
+        let declined = |id: &Uuid| {
+            let message = "It may arrive after newer messages of its stream.";
+            ItemOutcome::new(id.to_string(), ItemResult::Skipped, message)
+        };
+        self.left_out.extend(offer.ids.iter().map(declined));
+        self.retried_anyway = offer.retried_anyway;
+        if let Some(confirmed) = &mut self.preview {
+            confirmed.refused.extend(offer.ids);
         }
     }
 

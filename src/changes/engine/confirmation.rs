@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 
 use super::agreement::Consent;
-use super::read_preview::ServicePreview;
-use super::{ChangeRun, interference};
+use super::read_preview::{ListedItems, ServicePreview};
+use super::{ChangeRun, declined, interference};
 use crate::changes::consent::approver::ApprovalNeed;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion, RiskAnswer};
 use crate::changes::engine::preview::Preview;
@@ -34,7 +34,9 @@ impl ChangeRun<'_> {
         let previewed_at = interference::mark_preview(context).await?;
         let items = self.list_items(context).await?;
         let ServicePreview {
-            service, preview, ..
+            service,
+            mut preview,
+            ..
         } = self
             .read_preview(context, &items, &Trial::default())
             .await?;
@@ -60,36 +62,59 @@ impl ChangeRun<'_> {
             RiskAnswer::Avoided
         };
 
+        if answer == RiskAnswer::Avoided {
+            self.complete_offer(context, &items, &mut preview).await?;
+        }
+
         // An id can be in two tables, so each is remembered with its own.
         let shown = items.to_claims().into_iter().flat_map(|claim| {
             let table = claim.table;
             claim.ids.into_iter().map(move |id| (table, id))
         });
-        let mut overrides = self.verb.overrides();
-        let mut confirmed = ConfirmedPreview {
+        let confirmed = ConfirmedPreview {
             shown: shown.collect(),
             refused: preview.refused_ids,
             previewed_at,
             ..ConfirmedPreview::default()
         };
-        let offer = preview.offer;
-        match answer {
-            RiskAnswer::Accepted => {
-                overrides.extend(&offer.flags);
-                confirmed.granted_at_prompt = offer.flags.into_iter().map(str::to_owned).collect();
-            }
-            // A plan must neither count nor reserve the items that were declined.
-            RiskAnswer::Avoided => confirmed.refused.extend(offer.ids),
-        }
+        let outcomes = preview.items.into_iter();
+        let (previewed, left_out) = outcomes.partition(|item| item.result == ItemResult::Done);
 
-        let items = preview.items.into_iter();
-        let (previewed, left_out) = items.partition(|item| item.result == ItemResult::Done);
-        Ok(ControlFlow::Continue(Consent {
-            overrides,
+        let mut consent = Consent {
             preview: Some(confirmed),
             left_out,
             previewed: must_ask.then_some(previewed),
-        }))
+            ..Consent::without_preview(self.verb)
+        };
+        match answer {
+            RiskAnswer::Accepted => consent.accept(preview.offer),
+            RiskAnswer::Avoided => consent.decline(preview.offer),
+        }
+        Ok(ControlFlow::Continue(consent))
+    }
+
+    /// Finds all items that are at risk, if the preview has found only those of a sample.
+    ///
+    /// That is slow, so it is skipped for a replay that has nothing to hold. A replay refuses such
+    /// items by itself.
+    async fn complete_offer(
+        &self,
+        context: &mut Context<'_>,
+        items: &ListedItems<'_>,
+        preview: &mut Preview,
+    ) -> Result<()> {
+        let offer = &preview.offer;
+        let needs_ids = !offer.retried_anyway.is_empty()
+            || (offer.count > 0 && !self.action().refuses_unknown_order());
+
+        if needs_ids
+            && !preview.covers_all_members()
+            && let ListedItems::Selected(members) = items
+        {
+            let will_prompt = true;
+            preview.offer = self.check_all(context, members, will_prompt).await?.offer;
+        }
+        Ok(())
     }
 
     /// Shows the preview, and asks for the reason and the confirmation.
@@ -99,7 +124,8 @@ impl ChangeRun<'_> {
         self.note_ignored_matches(context);
         context.console.prepare_prompt();
 
-        let answer = prompt::ask_about(context, self.action(), preview, self.needs_reason)?;
+        let answer = prompt::ask_about(context, self.action(), preview, self.needs_reason)
+            .map_err(|error| declined::suggest_hold(error, preview))?;
         self.ensure_reason(context)?;
         Ok(answer)
     }
@@ -116,7 +142,7 @@ impl ChangeRun<'_> {
         }
 
         let safe_count = preview.ready_at_most();
-        let has_choice = 0 < safe_count && safe_count < all_count;
+        let has_choice = preview.has_safe_part() && safe_count < all_count;
         Ok(Some(
             if has_choice && !self.ask_policy(context, safe_count).await? {
                 ApprovalNeed::IfRiskIsAccepted

@@ -9,14 +9,11 @@ use uuid::Uuid;
 
 use super::ChangeRun;
 use super::agreement::Consent;
-use super::preview::{Preview, PreviewDetail, PreviewOptions};
 use super::read_preview::ListedItems;
-use super::trial::Trial;
 use crate::domain::change::ItemOutcome;
 use crate::error::Result;
 use crate::output::terminal::Console;
 use crate::session::context::Context;
-use crate::store::ReadTx;
 
 #[derive(Default)]
 pub(super) struct ForeseenSkips {
@@ -59,22 +56,13 @@ impl ChangeRun<'_> {
             return Ok(ForeseenSkips::default());
         };
 
-        let options = PreviewOptions {
-            overrides: &consent.overrides,
-            sagas: &self.sagas,
-            trial: &Trial::default(),
-            will_prompt: false,
-            detail: PreviewDetail::Nothing,
-        };
-        let find = async |tx: &mut ReadTx<'_>| {
-            Preview::find_skips(tx, self.verb, &members, &options).await
-        };
-        let (ids, outcomes) = context.store.read(find).await?;
-
+        let will_prompt = false;
+        let preview = self.check_all(context, &members, will_prompt).await?;
+        let ids = preview.refused_ids;
         Ok(ForeseenSkips {
             are_all: !ids.is_empty() && ids.len() as u64 == members.count(),
             ids,
-            outcomes,
+            outcomes: preview.items,
         })
     }
 }

@@ -52,7 +52,7 @@ pub(super) async fn object<F>(
 }
 
 /// Any change after a preview is news to the operator. A stored plan is meant to outlast other
-/// work on its items, so only a colleague's decision to park, hold or give up one stops it.
+/// work on its items, so only a colleague's decision to postpone or give up one stops it.
 fn objection(change: &LaterChange) -> Option<Objection> {
     let who = format!(
         "{} ({}, operation {})",
@@ -64,8 +64,7 @@ fn objection(change: &LaterChange) -> Option<Objection> {
     }
 
     (change.stops_item && !change.is_by_planner).then(|| {
-        let message =
-            format!("It was parked, held or given up by {who} after the plan was stored.");
+        let message = format!("It was postponed or given up by {who} after the plan was stored.");
         Objection::new(ObjectionCode::StoppedSincePlan, message)
     })
 }

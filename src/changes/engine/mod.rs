@@ -22,6 +22,7 @@ mod agreement;
 pub mod any_verb;
 pub mod bulk;
 mod confirmation;
+pub mod declined;
 mod direct;
 mod dry_run;
 pub(super) mod exclusions;
@@ -94,10 +95,11 @@ struct ChangeRun<'a> {
     applies_now: bool,
     /// Whether a large change may run without `--expect` or `--max-items`.
     count_is_optional: bool,
-    /// The matches of the filter that were not selected, because they need no change.
+    /// The matches of the filter that were not selected, because they need no change or someone
+    /// else has postponed them.
     no_ops: NoOpCounts,
-    /// The note about those matches, until it is printed.
-    no_op_note: Option<String>,
+    /// The notes about those matches, until they are printed.
+    no_op_notes: Vec<String>,
     /// The rows that were admitted for counting those matches. The preview uses them again.
     admitted: Option<AdmittedRows>,
     /// What the filter's exclusions remove, until that is printed.
@@ -251,7 +253,7 @@ impl<'a> ChangeRun<'a> {
             named_ids: named,
             applies_now,
             no_ops: NoOpCounts::default(),
-            no_op_note: None,
+            no_op_notes: Vec::new(),
             admitted: None,
             excluded: ExclusionCounts::default(),
             foreseen_skips: ForeseenSkips::default(),
@@ -290,10 +292,10 @@ impl<'a> ChangeRun<'a> {
         self.require_canary_choice(count)
     }
 
-    /// Counts the matches that need no change.
+    /// Counts the matches that the selection leaves out.
     async fn count_no_ops(&mut self, context: &mut Context<'_>) -> Result<()> {
         let members = &self.selected.members;
-        if members.no_ops().is_empty() {
+        if !members.ignores_some_matches() {
             return Ok(());
         }
 
@@ -304,7 +306,7 @@ impl<'a> ChangeRun<'a> {
         let (counts, admitted) = context.store.read(count).await?;
 
         self.admitted = Some(admitted);
-        self.no_op_note = counts.describe();
+        self.no_op_notes = counts.describe();
         self.no_ops = counts;
         Ok(())
     }
@@ -321,7 +323,7 @@ impl<'a> ChangeRun<'a> {
 
     /// Says which matches are ignored. That is done once, below the preview or the result.
     fn note_ignored_matches(&mut self, context: &mut Context<'_>) {
-        if let Some(note) = self.no_op_note.take() {
+        for note in self.no_op_notes.drain(..) {
             context.console.note(&note);
         }
         std::mem::take(&mut self.excluded).print(context.console);
@@ -329,10 +331,13 @@ impl<'a> ChangeRun<'a> {
 
     /// Refuses a number of selected matches that the operator does not expect.
     ///
-    /// `--expect` may include the matches that need no change, as a list with the same filter does.
-    /// It may also include only those on hold, which version 0.3.0 counted as matches.
+    /// `--expect` may include the matches that are left out, as a list with the same filter does.
+    /// It may also include only those that earlier versions counted: the postponed ones, and in
+    /// 0.3.0 those on hold too.
     fn check_match_count(&self, count: u64, count_is_optional: bool) -> Result<()> {
-        let ignored = [self.no_ops.total(), self.no_ops.count(NoOp::OnHold)];
+        let postponed = self.no_ops.postponed_count();
+        let on_hold = self.no_ops.count(NoOp::OnHold);
+        let ignored = [self.no_ops.total(), postponed, postponed + on_hold];
         let expected = match self.flags.expect {
             Some(expected) if ignored.iter().any(|ignored| expected == count + ignored) => {
                 Some(count)
@@ -343,9 +348,15 @@ impl<'a> ChangeRun<'a> {
     }
 
     async fn ask_and_apply(&mut self, context: &mut Context<'_>) -> Result<Conclusion> {
-        match self.obtain_consent(context).await? {
-            ControlFlow::Continue(consent) => self.apply(context, &consent).await,
-            ControlFlow::Break(conclusion) => Ok(conclusion),
+        let consent = match self.obtain_consent(context).await? {
+            ControlFlow::Continue(consent) => consent,
+            ControlFlow::Break(conclusion) => return Ok(conclusion),
+        };
+
+        if declined::ask_to_hold(context, &consent)? {
+            self.hold_and_apply(context, consent).await
+        } else {
+            self.apply(context, &consent).await
         }
     }
 

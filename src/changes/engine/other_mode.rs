@@ -1,8 +1,8 @@
 //! Tells a dry run what the same command would do in the other mode: with `--yes` instead of a
 //! prompt, or the reverse.
 //!
-//! A prompt includes the messages that only failed during an outage, and asks about those whose
-//! order is unknown. Released scripts rely on `--yes` skipping both.
+//! The prompt of a replay includes the messages that only failed during an outage, and asks about
+//! those whose order is unknown. Released scripts rely on `--yes` skipping both.
 
 use super::ChangeRun;
 use super::preview::{ItemProspect, Preview};
@@ -37,6 +37,10 @@ impl ChangeRun<'_> {
             return Ok(());
         }
         let Some(verb) = self.verb.with_prompt(!is_prompt, &context.settings) else {
+            if shown.offer.count > 0 && !self.action().refuses_unknown_order() {
+                let note = "With --yes, it would include messages of unknown order without asking.";
+                context.console.note(note);
+            }
             return Ok(());
         };
 

@@ -11,6 +11,7 @@ use crate::changes::engine::preview::PreviewDetail;
 use crate::changes::engine::preview::{Preview, PreviewOptions};
 use crate::changes::engine::trial::Trial;
 use crate::changes::report;
+use crate::domain::change::ChangeAction;
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -113,6 +114,26 @@ impl<'a> ChangeRun<'a> {
         context.store.read(read).await
     }
 
+    /// Checks every member, instead of a sample.
+    pub(super) async fn check_all(
+        &self,
+        context: &mut Context<'_>,
+        members: &MemberList,
+        will_prompt: bool,
+    ) -> Result<Preview> {
+        let options = PreviewOptions {
+            overrides: &self.verb.overrides(),
+            sagas: &self.sagas,
+            trial: &Trial::default(),
+            will_prompt,
+            detail: PreviewDetail::Nothing,
+        };
+        let _progress = self.start_progress(context);
+        let check =
+            async |tx: &mut ReadTx<'_>| Preview::check_all(tx, self.verb, members, &options).await;
+        context.store.read(check).await
+    }
+
     /// Previews the outcomes of the items, or takes them from `trial` if it has them.
     pub(super) async fn read_preview(
         &self,
@@ -130,7 +151,7 @@ impl<'a> ChangeRun<'a> {
         let progress = self.start_progress(context);
         let read = async |tx: &mut ReadTx<'_>| {
             let mut canary = Vec::new();
-            let preview = match items {
+            let mut preview = match items {
                 ListedItems::Named(ids) => {
                     let malformed = &self.selected.malformed;
                     let expected = self.flags.expect;
@@ -144,6 +165,7 @@ impl<'a> ChangeRun<'a> {
                     Preview::for_members(tx, self.verb, members, size, &options, &progress).await?
                 }
             };
+            preview.offer.is_indivisible = self.action() == ChangeAction::ReleaseCohort;
 
             Ok(ServicePreview {
                 service: tx.capabilities().service.clone(),

@@ -586,9 +586,8 @@ fn preview_counts(ready: u64, unchanged: u64, outcomes: &[ItemOutcome]) -> Previ
         .count() as u64;
 
     PreviewCounts {
-        ready,
         skipped: unchanged.saturating_sub(unknown),
         unknown,
-        last_change: None,
+        ..PreviewCounts::ready(ready)
     }
 }

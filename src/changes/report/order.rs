@@ -120,17 +120,17 @@ pub fn draw_help() -> Screen {
     screen.indented(|list| {
         list.entries(cases.map(|(case, answer)| Entry::new(format!("It {case}.")).cell(answer)));
     });
-    screen.line("If the answer differs between types, answer n, and replay each with --type.");
+    screen.line("If the answer differs between types, answer n, and select each with --type.");
     screen
 }
 
 fn advise(preview: &Preview, now: Instant) -> Vec<String> {
-    let advice = if preview.ready_at_most() > 0 {
-        "A late message can overwrite newer data. If you aren't sure, replay only those that stay \
+    let advice = if preview.has_safe_part() {
+        "A late message can overwrite newer data. If you aren't sure, choose only those that stay \
          in order."
     } else {
-        "A late message can overwrite newer data. If you aren't sure, don't replay, and ask the \
-         receiver's team."
+        "A late message can overwrite newer data. If you aren't sure, stop and ask the receiver's \
+         team."
     };
 
     let mut sentences = vec![advice.to_owned()];
@@ -142,7 +142,7 @@ fn advise(preview: &Preview, now: Instant) -> Vec<String> {
 fn describe_automatic_retry(preview: &Preview, now: Instant) -> Option<String> {
     let offer = &preview.offer;
     let is_exact = preview.covers_all_members();
-    let whom = match offer.automatic_count {
+    let whom = match offer.retried_anyway.len() as u64 {
         count if count < offer.count && is_exact => format!("{count} of them"),
         count if count < offer.count => "some of them".to_owned(),
         1 if is_exact => "it".to_owned(),
@@ -150,7 +150,7 @@ fn describe_automatic_retry(preview: &Preview, now: Instant) -> Option<String> {
     };
 
     // The service scans for due dead letters only now and then.
-    let wait = offer.last_automatic_at?.since(now).unwrap_or_default();
+    let wait = offer.last_retry_at?.since(now).unwrap_or_default();
     let wait = format_coarse(Duration::from_secs(wait.as_secs() / 60 * 60) + SCAN_INTERVAL);
     Some(format!(
         "Unless you hold what you leave out, the service is due to retry {whom} within about \

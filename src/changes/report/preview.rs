@@ -55,7 +55,8 @@ impl PreviewReport<'_> {
         }
 
         let skipped = self.preview.skipped_count();
-        let counts = preview_counts(members.saturating_sub(skipped), skipped, items);
+        let mut counts = preview_counts(members.saturating_sub(skipped), skipped, items);
+        counts.is_estimated = self.preview.is_estimated();
         let status = if self.selected_by_ids {
             ExitStatus::Ok
         } else {

@@ -127,7 +127,7 @@ fn dead_letter_verb(
         ChangeAction::Note => {
             let options: NoteOptions = parse_options(parameters)?;
             Box::new(NoteVerb {
-                author: NoteAuthor::with_text(context, options.text.clone())?,
+                author: NoteAuthor::with_remark(context, &options.text)?,
                 options,
             })
         }

@@ -21,6 +21,7 @@ use crate::session::context::Context;
     "Dead letter IDs, followed by a one-line note; `-` reads IDs from standard input. Without IDs, \
      applies to every dead letter that matches the filter"
 )))]
+#[command(mut_arg("include_postponed", |arg| arg.hide(true)))]
 pub struct DlqNoteArgs {
     #[command(flatten)]
     selection: SelectionArgs<DeadLetterFilterArgs>,
@@ -35,7 +36,7 @@ impl DlqNoteArgs {
         let text = redact_credentials(last_argument.trim());
         validate_note(&text)?;
 
-        let author = NoteAuthor::with_text(context, text.clone())?;
+        let author = NoteAuthor::with_remark(context, &text)?;
         let first_id = self
             .selection
             .ids

@@ -6,12 +6,13 @@ use serde_json::json;
 
 use crate::base::text::contains_control;
 use crate::changes::engine::bulk::BulkArgs;
-use crate::changes::selection::ItemFilter;
+use crate::changes::selection::{ItemFilter, PostponedArgs};
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::sweep::{SweepOptions, SweepVerb};
 use crate::changes::verbs::guards::handover::HandoverGuard;
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
+use crate::domain::postponement::ChangeEffect;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::reason::ChangeArgs;
@@ -30,6 +31,8 @@ pub struct DlqSweepArgs {
     #[command(flatten)]
     filter: DeadLetterFilterArgs,
     #[command(flatten)]
+    postponed: PostponedArgs,
+    #[command(flatten)]
     bulk: BulkArgs,
     #[command(flatten)]
     handover: HandoverGuard,
@@ -38,7 +41,7 @@ pub struct DlqSweepArgs {
 }
 
 impl DlqSweepArgs {
-    /// Runs the sweep. Without a filter, it selects the same dead letters as the service's sweep.
+    /// Runs the sweep. It selects among the dead letters that the service's sweep would take.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let generation = self.generation.trim().to_owned();
         AuditText::Generation.check_length(&generation)?;
@@ -57,7 +60,8 @@ impl DlqSweepArgs {
         self.filter.messages.refuse_empty_text()?;
 
         let filter = self.filter.into_filter(&context.settings)?;
-        let members = MemberSelection::Swept(Box::new(filter), generation.clone());
+        let members = MemberSelection::swept(filter, generation.clone());
+        let members = members.sparing_postponed(ChangeEffect::Override);
 
         context.console.warn(&format!(
             "the service requeues recovered messages at the end of their streams, and Whizbang \
@@ -71,7 +75,8 @@ impl DlqSweepArgs {
             handover: self.handover,
             author,
         };
-        let items = SelectedItems::new(members, selection);
+        let mut items = SelectedItems::new(members, selection);
+        self.postponed.apply_to(context, &mut items)?;
         changes::run(context, &verb, &items, &self.change, &self.bulk).await
     }
 }

@@ -13,14 +13,13 @@ use super::{ReportArgs, money};
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
-use crate::base::time_input::parse_time;
 use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::commands::audit::list::format_item_counts;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::ChangeAction;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
+use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::redact::Redactor;
-use crate::domain::replay::holder;
 use crate::domain::signature::{mask_variable_parts, normalize_error};
 use crate::domain::sort_order::TimeOrder;
 use crate::domain::tables::WorkTable;
@@ -471,8 +470,8 @@ impl IncidentReader<'_> {
         }
 
         let mut holds = Vec::new();
-        for (note, count) in held.iter().take(MAX_LISTED as usize) {
-            holds.push(describe_held_dead_letters(service, note, *count));
+        for (hold, count) in held.iter().take(MAX_LISTED as usize) {
+            holds.push(describe_held_dead_letters(service, hold, *count));
         }
         for operation in parked.into_iter().take(MAX_LISTED as usize) {
             holds.push(describe_parked_messages(service, operation));
@@ -525,20 +524,18 @@ impl IncidentReader<'_> {
     }
 }
 
-/// Describes the dead letters that share a `note`. The actor and time are known only if whizbang
-/// wrote the note.
-fn describe_held_dead_letters(service: &str, note: &str, count: i64) -> ReportedHold {
-    let decision = holder::parse_decision(note);
-    let description = if note.contains(": promote: ") {
+/// Describes the dead letters that one decision holds.
+fn describe_held_dead_letters(service: &str, hold: &Postponement, count: i64) -> ReportedHold {
+    let description = if hold.kind == PostponementKind::Promoted {
         format_count(count, "promoted message", "promoted messages")
     } else {
         format_count(count, "held dead letter", "held dead letters")
     };
     ReportedHold {
         description,
-        actor: decision.map(|(_, actor, _)| actor.to_owned()),
-        since: decision.and_then(|(since, ..)| parse_time(since, Instant::Infinity).ok()),
-        reason: decision.map_or(note, |(.., reason)| reason).to_owned(),
+        actor: hold.actor.clone(),
+        since: hold.decided_at,
+        reason: hold.reason.clone().unwrap_or_default(),
         command: command!("dlq list --status on-hold")
             .for_service(service)
             .line(),

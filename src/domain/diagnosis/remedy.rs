@@ -13,6 +13,8 @@ use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::judgement::Verdict;
 use crate::domain::overtaking::PROJECTION_CAVEAT;
+use crate::domain::postponement::Postponer;
+use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::SuggestedCommand;
 
@@ -470,6 +472,12 @@ impl RemedyInputs<'_> {
     }
 
     fn retry(&self) -> LaneRemedy {
+        if self.facts.postponer() == Some(Postponer::Application) {
+            return self.ineffective_remedy(
+                "retry",
+                "this would send it before the time that the application chose",
+            );
+        }
         if self.has_other_obstacle() {
             return self.ineffective_remedy(
                 "retry",
@@ -487,7 +495,7 @@ impl RemedyInputs<'_> {
             flags.push("--reset-attempts");
         }
         if row.at_most_once_schedule.is_some() {
-            flags.push("--break-at-most-once");
+            flags.push(BREAK_AT_MOST_ONCE);
         }
 
         let effect = match (self.cause, &row.at_most_once_schedule) {

@@ -61,6 +61,8 @@ pub enum ObjectionCode {
     Differs,
     #[strum(message = "They were specified twice.")]
     Duplicate,
+    #[strum(message = "They were edited, and their copies have been sent.")]
+    Edited,
     #[strum(message = "They have nothing left to erase.")]
     Erased,
     #[strum(message = "Their events no longer have bodies.")]
@@ -177,7 +179,7 @@ pub enum ObjectionCode {
     ServiceOnly,
     #[strum(
         serialize = "set-aside",
-        message = "They were parked, held or given up after the plan was stored."
+        message = "They were postponed or given up after the plan was stored."
     )]
     StoppedSincePlan,
     #[strum(message = "Their rows in wh_inbox_state are missing.")]

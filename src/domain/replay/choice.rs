@@ -56,8 +56,7 @@ pub struct DeadLetterChoice {
     /// A newer unrecovered dead letter of the same message, from the table that this one came from
     /// or returns to.
     pub newer_id: Option<Uuid>,
-    /// A newer dead letter of the same message that was recovered, which means that the message was
-    /// requeued after this one failed.
+    /// Another dead letter from which the message was requeued after this one failed.
     pub recovered_since: Option<Uuid>,
 }
 
@@ -167,13 +166,14 @@ fn choice_with_siblings(
     let letter = &chosen.letter;
     let is_newer =
         |other: &DeadLetterCandidate| other.letter.chronological_key() > letter.chronological_key();
-    let (siblings, recovered): (Vec<&DeadLetterCandidate>, Vec<&DeadLetterCandidate>) = candidates
+    let siblings = candidates
         .iter()
-        .filter(|other| other.is_sibling_of(letter))
-        .partition(|other| is_unrecovered(&other.letter));
+        .filter(|other| other.is_sibling_of(letter) && is_unrecovered(&other.letter));
 
-    let recovered_since = newest(recovered.into_iter().filter(|other| is_newer(other)))
-        .map(|other| other.letter.dead_letter_id);
+    let recovered = candidates
+        .iter()
+        .filter(|other| conflict(letter, other) == Some(DeadLetterConflict::RecoveredSince));
+    let recovered_since = newest(recovered).map(|other| other.letter.dead_letter_id);
 
     let mut others = Vec::new();
     let mut closed = Vec::new();

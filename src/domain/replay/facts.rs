@@ -3,10 +3,10 @@
 use uuid::Uuid;
 
 use super::choice::DeadLetterChoice;
-use super::holder::DeadLetterHolder;
 use super::order::{CursorPosition, LaterRan};
 use super::placement::{FormerPlace, StreamPlacement};
 use crate::base::instant::Instant;
+use crate::domain::postponement::Postponement;
 use crate::domain::rerun::RerunEvidence;
 use crate::domain::tables::WorkTable;
 
@@ -66,8 +66,9 @@ pub struct ReplayDetails {
     pub overlong_column: Option<String>,
     /// The event that a projection item is about.
     pub event_id: Option<Uuid>,
-    /// The operator who holds the dead letter, if any.
-    pub holder: Option<DeadLetterHolder>,
+    pub postponement: Option<Postponement>,
+    /// The message that `dlq edit` sent in its place.
+    pub edited_copy: Option<Uuid>,
     /// The message is in the work table already.
     pub is_in_work_table: bool,
     /// The row is present only because the service refused the event and has not deleted the row

@@ -6,7 +6,6 @@ pub mod arrival;
 pub mod choice;
 pub mod earlier;
 pub mod facts;
-pub mod holder;
 pub mod objections;
 pub mod order;
 pub mod ownership;

@@ -15,6 +15,7 @@ use crate::domain::objection::{Objection, ObjectionCode, SuggestedFlag};
 use crate::domain::recovery_policy::policy_for;
 use crate::domain::rerun::{
     self, AGAIN, ALLOW_OUT_OF_ORDER, MAX_INCARNATIONS, NEVER_STORED_REASONS, RerunRoute,
+    at_most_once_objection,
 };
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
@@ -59,6 +60,7 @@ pub fn objections(
     let is_open = is_unrecovered(&facts.choice.chosen.letter);
     let mut objections = identity_objections(facts);
     objections.extend(state_objection(facts, rules));
+    rerun::object_if_edited(&mut objections, facts.details.edited_copy);
     objections.extend(destination_objections(facts, restoration, rules));
     if rules.follows_message && is_open && was_requeued(facts) {
         objections.push(already_ran_objection(facts.table));
@@ -136,20 +138,19 @@ fn state_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection>
         return Some(already_recovered_objection(facts));
     }
 
-    if let Some(newer) = recovered_successor(facts, rules) {
-        let message = format!("the message was recovered from a newer dead letter, {newer}");
+    if let Some(other) = recovered_successor(facts, rules) {
+        let message = format!("the message has since been recovered from dead letter {other}");
         return Some(Objection::new(ObjectionCode::Recovered, message));
     }
 
     if rules.skip_held
-        && let Some(holder) = &facts.details.holder
-        && !holder.is_promoted
+        && let Some(hold) = &facts.details.postponement
+        && hold.kind.is_lasting_hold()
     {
-        let message = holder.description.about_one.clone();
         return Some(Objection::unless(
             OVERRIDE_DISPOSITION,
             ObjectionCode::Held,
-            message,
+            hold.to_warning(None)?.about_one,
         ));
     }
 
@@ -389,26 +390,18 @@ fn guarantee_objections(
     restoration: &ColumnRestoration,
     rules: ReplayRules,
 ) -> Vec<Objection> {
-    let mut objections = Vec::new();
-    if let Some(schedule) = &facts.details.at_most_once_schedule {
-        let message =
-            format!("it is a scheduled message that must run only once (schedule {schedule})");
-        objections.push(Objection::unless(
-            "--break-at-most-once",
-            ObjectionCode::AtMostOnce,
-            message,
-        ));
-    }
+    let schedule = facts.details.at_most_once_schedule.as_deref();
+    let mut objections = Vec::from_iter(schedule.map(at_most_once_objection));
 
     let letter = &facts.choice.chosen.letter;
-    if let (Some(newer), Some(table)) = (facts.choice.recovered_since, facts.table)
+    if let (Some(other), Some(table)) = (facts.choice.recovered_since, facts.table)
         && is_unrecovered(letter)
         && recovered_successor(facts, rules).is_none()
         && may_have_run(facts)
     {
         let message = format!(
-            "its newer dead letter {newer} was requeued and the message is no longer in the \
-             {table}, so it has run or been deleted"
+            "The message has since been requeued from dead letter {other}. It is no longer in the \
+             {table}, so it has run or been deleted."
         );
         objections.push(Objection::unless(AGAIN, ObjectionCode::RanSince, message));
     }

@@ -48,6 +48,8 @@ pub struct LaterMessages {
     pub cursor: CursorPosition,
     /// Set for a received event that is not stored yet.
     pub events: Option<LaterEvents>,
+    /// A later event is stored, and nothing shows whether this received message is an event.
+    pub may_be_overtaken: bool,
 }
 
 impl LaterMessages {
@@ -120,6 +122,10 @@ fn assess_inbox(later: &LaterMessages) -> (LaterRan, &'static str) {
         Some(_) => (
             LaterRan::No,
             "no newer event of the stream is in the event store",
+        ),
+        None if later.may_be_overtaken => (
+            LaterRan::Unknown,
+            "a newer event of the stream is stored, and this message may be an event too",
         ),
         None => (
             LaterRan::Unordered,

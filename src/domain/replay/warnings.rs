@@ -7,6 +7,7 @@ use super::placement::StreamPlacement;
 use super::restore::ColumnRestoration;
 use crate::base::instant::Instant;
 use crate::domain::objection::Warning;
+use crate::domain::postponement::PostponementKind;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 
@@ -23,11 +24,7 @@ pub fn warnings(
     let is_kind_assumed = restoration.inferred.contains(&"is_event") && !facts.evidence.is_event;
     let mut warnings = Vec::new();
 
-    if let Some(holder) = &details.holder
-        && !holder.is_imported
-    {
-        warnings.push(holder.description.clone());
-    }
+    warnings.extend(postponement_warning(details));
     if is_kind_assumed {
         warnings.push(assumed_kind_warning(facts));
     }
@@ -61,6 +58,15 @@ pub fn warnings(
     }
 
     warnings
+}
+
+/// Names whoever has postponed the dead letter, unless that was only a step towards this replay.
+pub fn postponement_warning(details: &ReplayDetails) -> Option<Warning> {
+    let postponement = details.postponement.as_ref()?;
+    let routine = [PostponementKind::Imported, PostponementKind::Reserved];
+    postponement
+        .to_warning(None)
+        .filter(|_| !routine.contains(&postponement.kind))
 }
 
 fn assumed_kind_warning(facts: &ReplayFacts) -> Warning {

@@ -11,6 +11,7 @@ use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain_wait};
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::overtaking::PROJECTION_CAVEAT;
+use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::{LATE_AFTER, WorkRow};
 use crate::invocation::suggest::{SuggestedCommand, command};
@@ -153,7 +154,7 @@ impl MessageTrace {
         }
 
         let flags = if row.at_most_once_schedule.is_some() {
-            " --break-at-most-once"
+            &format!(" {BREAK_AT_MOST_ONCE}")
         } else {
             ""
         };

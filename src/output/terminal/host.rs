@@ -30,6 +30,7 @@ pub struct ConsentForm {
 #[derive(Clone, Debug)]
 pub struct ConsentOption {
     pub label: String,
+    pub takes_risk: bool,
     /// The override flags that choosing this option grants.
     pub overrides: Vec<&'static str>,
 }

@@ -9,13 +9,13 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
+use super::postponed::fetch_letter_postponements;
 use super::stop::RepairStop;
 use super::task::{RepairInitiator, RepairTask};
 use super::unheld::UnheldMessages;
 use crate::base::message_type::MessageType;
-use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
-use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
-use crate::changes::verbs::guards::handover::HandoverGuard;
+use crate::changes::verbs::dead_letters::NoteAuthor;
+use crate::changes::verbs::dead_letters::hold::HoldVerb;
 use crate::changes::verbs::undo::{self, UndoVerb};
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
@@ -23,7 +23,8 @@ use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::{Verb, apply_as_part};
 use crate::domain::change::ChangeAction;
-use crate::domain::dead_letter::{DeadLetter, NextRecovery};
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::saga::repair::SagaRepair;
 use crate::domain::saga::{Saga, SagaDefinition, SagaMessageMatch};
 use crate::domain::tables::{SourceTable, WorkTable};
@@ -32,7 +33,6 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::FutureTime;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::operator::bulk::find_reserved;
 use crate::store::operator::repairs;
 use crate::store::service::sagas::messages;
 use crate::store::service::streams::EntryContent;
@@ -131,17 +131,7 @@ async fn read_pending(
         );
     }
 
-    // A reservation ends when its operation is cancelled, so it is no protection.
-    let dead_letter_ids: Vec<Uuid> = search
-        .entries
-        .iter()
-        .filter_map(|entry| match entry.content.as_ref()?.as_read()? {
-            EntryContent::DeadLetter(letter) => Some(letter.dead_letter_id),
-            EntryContent::Row(_) => None,
-        })
-        .collect();
-    let reserved = find_reserved(tx, &dead_letter_ids).await?;
-
+    let postponements = fetch_letter_postponements(tx, &search.entries).await?;
     let now = tx.now();
     let mut pending = PendingSagaMessages::default();
     for entry in search.entries {
@@ -167,7 +157,7 @@ async fn read_pending(
             }
             EntryContent::Row(_) => pending.row_ids.push(entry.message_id),
             EntryContent::DeadLetter(letter)
-                if may_be_requeued(letter, reserved.contains(&letter.dead_letter_id)) =>
+                if may_be_requeued(letter, postponements.get(&letter.dead_letter_id)) =>
             {
                 pending.dead_letter_ids.push(letter.dead_letter_id);
             }
@@ -206,16 +196,17 @@ fn is_of_projection(letter: &DeadLetter) -> bool {
 }
 
 /// Whether the service may requeue a dead letter without any change by an operator.
-fn may_be_requeued(letter: &DeadLetter, is_reserved: bool) -> bool {
-    let is_only_reserved = is_reserved && letter.next_recovery == NextRecovery::Held;
-    !is_of_projection(letter) && (letter.next_recovery.may_be_recovered() || is_only_reserved)
+fn may_be_requeued(letter: &DeadLetter, postponement: Option<&Postponement>) -> bool {
+    // A reservation ends when its operation is cancelled, so it is no protection.
+    let is_reserved = postponement.is_some_and(|hold| hold.kind == PostponementKind::Reserved);
+    !is_of_projection(letter) && (letter.next_recovery.may_be_recovered() || is_reserved)
 }
 
 /// The type of a message that will run without any change by an operator.
 pub(super) fn runnable_type(content: &EntryContent) -> Option<String> {
     let will_run = match content {
         EntryContent::Row(facts) => advances_saga(&facts.row) && !facts.row.is_parked(),
-        EntryContent::DeadLetter(letter) => may_be_requeued(letter, false),
+        EntryContent::DeadLetter(letter) => may_be_requeued(letter, None),
     };
     will_run.then(|| short_type(content))
 }
@@ -427,14 +418,7 @@ async fn hold_dead_letters(
     author: NoteAuthor,
     parent: &OperationSpec,
 ) -> Result<()> {
-    let hold = HoldVerb {
-        options: HoldOptions {
-            until_deploy: false,
-        },
-        guard: DispositionGuard::default(),
-        handover: HandoverGuard::default(),
-        author,
-    };
+    let hold = HoldVerb::indefinite(author);
     held.add(context, &hold, &pending.dead_letter_ids, parent)
         .await
 }

@@ -178,7 +178,11 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
     assert!(list_ids(&db, &format!("find {} --tenant acme", rows[1])).is_empty());
     assert!(list_ids(&db, "find SO-77 nobody").is_empty());
     assert_eq!(
-        list_ids(&db, "dead-letter --tenant acme --reason r --yes").len(),
+        list_ids(
+            &db,
+            "dead-letter --tenant acme --include-postponed --reason r --yes"
+        )
+        .len(),
         1
     );
     assert_eq!(list_ids(&db, "poison list"), rows[1..]);

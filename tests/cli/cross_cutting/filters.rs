@@ -408,7 +408,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
             18,
         ),
         (
-            &["retry", "--reset-attempts"],
+            &["retry", "--reset-attempts", "--include-postponed"],
             "scheduled_for IS NULL AND attempts = 0",
             18,
         ),

@@ -106,7 +106,7 @@ async fn a_row_that_is_parked_during_the_prompt_stays_parked() {
     ] {
         let db = TestDatabase::new(Era::C).await;
         let id = db.insert(Row::outbox().failed("timeout")).await;
-        db.execute("UPDATE wh_outbox SET scheduled_for = now() + interval '1 hour'")
+        db.execute("UPDATE wh_outbox SET scheduled_for = now() + interval '4 minutes'")
             .await;
 
         let change = change.replace("ID", &id.to_string());

@@ -27,6 +27,7 @@ pub mod notify;
 mod odd_databases;
 mod other_ids;
 mod pager;
+mod postponed;
 mod production;
 mod program_names;
 mod prompts;

@@ -77,7 +77,7 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
             "ana: unhold: broker was down [OPS-7]",
             "ana: hold: broker was down [OPS-7]",
             "ana: retry-by-service: broker was down [OPS-7]",
-            "ana: they answered",
+            "ana: note: they answered",
         ]
     );
     screens.add_text("the last line of operator_notes", lines[5]);

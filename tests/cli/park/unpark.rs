@@ -71,7 +71,7 @@ async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
             let words = if by_id {
                 vec![verb, &id]
             } else {
-                vec![verb, "--type", "Parked.*"]
+                vec![verb, "--type", "Parked.*", "--include-postponed"]
             };
 
             for more in [&["--dry-run"][..], &[]] {

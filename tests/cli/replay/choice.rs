@@ -46,6 +46,10 @@ fn replay_all(db: &TestDatabase, flags: &[&str], answer: &str) -> Output {
     terminal.expect("letters in brackets");
     terminal.expect("[n]one?");
     terminal.send_line(answer);
+    if answer == "o" {
+        terminal.expect("Hold the 2 ");
+        terminal.send_line("n");
+    }
     terminal.finish()
 }
 
@@ -166,7 +170,7 @@ async fn a_hold_during_the_prompt_is_drift_or_draws_a_warning(db: TestDatabase) 
 
     for (selection, status, expected) in [
         (&["--all", "--max-drift", "5%"][..], 6, "--max-drift"),
-        (&[&letter.to_string()], 0, "held by an operator"),
+        (&[&letter.to_string()], 0, "on hold by an operator"),
     ] {
         db.execute(&format!("{set_hold} = (0, 0)")).await;
         let mut terminal = Whizbang::new(&db)

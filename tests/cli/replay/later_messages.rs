@@ -25,6 +25,7 @@ on_every_era_and_e!(
     a_cursor_past_the_event_rewinds,
     a_cursor_before_the_event_needs_no_flag,
     a_lone_inbox_or_streamless_row_needs_no_order_flag,
+    an_import_that_may_be_an_event_is_guarded_while_the_inbox_is_empty,
 );
 
 /// Inserts a dead-lettered outbox event with version 1 of `stream`. Returns the dead letter's id.
@@ -249,4 +250,41 @@ async fn a_lone_inbox_or_streamless_row_needs_no_order_flag(db: TestDatabase) {
             later_ran
         );
     }
+}
+
+async fn an_import_that_may_be_an_event_is_guarded_while_the_inbox_is_empty(db: TestDatabase) {
+    let [earlier, message, later] = ascending_ids();
+    let (stream, name) = (Uuid::now_v7(), "Shop.Rare, Shop");
+    db.insert(Row::stored_event(stream, 2).id(later)).await;
+    let import = DeadLetter::broker().source(message).stream(stream);
+    let import = db.insert(import.message_type(name)).await;
+    db.insert(Row::live_instance()).await;
+    let preview = |letter| replay_command(&db, &[letter], &["--dry-run"]).run();
+    let is_in_order = |letter| !preview(letter).stdout.contains("Newer messages");
+
+    preview(import).assert_stdout_contains("Newer messages of its stream may have run");
+
+    // The service would have stored an event at its first claim.
+    let claimed = DeadLetter::inbox().source(earlier).stream(stream);
+    let claimed = db.insert(claimed.message_type(name)).await;
+    assert!(is_in_order(claimed));
+
+    let command = Row::inbox().message_type(name).column("is_event", false);
+    db.insert(command).await;
+    assert!(is_in_order(import));
+    db.execute("DELETE FROM wh_inbox").await;
+
+    // The only event of the type is older than those that are sampled.
+    let sibling = Row::stored_event(stream, 1).column("event_type", name);
+    db.insert(sibling).await;
+    db.execute(&format!(
+        "INSERT INTO wh_event_store
+         SELECT (jsonb_populate_record(e, jsonb_build_object(
+             'event_id', id, 'stream_id', id, 'aggregate_id', id, 'commit_sequence', 100 + n))).*
+         FROM wh_event_store AS e, generate_series(1, 5000) AS n,
+              LATERAL (SELECT 'f' || lpad(n::text, 31, '0')) AS new (id)
+         WHERE e.event_id = '{later}'"
+    ))
+    .await;
+    preview(import).assert_stdout_contains("Newer messages of its stream have already run");
 }

@@ -4,6 +4,7 @@ mod as_sent;
 mod by_service;
 mod choice;
 mod contract;
+mod declined;
 mod earlier_messages;
 mod incarnations;
 mod later_messages;

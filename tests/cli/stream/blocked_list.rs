@@ -110,12 +110,14 @@ async fn a_stalled_projection_is_listed(db: TestDatabase) {
 
 async fn a_command_names_the_table_where_the_id_is_in_two(db: TestDatabase) {
     let stream = Uuid::now_v7();
-    let id = db
-        .insert(Row::outbox().stream(stream).at("-9m").scheduled_in("9m"))
-        .await;
-    let other = db
-        .insert(Row::outbox().stream(stream).at("-8m").scheduled_in("9m"))
-        .await;
+    let retrying = || {
+        Row::outbox()
+            .stream(stream)
+            .failed("timeout")
+            .scheduled_in("4m")
+    };
+    let id = db.insert(retrying().at("-9m")).await;
+    let other = db.insert(retrying().at("-8m")).await;
     db.insert(Row::inbox().id(id).at("-9m")).await;
 
     let command = |lane: &Value| {

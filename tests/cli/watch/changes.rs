@@ -63,6 +63,9 @@ async fn a_key_runs_the_command_in_a_dialog_and_can_be_undone() {
 
     screen.select_problem("Your changes");
     screen.use_offer("u undo");
+    // Nothing shows whether later messages of its stream have run in between.
+    screen.expect_screen("accept the risk");
+    screen.press("\u{1b}[C", "(•) accept the risk");
     screen.confirm("a mistake");
     screen.expect_number("Stuck streams", Some(1));
     screen.expect_screen("(undone)");

@@ -224,13 +224,14 @@ impl Preview {
         Ok(preview)
     }
 
-    /// Checks every member, and returns the ids and the outcomes of those that would be skipped.
-    pub(super) async fn find_skips(
+    /// Checks every member, however long that takes. Keeps only the outcomes of those that would be
+    /// skipped.
+    pub(super) async fn check_all(
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
         members: &MemberList,
         options: &PreviewOptions<'_>,
-    ) -> Result<(Vec<Uuid>, Vec<ItemOutcome>)> {
+    ) -> Result<Self> {
         let mut preview = Self::new(members.count(), options);
         for (table, ids) in batches(&members.claims) {
             let batch = verb.preview(tx, ids, table, options.terms(), &preview.state);
@@ -238,7 +239,7 @@ impl Preview {
             preview.add_batch(batch, options, usize::MAX);
             preview.items.retain(|item| item.result != ItemResult::Done);
         }
-        Ok((preview.refused_ids, preview.items))
+        Ok(preview)
     }
 
     /// Counts the members of a change without checking them.
@@ -370,9 +371,8 @@ impl Preview {
                         .remaining_objections(options.overrides)
                         .next()
                         .is_some();
-                    self.offer
-                        .add(item.requested_id, has_own_risk, happens_anyway_at);
-                    // A trial has no prompt, so it has skipped the item.
+                    self.offer.add(item, has_own_risk, happens_anyway_at);
+                    // A trial has no prompt, so it may have skipped the item.
                     let outcome = self.add_changed_item(item, options.overrides, previewed);
                     if has_own_risk {
                         (outcome, ItemProspect::AtRisk)
@@ -515,6 +515,11 @@ impl Preview {
     /// An upper bound for the number of changed items, which assumes that unchecked items are ready.
     pub fn ready_at_most(&self) -> u64 {
         self.ready_count() + self.member_count - self.checked_count
+    }
+
+    /// Whether the operator can change some items, and leave out those that are at risk.
+    pub fn has_safe_part(&self) -> bool {
+        self.ready_at_most() > 0 && !self.offer.is_indivisible
     }
 
     /// An upper bound for the number of changed items if the operator confirms at the prompt.

@@ -1,10 +1,11 @@
 //! The items that a prompt offers to include, although newer messages may have overtaken them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::change::PlannedItem;
 
 #[derive(Debug, Default)]
 pub struct RiskOffer {
@@ -14,18 +15,30 @@ pub struct RiskOffer {
     pub ids: Vec<Uuid>,
     /// The override flags that accepting the offer grants.
     pub flags: BTreeSet<&'static str>,
-    /// How many of the items the service would change by itself, with the same risk.
-    pub automatic_count: u64,
+    /// Whether the other items can't be changed without these.
+    pub is_indivisible: bool,
+    /// The dead letters that the service would retry by itself, with the same risk, by the ids of
+    /// their items.
+    pub retried_anyway: BTreeMap<Uuid, Uuid>,
     /// When the last of those is due.
-    pub last_automatic_at: Option<Instant>,
+    pub last_retry_at: Option<Instant>,
 }
 
 impl RiskOffer {
-    pub(super) fn add(&mut self, id: Uuid, has_own_risk: bool, happens_anyway_at: Option<Instant>) {
+    pub(super) fn add(
+        &mut self,
+        item: &PlannedItem<()>,
+        has_own_risk: bool,
+        retry_at: Option<Instant>,
+    ) {
         self.count += 1;
         self.follower_count += u64::from(!has_own_risk);
-        self.ids.push(id);
-        self.automatic_count += u64::from(happens_anyway_at.is_some());
-        self.last_automatic_at = self.last_automatic_at.max(happens_anyway_at);
+        self.ids.push(item.requested_id);
+
+        if let Some(dead_letter_id) = item.dead_letter_id().filter(|_| retry_at.is_some()) {
+            self.retried_anyway
+                .insert(item.requested_id, dead_letter_id);
+            self.last_retry_at = self.last_retry_at.max(retry_at);
+        }
     }
 }

@@ -7,6 +7,7 @@ use crate::changes::verbs::guards::{handover, other_incarnations};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::postponement::ChangeEffect;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
@@ -28,11 +29,13 @@ impl DeadLetterRule for GiveUpVerb {
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
-        selected.without_no_ops([
-            NoOp::Recovered,
-            NoOp::GivenUpByOperator,
-            NoOp::GivenUpByService,
-        ])
+        selected
+            .without_no_ops([
+                NoOp::Recovered,
+                NoOp::GivenUpByOperator,
+                NoOp::GivenUpByService,
+            ])
+            .sparing_postponed(ChangeEffect::Override)
     }
 
     async fn plan(
@@ -40,6 +43,7 @@ impl DeadLetterRule for GiveUpVerb {
         tx: &mut ReadTx<'_>,
         mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
+        self.author.warn_about_postponed(&mut planned);
         handover::warn_about_ownership(tx, &mut planned).await?;
         other_incarnations::warn(tx, &mut planned).await?;
 

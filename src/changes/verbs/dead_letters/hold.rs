@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use uuid::Uuid;
 
 use super::rule::DeadLetterRule;
 use super::{DispositionGuard, NoteAuthor};
@@ -11,14 +10,14 @@ use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttem
 use crate::changes::verbs::guards::other_incarnations;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, is_build, is_default_generation};
-use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::postponement::ChangeEffect;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::SourceTable;
 use crate::error::Result;
-use crate::store::operator::bulk::{MemberSelection, find_reserved};
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::dispositions::OperatorDecision;
 use crate::store::{AuditedTx, ReadTx};
@@ -37,6 +36,18 @@ pub struct HoldVerb {
 }
 
 impl HoldVerb {
+    /// A hold without an end, and without any override.
+    pub fn indefinite(author: NoteAuthor) -> Self {
+        Self {
+            options: HoldOptions {
+                until_deploy: false,
+            },
+            guard: DispositionGuard::default(),
+            handover: HandoverGuard::default(),
+            author,
+        }
+    }
+
     fn disposition(&self) -> Disposition {
         if self.options.until_deploy {
             Disposition::NONE
@@ -69,15 +80,13 @@ impl DeadLetterRule for HoldVerb {
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
-        let already_held = if self.options.until_deploy {
-            NoOp::HeldByService
+        let open = selected.without_no_ops(NoOp::closed_states(self.guard.override_disposition));
+        if self.options.until_deploy {
+            open.without_no_ops([NoOp::Edited, NoOp::HeldByService])
+                .sparing_postponed(ChangeEffect::Override)
         } else {
-            NoOp::HeldByOperator
-        };
-
-        selected
-            .without_no_ops(NoOp::closed_states(self.guard.override_disposition))
-            .without_no_ops([already_held])
+            open.without_no_ops([NoOp::HeldByOperator])
+        }
     }
 
     async fn plan(
@@ -87,14 +96,6 @@ impl DeadLetterRule for HoldVerb {
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let stays_held = tx.capabilities().recovery_rules().sweep_keeps_held;
         other_incarnations::warn(tx, &mut planned).await?;
-
-        let already_held: Vec<Uuid> = planned
-            .iter()
-            .filter_map(|item| Some(&item.facts.as_ref()?.letter))
-            .filter(|letter| self.is_held(letter))
-            .map(|letter| letter.dead_letter_id)
-            .collect();
-        let reserved = find_reserved(tx, &already_held).await?;
 
         let effect = if !self.options.until_deploy {
             "It stays on hold until an operator decides, even after a deploy."
@@ -113,8 +114,8 @@ impl DeadLetterRule for HoldVerb {
                 .extend(dead_letters::object_if_given_up(letter));
             // A reservation ends with its operation, and a promotion doesn't keep a dead letter
             // out of a replay by filter, so a hold adds something to either.
-            let is_weak_hold = reserved.contains(&letter.dead_letter_id)
-                || letter.state == DeadLetterState::Promoted;
+            let hold = resolved.postponement.as_ref();
+            let is_weak_hold = hold.is_some_and(|hold| hold.kind.awaits_replay());
             if self.is_held(letter) && !is_weak_hold {
                 let message = match letter.replaced_by {
                     Some(successor) => format!("dead letter {successor} has replaced it"),
@@ -144,6 +145,8 @@ impl DeadLetterRule for HoldVerb {
                 ));
             }
         }
+
+        self.author.warn_about_postponed(&mut planned);
 
         // A deploy or a campaign ends such a hold without any checks, so run them now.
         if self.options.until_deploy {

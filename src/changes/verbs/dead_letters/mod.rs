@@ -21,7 +21,7 @@ use self::release_cohort::CohortOptions;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::changes::{Locks, done, moved};
-use crate::domain::change::{ItemOutcome, ItemTarget, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::other_id::{OtherId, not_found_message};
@@ -69,12 +69,29 @@ impl NoteAuthor {
         })
     }
 
+    /// Uses the text of `dlq note`. Its prefix keeps it from being read as a decision.
+    pub fn with_remark(context: &Context<'_>, text: &str) -> Result<Self> {
+        Self::with_text(context, format!("{}: {text}", ChangeAction::Note.name()))
+    }
+
     /// Uses `text` as the note.
     pub fn with_text(context: &Context<'_>, text: String) -> Result<Self> {
         Ok(Self {
             text: Some(text),
             ..Self::with_reason(context)?
         })
+    }
+
+    /// Names whoever else has postponed a dead letter, because the change overrides their decision.
+    fn warn_about_postponed<F: AsRef<ResolvedLetter>>(&self, planned: &mut [PlannedItem<F>]) {
+        for item in planned {
+            if let Some(facts) = &item.facts
+                && let Some(postponement) = &facts.as_ref().postponement
+                && postponement.actor.as_ref() != Some(&self.actor)
+            {
+                item.warnings.extend(postponement.to_warning(None));
+            }
+        }
     }
 
     pub fn to_note(&self, tx: &AuditedTx<'_>) -> OperatorNote {

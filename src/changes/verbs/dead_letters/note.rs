@@ -50,11 +50,12 @@ impl DeadLetterRule for NoteVerb {
             if let Some(resolved) = &item.facts
                 && resolved.letter.recovered_at.is_some()
             {
-                item.warnings.push(
-Warning::new("It has been recovered, so the service will eventually delete it along with the \
-              note.", "They have been recovered, so the service will eventually delete them along \
-                       with the note.")
-                );
+                item.warnings.push(Warning::new(
+                    "It has been recovered, so the service will eventually delete it along with \
+                     the note.",
+                    "They have been recovered, so the service will eventually delete them along \
+                     with the note.",
+                ));
             }
         }
 

@@ -13,6 +13,7 @@ use crate::changes::verbs::work_rows::retry::RetryOptions;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::Warning;
+use crate::domain::postponement::ChangeEffect;
 use crate::domain::recovery_policy::{PolicyStep, policy_for};
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -58,7 +59,8 @@ impl DeadLetterRule for RetryByServiceVerb {
         selected
             .one_per_message(again)
             .without_no_ops(NoOp::closed_states(self.guard.override_disposition))
-            .without_no_ops([NoOp::Requeued])
+            .without_no_ops([NoOp::Requeued, NoOp::Edited])
+            .sparing_postponed(ChangeEffect::Override)
     }
 
     fn check_options(&self, now: Instant) -> Result<()> {
@@ -72,6 +74,7 @@ impl DeadLetterRule for RetryByServiceVerb {
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let at = self.at.at();
         let live_instance_count = instances::fetch_live_ids(tx).await?.len();
+        self.author.warn_about_postponed(&mut planned);
 
         for item in &mut planned {
             let Some(resolved) = &item.facts else {

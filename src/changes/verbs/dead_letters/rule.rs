@@ -120,6 +120,10 @@ impl<R: DeadLetterRule> Verb for R {
         DeadLetterRule::add_batch_notes(self, planned, overrides);
     }
 
+    fn happens_anyway_at(&self, item: &PlannedItem<R::Facts>) -> Option<Instant> {
+        item.facts.as_ref()?.as_ref().letter.automatic_retry_at()
+    }
+
     async fn lock(
         &self,
         tx: &mut AuditedTx<'_>,

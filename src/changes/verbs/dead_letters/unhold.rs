@@ -11,6 +11,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::postponement::ChangeEffect;
 use crate::domain::recovery_policy::next_step;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::Disposition;
@@ -48,7 +49,8 @@ impl DeadLetterRule for UnholdVerb {
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         selected
             .without_no_ops(NoOp::closed_states(self.guard.override_disposition))
-            .without_no_ops([NoOp::Requeued, NoOp::NotHeld])
+            .without_no_ops([NoOp::Requeued, NoOp::Edited, NoOp::NotHeld])
+            .sparing_postponed(ChangeEffect::Release)
     }
 
     async fn plan(
@@ -87,6 +89,7 @@ impl DeadLetterRule for UnholdVerb {
             planned.push(item);
         }
 
+        self.author.warn_about_postponed(&mut planned);
         handover::check(
             tx,
             &mut planned,

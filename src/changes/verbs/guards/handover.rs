@@ -12,7 +12,6 @@ use uuid::Uuid;
 
 use super::rerun::{self, MessageHistory};
 use crate::base::sentences::Sentences;
-use crate::changes::verbs::work_rows::BREAK_AT_MOST_ONCE;
 use crate::domain::change::PlannedItem;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
@@ -24,7 +23,9 @@ use crate::domain::replay::choice::{
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::replay::objections::{already_ran_objection, ownership_objection};
 use crate::domain::replay::ownership::DeadLetterOwner;
-use crate::domain::rerun::{RerunRoute, refused_row_objection};
+use crate::domain::rerun::{
+    RerunRoute, at_most_once_objection, object_if_edited, refused_row_objection,
+};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::flags::recorded::overrides;
@@ -104,6 +105,7 @@ pub async fn add_objections<F: AsRef<ResolvedLetter>>(
             owner.and_then(|candidate| ownership_objection(candidate, has_several_services)),
         );
 
+        object_if_edited(&mut item.objections, resolved.edited_copy);
         match in_work_table.get(&letter.dead_letter_id) {
             Some(RowInWork::Live) => item.objections.push(already_requeued_objection(letter)),
             Some(RowInWork::Refused) => item.objections.push(refused_row_objection()),
@@ -130,7 +132,8 @@ pub async fn add_objections<F: AsRef<ResolvedLetter>>(
         item.objections
             .extend(unreadable_rival.map(unreadable_rival_objection));
 
-        item.objections.extend(object_if_at_most_once(resolved));
+        let schedule = resolved.at_most_once.as_deref();
+        item.objections.extend(schedule.map(at_most_once_objection));
     }
 
     Ok(())
@@ -165,7 +168,7 @@ fn object_to_rival(letter: &DeadLetter, other: &DeadLetterCandidate) -> Option<O
         }
         DeadLetterConflict::RecoveredSince => {
             let message = format!(
-                "the message was recovered from a newer dead letter, {id}, and would run twice"
+                "the message has since been requeued from dead letter {id}, and would run twice"
             );
             Some(Objection::new(ObjectionCode::RanSince, message))
         }
@@ -361,20 +364,6 @@ fn by_dead_letter(candidates: Vec<DeadLetterCandidate>) -> BTreeMap<Uuid, DeadLe
         .into_iter()
         .map(|candidate| (candidate.letter.dead_letter_id, candidate))
         .collect()
-}
-
-/// Objects if the message must run at most once.
-fn object_if_at_most_once(resolved: &ResolvedLetter) -> Option<Objection> {
-    let schedule = resolved.at_most_once.as_ref()?;
-    let message = format!(
-        "it belongs to schedule {schedule} and must run at most once, but the service could run it \
-         again"
-    );
-    Some(Objection::unless(
-        BREAK_AT_MOST_ONCE,
-        ObjectionCode::AtMostOnce,
-        message,
-    ))
 }
 
 /// Describes the service's next step for a due dead letter, and the data that this step loses.

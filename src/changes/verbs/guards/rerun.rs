@@ -96,7 +96,7 @@ pub async fn check_order<F>(
             item.objections.extend(order.object_to_earlier_requeued(id));
         }
 
-        if later == LaterRan::Unknown && route == RerunRoute::InPlace {
+        if later == LaterRan::Unknown && requeue != Some(RequeueTime::Never) {
             item.warnings.push(unknown_order_objection().to_warning());
         }
     }

@@ -92,7 +92,7 @@ impl Verb for EditVerb {
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], _: &[&'static str]) {
-        self.replay.name_holders(planned);
+        ReplayVerb::name_holders(planned);
     }
 
     fn affects_followers(&self, _: &PlannedItem<ReplayItem>) -> bool {

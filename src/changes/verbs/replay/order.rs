@@ -65,7 +65,10 @@ impl StreamOrder {
         let mut stream_letters = replay_order::fetch_stream_letters(tx, &letters).await?;
         drop_foreign(tx, &mut stream_letters, details).await?;
         let sampled_types = types_to_sample(&letters, details, &stream_letters);
-        let typical_columns = replay_facts::infer_typical_columns(tx, &sampled_types).await?;
+        let doubtful = unstored_letters(&stream_letters, details, None);
+        let streams = doubtful.iter().map(|letter| letter.stream_id).collect();
+        let typical_columns =
+            replay_facts::infer_typical_columns(tx, &sampled_types, &streams).await?;
         for letter in stream_letters
             .iter_mut()
             .filter(|letter| letter.is_event.is_none())
@@ -75,8 +78,10 @@ impl StreamOrder {
                 .and_then(|columns| columns.is_event);
         }
 
-        let unstored = unstored_inbox_events(&stream_letters, details);
+        let unstored = unstored_letters(&stream_letters, details, Some(true));
         let later_events = replay_order::fetch_later_events(tx, &unstored).await?;
+        let doubtful = unstored_letters(&stream_letters, details, None);
+        let overtaken = replay_order::find_overtaken(tx, &doubtful).await?;
 
         let mut later = BTreeMap::new();
         let mut later_ran_by_id = BTreeMap::new();
@@ -84,6 +89,7 @@ impl StreamOrder {
             let id = letter.dead_letter_id;
             let messages = LaterMessages {
                 events: later_events.get(&id).copied(),
+                may_be_overtaken: overtaken.contains(&id),
                 ..surroundings.later_messages(id, &details[&id])
             };
             if let Some(table) = replay_table(letter) {
@@ -198,14 +204,16 @@ fn select_dead_letters(
         .collect()
 }
 
-/// The requested dead letters of received events that the event store doesn't have.
-fn unstored_inbox_events(
+/// The requested dead letters of received messages that the service has not tried to store.
+/// `is_event` picks the events, or with `None` the messages of unknown kind.
+fn unstored_letters(
     stream_letters: &[StreamDeadLetter],
     details: &BTreeMap<Uuid, ReplayDetails>,
+    is_event: Option<bool>,
 ) -> Vec<UnstoredLetter> {
     stream_letters
         .iter()
-        .filter(|letter| letter.is_event == Some(true) && !letter.was_stored)
+        .filter(|letter| letter.is_event == is_event && !letter.was_stored)
         .filter(|letter| letter.queue.table == WorkTable::Inbox)
         .filter_map(|letter| {
             let before = details.get(&letter.dead_letter_id)?.before_image;

@@ -17,6 +17,7 @@ use crate::domain::replay::objections::ReplayRules;
 use crate::domain::replay::placement::{
     StreamPlacement, TailReason, UnplacedMessage, place_messages,
 };
+use crate::domain::rerun::stale_arrival;
 use crate::domain::tables::WorkTable;
 
 pub(super) struct Placer<'a> {
@@ -33,10 +34,9 @@ impl<'a> Placer<'a> {
         rules: ReplayRules,
         inbox_retention: Duration,
     ) -> Self {
-        // A requeued inbox row keeps at least half of its retention (facts §6.11).
         let limits = ArrivalLimits {
             now: rules.now,
-            too_old_at: rules.now.saturating_sub(inbox_retention / 2),
+            too_old_at: stale_arrival(rules.now, inbox_retention),
         };
         Self {
             options,

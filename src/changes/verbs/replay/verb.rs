@@ -11,6 +11,7 @@ use uuid::Uuid;
 use super::live_streams;
 use super::options::ReplayOptions;
 use super::plan::{ReplayItem, locate, plan};
+use super::retried_anyway::RetriedAnyway;
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::changes::engine::any_verb;
@@ -22,12 +23,13 @@ use crate::changes::{
 };
 use crate::domain::audit_record::ReplayRecord;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
-use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::Judge;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{ObjectionCode, Warning};
+use crate::domain::postponement::{ChangeEffect, PostponementKind};
 use crate::domain::recovery_policy::{BUSY_SERVICE_NOTE, longest_wait};
 use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
+use crate::domain::replay::warnings::postponement_warning;
 use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
@@ -54,6 +56,7 @@ pub struct ReplayVerb {
     outage_judge: Option<Arc<Judge>>,
     /// The service's number of partitions, cached on first use.
     partition_count: Cell<Option<i32>>,
+    pub retried_anyway: RetriedAnyway,
 }
 
 /// Rebuilds the verb from a recorded plan.
@@ -98,21 +101,31 @@ impl ReplayVerb {
                 .filter(|_| options.includes_outage)
                 .cloned(),
             partition_count: Cell::new(None),
+            retried_anyway: RetriedAnyway::default(),
         })
     }
 
     /// Says in an objection who holds the dead letter. A skipped item shows no warnings, and
     /// whoever adds the suggested flag must know of a hold.
-    pub(super) fn name_holders(&self, planned: &mut [PlannedItem<ReplayItem>]) {
+    pub(super) fn name_holders(planned: &mut [PlannedItem<ReplayItem>]) {
         for item in planned {
-            let is_saga_closed = item.has_objection(ObjectionCode::SagaClosed);
-            if let Some(replay) = &item.facts
-                && let Some(holder) = &replay.message.details.holder
-                && !(holder.is_imported || holder.is_promoted || self.options.skip_held)
-                && !(holder.is_for_compensation && is_saga_closed)
+            let Some(replay) = &item.facts else { continue };
+            let details = &replay.message.details;
+            let is_explained = match details.postponement.as_ref().map(|hold| hold.kind) {
+                Some(PostponementKind::Promoted) => true,
+                Some(PostponementKind::Compensated)
+                    if item.has_objection(ObjectionCode::SagaClosed) =>
+                {
+                    true
+                }
+                _ => item.has_objection(ObjectionCode::Held),
+            };
+
+            if !is_explained
+                && let Some(hold) = postponement_warning(details)
                 && let Some(last) = item.objections.last_mut()
             {
-                last.about_one.extend(holder.description.about_one.iter());
+                last.about_one.extend(hold.about_one.iter());
             }
         }
     }
@@ -161,8 +174,9 @@ impl Verb for ReplayVerb {
         selected
             .one_per_message(overrides.again)
             .without_no_ops(NoOp::closed_states(overrides.override_disposition))
-            .without_no_ops([NoOp::Requeued])
+            .without_no_ops([NoOp::Requeued, NoOp::Edited])
             .without_no_ops(skips_held.then_some(NoOp::OnHold))
+            .sparing_postponed((!overrides.override_disposition).then_some(ChangeEffect::Replay))
     }
 
     async fn plan(
@@ -183,7 +197,8 @@ impl Verb for ReplayVerb {
     /// Names the holders of refused messages, and warns how long the service may take to pick up
     /// the messages that are handed to it.
     fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], overrides: &[&'static str]) {
-        self.name_holders(planned);
+        Self::name_holders(planned);
+        self.retried_anyway.update(planned, overrides);
 
         let handed_over = |item: &PlannedItem<ReplayItem>| {
             item.facts
@@ -210,11 +225,7 @@ impl Verb for ReplayVerb {
 
     fn happens_anyway_at(&self, item: &PlannedItem<ReplayItem>) -> Option<Instant> {
         let letter = &item.facts.as_ref()?.message.choice.chosen.letter;
-        match letter.state {
-            DeadLetterState::WillBeRetried(Some(Instant::Infinity)) => None,
-            DeadLetterState::WillBeRetried(at) => Some(at.unwrap_or(Instant::NegInfinity)),
-            _ => None,
-        }
+        letter.automatic_retry_at()
     }
 
     fn with_prompt(
@@ -226,7 +237,11 @@ impl Verb for ReplayVerb {
             includes_outage: has_prompt,
             ..self.options
         };
-        Some(Box::new(Self::new(options, settings).ok()?))
+        let mut verb = Self::new(options, settings).ok()?;
+        if !has_prompt {
+            verb.retried_anyway = self.retried_anyway.clone();
+        }
+        Some(Box::new(verb))
     }
 
     /// Uses larger chunks if the outbox has no index by stream. Every chunk then scans the outbox,

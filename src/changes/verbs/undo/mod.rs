@@ -13,9 +13,10 @@ use uuid::Uuid;
 
 pub use self::verb::UndoVerb;
 use super::guards::rerun::RerunGuard;
-use crate::changes::verbs::work_rows::{BREAK_AT_MOST_ONCE, attempt_limit};
+use crate::changes::verbs::work_rows::attempt_limit;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::ChangeAction;
+use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::recorded::{self, was_given};
 use crate::invocation::suggest::command;

@@ -16,7 +16,7 @@ use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
 use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::earlier::RequeueTime;
-use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, MessageSource, RerunRoute};
+use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, MessageSource, RerunRoute, stale_arrival};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -218,7 +218,7 @@ fn plan_restored_row(
         let is_old = if row.is_unstored && tx.capabilities().has_inbox_chain() {
             retention::deletion_warning(&row, None, retention, now, None).is_some()
         } else {
-            facts.table == WorkTable::Inbox && row.created_at < now.saturating_sub(retention / 2)
+            facts.table == WorkTable::Inbox && row.created_at <= stale_arrival(now, retention)
         };
         if is_old {
             row.created_at = now;

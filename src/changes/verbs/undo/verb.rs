@@ -7,10 +7,11 @@ use uuid::Uuid;
 
 use super::plan::{UndoItem, find, plan, revived_message};
 use super::{UndoMethod, UndoSettings};
-use crate::changes::verbs::work_rows::{BREAK_AT_MOST_ONCE, append_woken, attempt_limit, is_due};
+use crate::changes::verbs::work_rows::{append_woken, attempt_limit, is_due};
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::audit_record::{RestoredRow, UndoRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::domain::stream_hold::StreamHold;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;

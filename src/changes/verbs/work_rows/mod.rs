@@ -24,9 +24,12 @@ use self::rule::PlannedRow;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::domain::backoff::MAX_RETRY_WAIT;
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::postponement::Postponement;
 use crate::domain::replay::warnings::streamless_warning;
+use crate::domain::rerun::at_most_once_objection;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -34,14 +37,13 @@ use crate::flags::recorded::{self, overrides};
 use crate::invocation::suggest::command;
 use crate::store::ReadTx;
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::service::work_rows::parks;
+use crate::store::service::work_rows::parks::{RecordedSchedule, ScheduleHistory};
 use crate::store::service::writes::wakeups::WokenInstances;
 
 /// The hint for a time in the past.
 pub const RETRY_NOW_HINT: &str = "to run a message now, use `retry` without a time";
 /// The hint for a plan whose time passed before it was applied.
 pub const REPLAN_HINT: &str = "cancel the operation and plan it again";
-pub const BREAK_AT_MOST_ONCE: &str = "--break-at-most-once";
 
 overrides! {
     // Overrides for the guards on work rows.
@@ -104,49 +106,45 @@ impl WorkRowGuardArgs {
     }
 }
 
-/// Warns about parked rows that are about to run, with the actor, time and reason of each park.
-async fn warn_about_parked(
+/// Names the person whose postponement a change replaces, or the date that it brings forward.
+async fn warn_about_postponed(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<PlannedRow>],
 ) -> Result<()> {
     let now = tx.now();
-    let parked: Vec<Uuid> = rows(planned)
-        .filter(|row| !is_due(row.scheduled_for, now))
-        .map(|row| row.message_id)
-        .collect();
-    let parks = parks::fetch_latest(tx, &parked).await?;
+    // Extending a wait that is as short as a back-off overrides nobody, and saves a query.
+    let may_override = |facts: &&PlannedRow| {
+        let schedule = facts.row.scheduled_for;
+        !is_due(schedule, now)
+            && (facts.new_schedule < schedule
+                || schedule > Some(now.saturating_add(MAX_RETRY_WAIT)))
+    };
+    let facts = planned.iter().filter_map(|item| item.facts.as_ref());
+    let waiting = Vec::from_iter(facts.filter(may_override).map(|facts| facts.row.message_id));
+    let history = ScheduleHistory::fetch(tx, &waiting).await?;
 
     for item in planned {
-        if let Some(PlannedRow { row, .. }) = &item.facts
-            && let Some(park) = parks.iter().find(|park| park.is_in_effect(row))
-        {
-            let parked_ago = park.started_at.ago(now);
-            item.warnings.push(Warning::new(
-                format!(
-                    "It was parked {parked_ago} by {} (\"{}\").",
-                    park.actor, park.reason
-                ),
-                format!("They were parked by {} (\"{}\").", park.actor, park.reason),
-            ));
-        }
+        let Some(facts) = &item.facts else { continue };
+        let recorded = history.in_effect(&facts.row);
+        let recorded = recorded.map(RecordedSchedule::to_postponement);
+        let is_brought_forward = |it: &Postponement| facts.new_schedule < Some(it.until);
+
+        let current = Postponement::of_row(&facts.row, recorded, now)
+            .filter(|it| it.actor.is_some() || (!it.kind.is_park() && is_brought_forward(it)));
+        let mut overridden = history.underlying(&facts.row, now);
+        overridden.retain(|it| is_brought_forward(it) && Some(it) != current.as_ref());
+
+        let postponements = current.iter().chain(&overridden);
+        item.warnings
+            .extend(postponements.filter_map(|it| it.to_warning(Some(now))));
     }
 
     Ok(())
 }
 
-/// Objects to running an occurrence that must run at most once (facts §6.10).
 pub fn object_if_at_most_once(row: &WorkRow) -> Option<Objection> {
-    let schedule = row.at_most_once_schedule.as_ref()?;
-    let message = format!(
-        "It belongs to schedule {schedule}, and must run at most once. It may already have run, \
-         and would run again."
-    );
-
-    Some(Objection::unless(
-        BREAK_AT_MOST_ONCE,
-        ObjectionCode::AtMostOnce,
-        message,
-    ))
+    let schedule = row.at_most_once_schedule.as_deref();
+    schedule.map(at_most_once_objection)
 }
 
 /// Objects to rescheduling a row that waits to be coalesced.

@@ -8,10 +8,11 @@ use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_value
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, attempt_limit};
-use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, ScheduledWait, explain_wait};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::postponement::ChangeEffect;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -89,11 +90,10 @@ impl WorkRowRule for ParkRule {
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
-        // Parking until a time changes the schedule of a parked row too.
-        if self.until.to_recorded().is_some() {
-            selected
-        } else {
-            selected.without_no_ops([NoOp::Parked])
+        match self.until.to_bound() {
+            // Parking until a time changes the schedule of a parked row too.
+            Some(until) => selected.sparing_postponed(ChangeEffect::RunAt(until)),
+            None => selected.without_no_ops([NoOp::Parked]),
         }
     }
 
@@ -108,11 +108,8 @@ impl WorkRowRule for ParkRule {
     ) -> Result<()> {
         let until = self.until.at().unwrap_or(Instant::Infinity);
         let retention = retention::fetch_inbox_retention(tx, planned).await?;
-        if work_rows::rows(planned).any(|row| has_planned_wait(row, tx.now())) {
-            work_rows::warn_about_parked(tx, planned).await?;
-        }
 
-        for item in planned {
+        for item in &mut *planned {
             let Some(facts) = &mut item.facts else {
                 continue;
             };
@@ -175,7 +172,7 @@ impl WorkRowRule for ParkRule {
             retention::check(item, retention);
         }
 
-        Ok(())
+        work_rows::warn_about_postponed(tx, planned).await
     }
 
     fn preview_after(&self, facts: &PlannedRow) -> Value {
@@ -204,10 +201,4 @@ fn describe_wait(row: &WorkRow, until: Instant, is_stolen: bool) -> String {
     } else {
         format!("It doesn't run until {end}.")
     }
-}
-
-/// Whether the row may be under someone's timed park, which this one would replace.
-fn has_planned_wait(row: &WorkRow, now: Instant) -> bool {
-    explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now)
-        == ScheduledWait::Planned
 }

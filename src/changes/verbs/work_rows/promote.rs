@@ -20,12 +20,14 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::postponement::ChangeEffect;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::Disposition;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::operator::images;
 use crate::store::postgres::quoting::quote_identifier;
 use crate::store::service::dead_letters::{self, LetterMatches};
@@ -381,6 +383,10 @@ impl WorkRowRule for PromoteRule {
         json!(options)
     }
 
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
+        selected.sparing_postponed(ChangeEffect::Override)
+    }
+
     fn check_options(&self, tx: &ReadTx<'_>) -> Result<()> {
         tx.capabilities().require_dead_letters()
     }
@@ -400,7 +406,7 @@ impl WorkRowRule for PromoteRule {
         tx: &mut ReadTx<'_>,
         planned: &mut [PlannedItem<PlannedRow>],
     ) -> Result<()> {
-        work_rows::warn_about_parked(tx, planned).await?;
+        work_rows::warn_about_postponed(tx, planned).await?;
 
         let ids: Vec<Uuid> = work_rows::rows(planned).map(|row| row.message_id).collect();
         let mut earlier = BTreeMap::new();

@@ -11,6 +11,7 @@ use super::rule::PlannedRow;
 use crate::base::instant::Instant;
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::rerun::stale_arrival;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -48,9 +49,8 @@ pub async fn fetch_inbox_retention(
 
 /// Like [`check`], but renews the row instead if the service would then keep it until it is due.
 ///
-/// A row that has more than half of its retention left by then is not renewed. An event that isn't
-/// stored yet would lose its place in the stream, so it is renewed only if it is about to be
-/// deleted and has no followers.
+/// Only a stale row is renewed. An event that isn't stored yet would lose its place in the stream,
+/// so it is renewed only if it is about to be deleted and has no followers.
 pub fn renew_or_check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     let Some(facts) = &mut item.facts else { return };
     if facts.row.table != WorkTable::Inbox {
@@ -59,7 +59,7 @@ pub fn renew_or_check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
 
     let now = facts.batch.now;
     let runs_at = facts.new_schedule.map_or(now, |due_at| due_at.max(now));
-    let is_recent = facts.row.created_at > runs_at.saturating_sub(retention / 2);
+    let is_recent = facts.row.created_at > stale_arrival(runs_at, retention);
     let renewal_helps = runs_at <= now.saturating_add(retention).saturating_sub(CLAIM_MARGIN);
     if is_recent || !renewal_helps {
         check(item, retention);

@@ -9,9 +9,11 @@ use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, followers};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::postponement::ChangeEffect;
 use crate::error::Result;
 use crate::flags::recorded;
 use crate::flags::time::FutureTime;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::{AuditedTx, ReadTx};
 
 #[derive(Deserialize, Serialize)]
@@ -69,6 +71,11 @@ impl WorkRowRule for RetryRule {
         ])
     }
 
+    fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
+        let at = self.at.to_bound();
+        selected.sparing_postponed(at.map_or(ChangeEffect::Override, ChangeEffect::RunAt))
+    }
+
     fn check_options(&self, tx: &ReadTx<'_>) -> Result<()> {
         self.at.resolve(tx.now()).map(drop)
     }
@@ -118,7 +125,7 @@ impl WorkRowRule for RetryRule {
             self.attempt_limit.check(item, tx.capabilities());
         }
 
-        work_rows::warn_about_parked(tx, planned).await
+        work_rows::warn_about_postponed(tx, planned).await
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {

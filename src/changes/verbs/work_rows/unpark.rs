@@ -15,11 +15,12 @@ use crate::changes::verbs::work_rows::{self, followers};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::postponement::ChangeEffect;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::store::operator::bulk::MemberSelection;
-use crate::store::service::work_rows::parks::{self, RecordedPark};
+use crate::store::service::work_rows::parks::ScheduleHistory;
 use crate::store::{AuditedTx, ReadTx};
 
 pub type UnparkVerb = WorkRowVerb<UnparkRule>;
@@ -42,28 +43,28 @@ async fn fetch_restored_schedules(
 ) -> Result<BTreeMap<Uuid, RestoredSchedule>> {
     let rows: Vec<&WorkRow> = rows.filter(|row| row.scheduled_for.is_some()).collect();
     let ids: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
-    let parks = parks::fetch_latest(tx, &ids).await?;
+    let history = ScheduleHistory::fetch(tx, &ids).await?;
 
     let mut schedules = BTreeMap::new();
     for row in rows {
-        let park = parks.iter().find(|park| park.is_in_effect(row));
-        if let Some(schedule) = restored_schedule(row, park, tx.now()) {
+        if let Some(schedule) = restored_schedule(row, &history, tx.now()) {
             schedules.insert(row.message_id, schedule);
         }
     }
     Ok(schedules)
 }
 
-/// Returns the schedule that a row returns to, or `None` if it is not parked. `park` is the record
-/// of the park, if whizbang parked the row.
+/// Returns the schedule that a row returns to, or `None` if it is not parked.
 fn restored_schedule(
     row: &WorkRow,
-    park: Option<&RecordedPark>,
+    history: &ScheduleHistory,
     now: Instant,
 ) -> Option<RestoredSchedule> {
+    let park = history.in_effect(row).filter(|change| change.is_park());
+    let scheduled_for = park.and_then(|park| history.schedule_before(row, park));
+
     match park {
-        Some(park) if park.scheduled_before != Some(Instant::Infinity) => {
-            let scheduled_for = park.scheduled_before;
+        Some(park) if scheduled_for != Some(Instant::Infinity) => {
             let schedule = match scheduled_for {
                 Some(time) if time > now => format!("It is scheduled for {}", time.rfc3339()),
                 _ => "It is due now".to_owned(),
@@ -112,7 +113,9 @@ impl WorkRowRule for UnparkRule {
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
-        selected.without_no_ops([NoOp::NotParked])
+        selected
+            .without_no_ops([NoOp::NotParked])
+            .sparing_postponed(ChangeEffect::Release)
     }
 
     async fn plan(
@@ -171,7 +174,7 @@ impl WorkRowRule for UnparkRule {
             self.attempt_limit.check(item, tx.capabilities());
         }
 
-        work_rows::warn_about_parked(tx, planned).await
+        work_rows::warn_about_postponed(tx, planned).await
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {

@@ -4,6 +4,7 @@ use super::DeadLetterDetails;
 use crate::changes::verbs::replay::ReplayPreview;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::postponement::Postponer;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
 use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
 
@@ -86,7 +87,8 @@ fn needs_flag(replay: &ReplayPreview, flag: &str) -> bool {
 }
 
 pub(super) fn is_held_by_compensation(details: &DeadLetterDetails) -> bool {
-    details.state.is_postponed() && details.incarnation.is_held_by_compensation()
+    let hold = details.incarnation.postponement.as_ref();
+    hold.is_some_and(|hold| hold.kind.postponer() == Postponer::Repair)
 }
 
 /// Says why a replay would skip the dead letter, and which flags it would need.

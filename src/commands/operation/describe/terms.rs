@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::base::duration::format_exact;
 use crate::base::text::counted;
+use crate::changes::engine::declined::HOLD_KEY;
 use crate::changes::verbs::replay::ReplayOptions;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::flags::filters::format_condition;
@@ -105,6 +106,7 @@ impl OperationTerms {
                     .collect();
                 self.add("Steps", names.join(", "));
             }
+            (HOLD_KEY, operation) => self.add("Related hold", format_value(operation)),
             ("holds", ids) => self.add("Holds messages", format_value(ids)),
             ("quarantine" | "blocked_stream", stream) => self.add("Stream", format_value(stream)),
             ("sagas", names) => self.add("Sagas checked", format_value(names)),

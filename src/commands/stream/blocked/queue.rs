@@ -8,6 +8,7 @@ use crate::domain::diagnosis::{
     LaneCondition, LaneDiagnosis, ParkedBy, RowFacts, WaitCause, WaitLabel,
 };
 use crate::domain::judgement::ErrorCause;
+use crate::domain::postponement::Postponer;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
@@ -49,6 +50,9 @@ pub fn describe_lane(name: &str, lane: &LaneDiagnosis) -> String {
         }
         (LaneCondition::Blocked | LaneCondition::Bypassed, None) if is_retrying => {
             format!("{name} is waiting for a retry in {queue}.")
+        }
+        (LaneCondition::Blocked, None) if is_scheduled_by_application(lane) => {
+            format!("{name} is waiting for a scheduled message in {queue}.")
         }
         (LaneCondition::Blocked, None) => format!("{name} is blocked for now in {queue}."),
         (LaneCondition::Delayed | LaneCondition::Bypassed, None) => {
@@ -292,6 +296,11 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause) -> Option<String> {
     match cause {
         _ if lost_park(lane).is_some() || lane.suggests_park => None,
         WaitCause::RetryScheduled(_) if deliberate_park(lane).is_some() => None,
+        WaitCause::RetryScheduled(_) if is_scheduled_by_application(lane) => Some(
+            "It hasn't failed. The application scheduled it, and later messages of its stream wait \
+             until it has run."
+                .to_owned(),
+        ),
         WaitCause::RetryScheduled(_)
         | WaitCause::LiveLease { .. }
         | WaitCause::InstanceStopped { .. } => lane
@@ -301,6 +310,11 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause) -> Option<String> {
         _ if only_awaits_claim(lane) => None,
         _ => Some(wait.effect.clone()),
     }
+}
+
+fn is_scheduled_by_application(lane: &LaneDiagnosis) -> bool {
+    let facts = lane.subject.as_ref().map(|(facts, _)| facts);
+    facts.and_then(RowFacts::postponer) == Some(Postponer::Application)
 }
 
 /// Whether a live instance may run the message at any moment, so that changing it wouldn't help.
@@ -334,7 +348,10 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
             .chain(park_again)
             .collect();
     }
-    if only_awaits_claim(lane) {
+    // Promoting a scheduled message would lose its time, which only waiting followers can justify.
+    let is_harmless_schedule =
+        is_scheduled_by_application(lane) && lane.counts.followers <= Some(0);
+    if is_harmless_schedule || only_awaits_claim(lane) {
         return Vec::new();
     }
 
@@ -371,7 +388,7 @@ pub fn lost_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
 pub fn deliberate_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
     let (facts, cause) = lane.subject.as_ref()?;
     let park = facts.parked_by.as_ref();
-    park.filter(|park| !park.is_pause && is_scheduled(cause))
+    park.filter(|_| !facts.is_paused() && is_scheduled(cause))
 }
 
 /// The commands for the queues that blocked messages have stopped, or can stop.

@@ -99,6 +99,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
         cursor: None,
         is_passed: false,
         occurrence: None,
+        postponed_as: None,
         parked_by: None,
         lost_park: None,
     }

@@ -6,4 +6,4 @@ SELECT $operation::uuid AS operation_id,
        )::int - 1 AS ordinal,
        d.dead_letter_id AS id, d.source_table, d.source_id AS message_id, d.sent_stream_id AS stream_id
 FROM matching AS d
-WHERE d.no_op IS NULL
+WHERE d.no_op IS NULL AND d.spared_kind IS NULL

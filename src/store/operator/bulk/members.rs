@@ -1,11 +1,14 @@
 //! Describes how the members of an operation are selected.
 
+use strum::VariantArray;
 use uuid::Uuid;
 
+use crate::base::instant::Instant;
 use crate::domain::circuit_breaker::BreakerLimits;
 use crate::domain::exclusion::Exclusions;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::no_op::NoOp;
+use crate::domain::postponement::{ChangeEffect, PostponementKind};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::query::Query;
@@ -20,8 +23,6 @@ use crate::store::service::work_rows::{failing_types, pauses};
 pub enum MemberSelection {
     /// The dead letters that pass a filter.
     DeadLetters(Box<MatchingDeadLetters>),
-    /// The matching dead letters that the service's sweep for this generation would take.
-    Swept(Box<DeadLetterFilter>, String),
     /// The matching dead letters that were recovered or given up.
     Finished(Box<DeadLetterFilter>),
     /// The dead letters that an operation purged.
@@ -52,10 +53,19 @@ impl MemberSelection {
         Self::DeadLetters(Box::new(MatchingDeadLetters::new(filter)))
     }
 
+    /// The matching dead letters that the service's sweep for a generation would take.
+    pub fn swept(filter: DeadLetterFilter, generation: String) -> Self {
+        Self::DeadLetters(Box::new(MatchingDeadLetters {
+            sweep_generation: Some(generation),
+            ..MatchingDeadLetters::new(filter)
+        }))
+    }
+
     pub fn work_rows(filter: WorkFilter) -> Self {
         Self::WorkRows(Box::new(MatchingRows {
             filter,
             no_ops: Vec::new(),
+            spared: SparedPostponements::default(),
             breaker_rows: None,
         }))
     }
@@ -65,6 +75,8 @@ impl MemberSelection {
     pub fn narrowed_to(mut self, breaker_rows: BreakerRows) -> Self {
         if let Self::WorkRows(rows) = &mut self {
             rows.breaker_rows = Some(breaker_rows);
+            // Nobody else has postponed any of those.
+            rows.spared = SparedPostponements::default();
         }
         self
     }
@@ -99,11 +111,51 @@ impl MemberSelection {
         self
     }
 
+    /// Makes a filter leave out what others have postponed, unless it asks for that by status.
+    #[must_use]
+    pub fn sparing_postponed(mut self, effect: impl Into<Option<ChangeEffect>>) -> Self {
+        let effect = effect.into();
+        let names_state = match &self {
+            Self::DeadLetters(matching) => {
+                let mut statuses = matching.filter.statuses.iter();
+                statuses.any(|status| !status.means_undecided())
+            }
+            _ => false,
+        };
+
+        // A release by status still asks, because `--status on-hold` is its usual filter.
+        if (!names_state || matches!(effect, Some(ChangeEffect::Release)))
+            && let Some(spared) = self.spared_mut()
+        {
+            spared.effect = effect;
+        }
+        self
+    }
+
+    /// Which postponements the filter respects, if this is one that can.
+    pub fn spared_mut(&mut self) -> Option<&mut SparedPostponements> {
+        match self {
+            Self::DeadLetters(matching) => Some(&mut matching.spared),
+            Self::WorkRows(rows) => Some(&mut rows.spared),
+            _ => None,
+        }
+    }
+
+    /// Whether it may leave out some matches of its filter.
+    pub fn ignores_some_matches(&self) -> bool {
+        let spared = match self {
+            Self::DeadLetters(matching) => &matching.spared,
+            Self::WorkRows(rows) => &rows.spared,
+            _ => return false,
+        };
+        spared.effect.is_some() || !self.no_ops().is_empty()
+    }
+
     /// The exclusions of the filter, if this is one.
     pub fn exclusions_mut(&mut self) -> Option<&mut Exclusions> {
         let filter = match self {
             Self::DeadLetters(matching) => &mut matching.filter.messages,
-            Self::Swept(filter, _) | Self::Finished(filter) => &mut filter.messages,
+            Self::Finished(filter) => &mut filter.messages,
             Self::WorkRows(rows) => &mut rows.filter.messages,
             _ => return None,
         };
@@ -114,7 +166,7 @@ impl MemberSelection {
     pub async fn find_admitted(&self, tx: &mut ReadTx<'_>) -> Result<AdmittedRows> {
         let filter = match self {
             Self::DeadLetters(matching) => &matching.filter,
-            Self::Swept(filter, _) | Self::Finished(filter) => filter,
+            Self::Finished(filter) => filter,
             Self::WorkRows(rows) => return rows.find_admitted(tx).await,
             _ => return Ok(AdmittedRows::ANY),
         };
@@ -133,13 +185,43 @@ impl MemberSelection {
     }
 }
 
+/// The postponements that a change leaves alone.
+#[derive(Clone, Debug, Default)]
+pub struct SparedPostponements {
+    /// What the change would do to them. `None` spares nothing.
+    pub effect: Option<ChangeEffect>,
+    /// The operator, who may change their own.
+    pub actor: String,
+}
+
+impl SparedPostponements {
+    fn bind(&self, statement: Statement) -> Statement {
+        let kinds = self
+            .effect
+            .as_ref()
+            .map(|effect| kind_names(effect.spared_kinds()));
+        statement
+            .param("spared_kinds", kinds)
+            .param("actor", self.actor.clone())
+    }
+
+    fn runs_at(&self, now: Instant) -> Instant {
+        match &self.effect {
+            Some(ChangeEffect::RunAt(time)) => time.resolve(now),
+            _ => now,
+        }
+    }
+}
+
 /// A dead-letter filter, with the further restrictions that a change adds.
 #[derive(Clone, Debug)]
 pub struct MatchingDeadLetters {
     filter: DeadLetterFilter,
     no_ops: Vec<NoOp>,
+    spared: SparedPostponements,
     one_per_message: bool,
     include_recovered: bool,
+    sweep_generation: Option<String>,
 }
 
 impl MatchingDeadLetters {
@@ -147,17 +229,25 @@ impl MatchingDeadLetters {
         Self {
             filter,
             no_ops: Vec::new(),
+            spared: SparedPostponements::default(),
             one_per_message: false,
             include_recovered: true,
+            sweep_generation: None,
         }
     }
 
     /// Binds the parameters of `passing.sql` and `matching_dead_letters.sql`.
     pub(super) fn bind(&self, tx: &ReadTx<'_>, query: Query, admitted: &AdmittedRows) -> Statement {
-        bind_filter(tx, query, &self.filter, admitted)
+        let kinds = PostponementKind::VARIANTS.iter().copied();
+        let lasting_holds = kinds.filter(|kind| kind.is_lasting_hold());
+
+        self.spared
+            .bind(bind_filter(tx, query, &self.filter, admitted))
             .param("no_op_states", no_op_names(&self.no_ops))
+            .param("lasting_holds", kind_names(lasting_holds))
             .param("one_per_message", self.one_per_message)
             .param("include_recovered", self.include_recovered)
+            .param("sweep_generation", self.sweep_generation.clone())
     }
 }
 
@@ -166,6 +256,7 @@ impl MatchingDeadLetters {
 pub struct MatchingRows {
     filter: WorkFilter,
     no_ops: Vec<NoOp>,
+    spared: SparedPostponements,
     breaker_rows: Option<BreakerRows>,
 }
 
@@ -189,10 +280,22 @@ impl MatchingRows {
         }
     }
 
-    /// Binds the parameters of the filter and of `work_row_no_op.sql`.
+    /// Binds the parameters of the filter, `work_row_no_op.sql` and `spared_row.sql`.
     pub(super) fn bind(&self, tx: &ReadTx<'_>, query: Query, admitted: &AdmittedRows) -> Statement {
-        filters::bind_work_filter(query, &self.filter, admitted, tx.now())
+        self.spared
+            .bind(filters::bind_work_filter(
+                query,
+                &self.filter,
+                admitted,
+                tx.now(),
+            ))
             .param("no_op_states", no_op_names(&self.no_ops))
+            .param("runs_at", self.spared.runs_at(tx.now()))
+            .param(
+                "is_release",
+                matches!(self.spared.effect, Some(ChangeEffect::Release)),
+            )
+            .param("service", tx.service())
     }
 }
 
@@ -208,4 +311,8 @@ pub(super) fn bind_filter(
 
 fn no_op_names(no_ops: &[NoOp]) -> Vec<&'static str> {
     no_ops.iter().map(|state| state.name()).collect()
+}
+
+fn kind_names(kinds: impl Iterator<Item = PostponementKind>) -> Vec<&'static str> {
+    kinds.map(PostponementKind::name).collect()
 }

@@ -32,7 +32,7 @@ pub use self::progress::{
     OperationProgress, OperationStanding, ResultGroup, fetch_changed_paces, fetch_middle_ordinal,
     fetch_operation, fetch_results, fetch_standing, fetch_totals,
 };
-pub use self::reserve::{count_reserved, find_reserved};
+pub use self::reserve::count_reserved;
 pub use self::selection::{drop_members, keep_members, list_members, select_members};
 pub use self::summary::{GroupSpan, MemberKinds, group_alike, summarize};
 pub use self::warnings::{fetch_warnings, status_warnings};

@@ -1,23 +1,47 @@
 //! Counts the rows that match a filter but are left out of a change, because it would do nothing to
-//! them.
+//! them or because someone else has postponed them.
+
+use std::cmp::Reverse;
+
+use sqlx::FromRow;
 
 use super::MemberSelection;
 use crate::domain::no_op::NoOpCounts;
+use crate::domain::postponement::{PostponedMatches, PostponementKind};
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::service::filters::verdict_filter::AdmittedRows;
-use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, MATCHING, on_work_rows};
+use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, MATCHING, around_work_rows};
 
 queries! {
     DEAD_LETTERS = [FILTERED_DEAD_LETTERS, MATCHING, "
-        SELECT d.no_op, count(*) FROM matching AS d WHERE d.no_op IS NOT NULL GROUP BY d.no_op"],
+        SELECT d.no_op, d.spared_kind AS kind, d.spared_actor AS actor,
+               shared_value(d.spared_reason) AS reason, count(*)
+        FROM matching AS d
+        WHERE d.no_op IS NOT NULL OR d.spared_kind IS NOT NULL
+        GROUP BY 1, 2, 3"],
         needs: ["wh_dead_letters"];
 
-    WORK_ROWS = on_work_rows(concat!("
-        SELECT p.no_op, count(*)
-        FROM (SELECT ", include_str!("work_row_no_op.sql"), " AS no_op FROM passing AS p) AS p
-        WHERE p.no_op IS NOT NULL
-        GROUP BY p.no_op"));
+    WORK_ROWS = around_work_rows(
+        "SELECT no_op, kind, actor, shared_value(reason) AS reason, count(*) FROM (",
+        concat!("
+            SELECT state.no_op, spared.*
+            FROM passing AS p
+            CROSS JOIN LATERAL (SELECT ", include_str!("work_row_no_op.sql"), " OFFSET 0) AS state (no_op)
+            LEFT JOIN LATERAL (", include_str!("spared_row.sql"), ") AS spared ON state.no_op IS NULL
+            WHERE state.no_op IS NOT NULL OR spared.kind IS NOT NULL"),
+        ") AS left_out GROUP BY 1, 2, 3",
+    );
+}
+
+/// Matches that are left out for the same reason: a state, or else a postponement.
+#[derive(FromRow)]
+struct LeftOutGroup {
+    no_op: Option<String>,
+    kind: Option<String>,
+    actor: Option<String>,
+    reason: Option<String>,
+    count: i64,
 }
 
 pub async fn count_no_ops(
@@ -30,21 +54,33 @@ pub async fn count_no_ops(
         MemberSelection::WorkRows(rows) => rows.bind(tx, WORK_ROWS, admitted),
         _ => return Ok(NoOpCounts::default()),
     };
-    let counts: Vec<(String, i64)> = tx
-        .fetch_all("count the matches that need no change", query)
+    let mut groups: Vec<LeftOutGroup> = tx
+        .fetch_all("count the matches that are left out", query)
         .await?;
+    groups.sort_by_key(|group| {
+        (
+            Reverse(group.count),
+            group.kind.clone(),
+            group.actor.clone(),
+        )
+    });
 
-    // The query returns separate counts for each work table, so they have to be added up.
-    let mut totals = Vec::new();
-    for &state in members.no_ops() {
-        let total: u64 = counts
-            .iter()
-            .filter(|(name, _)| name == state.name())
-            .map(|(_, count)| count.unsigned_abs())
-            .sum();
-        if total > 0 {
-            totals.push((state, total));
-        }
-    }
-    Ok(NoOpCounts(totals))
+    let states = members.no_ops().iter().filter_map(|&state| {
+        let mut groups = groups.iter();
+        let group = groups.find(|group| group.no_op.as_deref() == Some(state.name()))?;
+        Some((state, group.count.unsigned_abs()))
+    });
+    let postponed = groups.iter().filter_map(|group| {
+        Some(PostponedMatches {
+            kind: group.kind.as_deref()?.parse::<PostponementKind>().ok()?,
+            actor: group.actor.clone(),
+            reason: group.reason.clone(),
+            count: group.count.unsigned_abs(),
+        })
+    });
+
+    Ok(NoOpCounts {
+        by_state: states.collect(),
+        postponed: postponed.collect(),
+    })
 }

@@ -2,8 +2,6 @@
 //! service's own recovery, which loses columns, or a deploy's sweep could take them first
 //! (facts §6.1, §6.21).
 
-use std::collections::BTreeSet;
-
 use serde_json::json;
 use uuid::Uuid;
 
@@ -17,37 +15,17 @@ use crate::store::service::writes::dispositions::OperatorNote;
 use crate::store::service::writes::reservations;
 
 queries! {
-    // Reserved dead letters, recognised by the note that `reservations::reserve` writes.
-    DISPOSITIONS_RESERVED = ["
-        SELECT d.dead_letter_id AS id
-        FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($ids)
-          AND d.operator_notes COLLATE \"default\" LIKE $note_pattern"],
-        needs: ["wh_dead_letters"];
-
     COUNT_RESERVED = ["
         SELECT count(*) FROM whizbang_operator.members AS m
         WHERE m.operation_id = $operation AND m.reserved IS NOT NULL"];
 }
 
-/// The start of the note on a reserved dead letter.
+/// The start of the note on a reserved dead letter, by which the macro `hold_actions` knows it.
 const NOTE_PREFIX: &str = "reserved for operation";
 /// The chunk number of audit records that cover no items.
 const CHUNK_WITHOUT_ITEMS: i32 = i32::MIN;
 /// The number of members per transaction.
 const BATCH_SIZE: i64 = 500;
-
-/// Returns the dead letters among `ids` that an operation has reserved and will eventually release.
-pub async fn find_reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    if ids.is_empty() {
-        return Ok(BTreeSet::new());
-    }
-
-    let query = statement(DISPOSITIONS_RESERVED)
-        .param("ids", ids.to_vec())
-        .param("note_pattern", format!("%: {NOTE_PREFIX} %"));
-    tx.fetch_ids("read the reservations", query).await
-}
 
 /// Counts the dead letters that an operation has reserved and not released.
 pub async fn count_reserved(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<u64> {

@@ -19,7 +19,6 @@ const INSERT_MEMBERS: &str = include_str!("insert_members.sql");
 
 // The selections. Each is declared twice below: to return its members, and to store them.
 const DEAD_LETTERS: &str = include_str!("choose_dead_letters.sql");
-const SWEPT: &str = include_str!("choose_swept.sql");
 const FINISHED: &str = include_str!("choose_finished.sql");
 const PURGED: &str = include_str!("choose_purged.sql");
 const QUARANTINED: &str = include_str!("choose_quarantined.sql");
@@ -31,7 +30,9 @@ const DONE: &str = include_str!("choose_done.sql");
 const ROWS_OF_ONE_TABLE: &str = concat!(
     include_str!("rows_of_one_table.sql"),
     include_str!("work_row_no_op.sql"),
-    " IS NULL"
+    " IS NULL AND (SELECT true FROM (",
+    include_str!("spared_row.sql"),
+    ") AS spared) IS NULL"
 );
 
 // Explicit ids. A selection of them follows a part that defines `given`.
@@ -70,9 +71,6 @@ queries! {
         needs: ["wh_dead_letters"];
     STORE_DEAD_LETTERS = [FILTERED_DEAD_LETTERS, MATCHING, INSERT_MEMBERS, DEAD_LETTERS],
         needs: ["wh_dead_letters"];
-
-    SELECT_SWEPT = [FILTERED_DEAD_LETTERS, SWEPT], needs: ["wh_dead_letters"];
-    STORE_SWEPT = [FILTERED_DEAD_LETTERS, INSERT_MEMBERS, SWEPT], needs: ["wh_dead_letters"];
 
     SELECT_FINISHED = [FILTERED_DEAD_LETTERS, FINISHED], needs: ["wh_dead_letters"];
     STORE_FINISHED = [FILTERED_DEAD_LETTERS, INSERT_MEMBERS, FINISHED], needs: ["wh_dead_letters"];
@@ -320,12 +318,6 @@ async fn selection_statement(
             matching
                 .bind(tx, query, admitted)
                 .param("operation", operation)
-        }
-        MemberSelection::Swept(filter, generation) => {
-            let query = mode.pick(SELECT_SWEPT, STORE_SWEPT);
-            bind_filter(tx, query, filter, admitted)
-                .param("operation", operation)
-                .param("generation", generation.clone())
         }
         MemberSelection::Finished(filter) => {
             let query = mode.pick(SELECT_FINISHED, STORE_FINISHED);

@@ -10,7 +10,8 @@ WITH plan AS (
 ), later AS MATERIALIZED (
     SELECT a.sequence, a.operation_id, o.action, o.service, (a.body::jsonb ->> 'chunk')::int AS chunk,
            coalesce(a.body::jsonb #>> '{by,actor}', o.actor) AS actor,
-           o.action IN ('hold', 'give-up', 'park') OR coalesce(undone.action IN ('unhold', 'unpark'), false) AS stops_item,
+           o.action IN ('hold', 'give-up', 'park') OR sets_retry_time(o)
+               OR coalesce(undone.action IN ('unhold', 'unpark'), false) AS stops_item,
            EXISTS (SELECT FROM plan WHERE plan.actor = o.actor AND plan.database_role = o.database_role) AS is_by_planner
     FROM whizbang_operator.audit AS a
     JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
@@ -20,7 +21,7 @@ WITH plan AS (
       AND a.operation_id IS DISTINCT FROM $own_operation::uuid
       -- This leaves its items as they are.
       AND o.action <> 'set-aside'
-      AND (a.sequence > $preview_position
+      AND (a.sequence > $preview_position OR sets_retry_time(o) OR sets_retry_time(undone)
            OR coalesce(undone.action, o.action) IN ('hold', 'unhold', 'give-up', 'park', 'unpark'))
 )
 SELECT DISTINCT ON (given.ordinal) given.ordinal - 1 AS index, later.operation_id, later.action, later.actor,

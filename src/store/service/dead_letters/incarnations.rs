@@ -199,6 +199,7 @@ impl FromRow<'_, PgRow> for Incarnation {
             last_recovery_at: row.try_get("last_recovery_at")?,
             retried_on_generations: generations.into_iter().flatten().collect(),
             operator_notes: row.try_get("operator_notes")?,
+            postponement: super::decode_postponement(row)?,
             operator_actor: row.try_get("operator_actor")?,
             event_id: event_id.and_then(|id| parse_uuid(&id).ok()),
             at_most_once_schedule: row

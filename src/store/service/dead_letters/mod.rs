@@ -16,6 +16,7 @@ pub mod totals;
 use std::collections::{BTreeMap, BTreeSet};
 
 use sqlx::postgres::PgRow;
+use sqlx::types::Json;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
@@ -30,6 +31,7 @@ use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::message;
+use crate::domain::postponement::Postponement;
 use crate::domain::sort_order::{DeadLetterPosition, TimeOrder};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
@@ -135,6 +137,9 @@ pub struct ResolvedLetter {
     /// Whether this is an outbox command from before Whizbang 0.2626 that has a tenant or user.
     /// The service's recovery doesn't find them.
     pub has_scope_only_in_hops: bool,
+    pub postponement: Option<Postponement>,
+    /// The message that `dlq edit` sent in its place.
+    pub edited_copy: Option<Uuid>,
 }
 
 impl AsRef<ResolvedLetter> for ResolvedLetter {
@@ -378,6 +383,8 @@ impl FromRow<'_, PgRow> for ResolvedLetter {
             at_most_once,
             was_parked: row.try_get("parked")?,
             has_scope_only_in_hops: row.try_get("scope_only_in_hops")?,
+            postponement: decode_postponement(row)?,
+            edited_copy: row.try_get("edited_copy")?,
         })
     }
 }
@@ -395,6 +402,28 @@ pub async fn find_never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Resu
 
     let query = statement(NEVER_RAN).param("ids", ids);
     tx.fetch_ids("read the dead letters' notes", query).await
+}
+
+/// Finds out who has postponed these dead letters.
+pub async fn fetch_postponements(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, Postponement>> {
+    if ids.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let matches = resolve_ids(tx, ids).await?.into_values();
+    let letters = matches.flat_map(|matches| matches.resolved);
+    Ok(letters
+        .filter_map(|found| Some((found.letter.dead_letter_id, found.postponement?)))
+        .collect())
+}
+
+/// Decodes the `postponement` column.
+fn decode_postponement(row: &PgRow) -> Result<Option<Postponement>, sqlx::Error> {
+    let json: Option<Json<Postponement>> = row.try_get("postponement")?;
+    Ok(json.map(|json| json.0))
 }
 
 /// Decodes the `state` column.

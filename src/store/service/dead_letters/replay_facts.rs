@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use sqlx::FromRow;
+use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::replay_owners::ReplayCandidates;
@@ -11,10 +12,10 @@ use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::message;
+use crate::domain::postponement::Postponement;
 use crate::domain::replay::facts::{
     BeforeImage, DeadLetterBody, EventFacts, ReplayDetails, TypicalColumns,
 };
-use crate::domain::replay::holder::from_notes;
 use crate::domain::replay::order::{CursorPosition, LaterMessages};
 use crate::domain::replay::ownership::DeadLetterOwner;
 use crate::domain::replay::placement::WaitingNeighbours;
@@ -88,7 +89,8 @@ struct DetailsRow {
     saved_is_event: Option<bool>,
     has_hops: bool,
     was_tried: bool,
-    held_notes: Option<String>,
+    postponement: Option<Json<Postponement>>,
+    edited_copy: Option<Uuid>,
 }
 
 /// The query behind [`fetch_details`], for prefetching.
@@ -178,7 +180,8 @@ impl DetailsRow {
             at_most_once_schedule: message::at_most_once_schedule(&self.schedule),
             overlong_column: self.too_long,
             event_id,
-            holder: self.held_notes.as_deref().and_then(from_notes),
+            postponement: self.postponement.map(|json| json.0),
+            edited_copy: self.edited_copy,
             is_in_work_table: self.is_in_work_table,
             refused_row_remains: self.refused_row_remains,
             conflicting_item: self.conflicting_item,
@@ -396,10 +399,12 @@ struct TypicalColumnsRow {
     flags: Option<i32>,
 }
 
-/// Infers the typical column values of each of these inbox message types from existing rows.
+/// Infers the typical column values of each of these inbox message types from the newest rows and
+/// events, and from the last events of `streams`.
 pub async fn infer_typical_columns(
     tx: &mut ReadTx<'_>,
     types: &BTreeSet<String>,
+    streams: &BTreeSet<Uuid>,
 ) -> Result<BTreeMap<String, TypicalColumns>> {
     if types.is_empty() {
         return Ok(BTreeMap::new());
@@ -410,6 +415,7 @@ pub async fn infer_typical_columns(
 
     let query = statement(TYPICAL_COLUMNS)
         .param("types", names.iter().cloned().collect::<Vec<_>>())
+        .param("streams", Vec::from_iter(streams.iter().copied()))
         .param("sample_size", SAMPLE_ROWS);
     let mut rows: Vec<TypicalColumnsRow> = tx
         .fetch_all("read existing rows of this type", query)

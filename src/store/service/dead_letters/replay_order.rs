@@ -130,7 +130,7 @@ struct LaterEventsRow {
     follows_requeued: bool,
 }
 
-/// The dead letter of a received event that is not stored yet.
+/// The dead letter of a received message that is not stored yet.
 pub struct UnstoredLetter {
     pub dead_letter_id: Uuid,
     pub stream_id: Uuid,
@@ -146,14 +146,7 @@ pub async fn fetch_later_events(
         return Ok(BTreeMap::new());
     }
 
-    let ids = Vec::from_iter(letters.iter().map(|letter| letter.dead_letter_id));
-    let received_at = Vec::from_iter(letters.iter().map(|letter| letter.event.first_arrival));
-    let query = statement(LATER_EVENTS)
-        .param("dead_letters", ids)
-        .param("arrival_times", received_at);
-    let rows: Vec<LaterEventsRow> = tx
-        .fetch_all("look for later events in the streams", query)
-        .await?;
+    let rows = fetch_later_event_rows(tx, letters).await?;
     let gaps = find_arrival_gaps(tx, letters).await?;
 
     let mut by_dead_letter = BTreeMap::new();
@@ -166,6 +159,33 @@ pub async fn fetch_later_events(
         by_dead_letter.insert(row.dead_letter_id, later);
     }
     Ok(by_dead_letter)
+}
+
+/// Finds the dead letters whose streams have a later event in the event store.
+pub async fn find_overtaken(
+    tx: &mut ReadTx<'_>,
+    letters: &[UnstoredLetter],
+) -> Result<BTreeSet<Uuid>> {
+    if letters.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+
+    let rows = fetch_later_event_rows(tx, letters).await?;
+    let overtaken = rows.into_iter().filter(|row| row.is_stored);
+    Ok(overtaken.map(|row| row.dead_letter_id).collect())
+}
+
+async fn fetch_later_event_rows(
+    tx: &mut ReadTx<'_>,
+    letters: &[UnstoredLetter],
+) -> Result<Vec<LaterEventsRow>> {
+    let ids = Vec::from_iter(letters.iter().map(|letter| letter.dead_letter_id));
+    let received_at = Vec::from_iter(letters.iter().map(|letter| letter.event.first_arrival));
+    let query = statement(LATER_EVENTS)
+        .param("dead_letters", ids)
+        .param("arrival_times", received_at);
+    tx.fetch_all("look for later events in the streams", query)
+        .await
 }
 
 #[derive(FromRow)]

@@ -1,5 +1,6 @@
 -- Follows passing.sql, and defines `matching`: the dead letters that a filter selects for a change. "no_op" is the
--- first of $no_op_states (domain/no_op.rs) that a dead letter is in, which leaves the change nothing to do.
+-- first of $no_op_states (domain/no_op.rs) that a dead letter is in, which leaves the change nothing to do. Otherwise,
+-- "spared_kind" is set if someone other than $actor has postponed it in one of the ways of $spared_kinds.
 --
 -- With $one_per_message, the newest unrecovered dead letter stands for its message, or else the newest.
 , matching AS NOT MATERIALIZED (
@@ -7,29 +8,39 @@
            d.*,
            CASE WHEN is_projection_item(d) THEN d.envelope ->> 'event_id' END AS event_id,
            sent_stream_of(d) AS sent_stream_id,
-           CASE
-               WHEN is_recovered(d) THEN CASE WHEN 'recovered' = ANY ($no_op_states::text[]) THEN 'recovered' END
-               WHEN 'replaced' = ANY ($no_op_states) AND is_replaced(d) THEN 'replaced'
-               WHEN 'requeued' = ANY ($no_op_states) AND is_back_in_queue(d) AND waits_in_work_table(d) THEN 'requeued'
-               WHEN 'requeued' = ANY ($no_op_states) AND is_detached(d) THEN 'requeued'
-               WHEN 'given-up' = ANY ($no_op_states) AND is_given_up(d) THEN 'given-up'
-               WHEN 'given-up-by-operator' = ANY ($no_op_states) AND has_status(d, 'given-up')
-                    AND has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-operator'
-               WHEN 'given-up-by-service' = ANY ($no_op_states) AND has_status(d, 'given-up')
-                    AND NOT has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-service'
-               WHEN 'on-hold' = ANY ($no_op_states) AND is_held_indefinitely(d) AND notes.held_by = 'hold:'
-                   THEN 'on-hold'
-               WHEN 'held-by-operator' = ANY ($no_op_states) AND is_held_indefinitely(d) AND NOT notes.is_reserved
-                   THEN 'held-by-operator'
-               WHEN 'held-by-service' = ANY ($no_op_states) AND has_status(d, 'held') AND has_disposition(d, 'none')
-                    AND NOT notes.is_reserved THEN 'held-by-service'
-               WHEN 'not-held' = ANY ($no_op_states) AND awaits_service(d) THEN 'not-held'
-           END AS no_op
+           state.no_op, spared.kind AS spared_kind, spared.actor AS spared_actor, spared.reason AS spared_reason
     FROM passing AS d
+    LEFT JOIN LATERAL (
+        SELECT * FROM letter_postponement_of(d) AS found
+        WHERE $spared_kinds::text[] IS NOT NULL OR $no_op_states::text[] && '{on-hold,held-by-operator}'
+    ) AS postponed ON true
     CROSS JOIN LATERAL (
-        SELECT last_hold_of(d) AS held_by,
-               coalesce(d.operator_notes COLLATE "default" LIKE '%: reserved for operation %', false) AS is_reserved
-    ) AS notes
+        SELECT CASE
+            WHEN is_recovered(d) THEN CASE WHEN 'recovered' = ANY ($no_op_states) THEN 'recovered' END
+            WHEN 'replaced' = ANY ($no_op_states) AND is_replaced(d) THEN 'replaced'
+            WHEN 'requeued' = ANY ($no_op_states) AND is_back_in_queue(d) AND waits_in_work_table(d) THEN 'requeued'
+            WHEN 'requeued' = ANY ($no_op_states) AND is_detached(d) THEN 'requeued'
+            WHEN 'edited' = ANY ($no_op_states) AND edited_copy_of(d) IS NOT NULL THEN 'edited'
+            WHEN 'given-up' = ANY ($no_op_states) AND is_given_up(d) THEN 'given-up'
+            WHEN 'given-up-by-operator' = ANY ($no_op_states) AND has_status(d, 'given-up')
+                 AND has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-operator'
+            WHEN 'given-up-by-service' = ANY ($no_op_states) AND has_status(d, 'given-up')
+                 AND NOT has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-service'
+            WHEN 'on-hold' = ANY ($no_op_states) AND is_held_indefinitely(d) AND postponed.kind = ANY ($lasting_holds::text[])
+                THEN 'on-hold'
+            WHEN 'held-by-operator' = ANY ($no_op_states) AND is_held_indefinitely(d)
+                 AND postponed.kind IS DISTINCT FROM 'reserved' THEN 'held-by-operator'
+            WHEN 'held-by-service' = ANY ($no_op_states) AND has_status(d, 'held') AND has_disposition(d, 'none')
+                THEN 'held-by-service'
+            WHEN 'not-held' = ANY ($no_op_states) AND awaits_service(d) THEN 'not-held'
+        END
+        OFFSET 0
+    ) AS state (no_op)
+    LEFT JOIN LATERAL (
+        SELECT postponed.*
+        WHERE state.no_op IS NULL AND postponed.kind = ANY ($spared_kinds)
+          AND postponed.actor IS DISTINCT FROM note_author($actor::text)
+    ) AS spared ON true
     CROSS JOIN LATERAL (
         -- The service holds a dead letter when a newer one of its message arrives (facts §6.32).
         SELECT is_recovered(d)
@@ -39,7 +50,8 @@
                 WHERE other.source_table = d.source_table AND other.source_id = d.source_id
             )
     ) AS outcome (is_recovered_or_superseded)
-    WHERE $include_recovered OR NOT outcome.is_recovered_or_superseded
+    WHERE ($include_recovered OR NOT outcome.is_recovered_or_superseded)
+      AND ($sweep_generation::text IS NULL OR is_sweepable(d, $sweep_generation))
     -- Sorting is much faster if the first key is distinctive.
     ORDER BY CASE WHEN $one_per_message::boolean THEN d.source_id ELSE d.dead_letter_id END, d.source_table,
              outcome.is_recovered_or_superseded, d.dead_lettered_at DESC, d.dead_letter_id DESC

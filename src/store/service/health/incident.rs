@@ -2,9 +2,11 @@
 //! timeout.
 
 use sqlx::FromRow;
+use sqlx::types::Json;
 
 use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::domain::filter::DeadLetterFilter;
+use crate::domain::postponement::Postponement;
 use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -120,9 +122,9 @@ pub async fn list_affected_customers(
         .await
 }
 
-/// Counts the dead letters that operators hold, grouped by the note of that decision. Returns each
-/// note with its count, the latest decision first.
-pub async fn count_held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>> {
+/// Counts the dead letters that operators hold, by the decision to hold them. The latest comes
+/// first.
+pub async fn count_held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(Postponement, i64)>> {
     tx.capabilities().require_dead_letters()?;
     let filter = DeadLetterFilter {
         statuses: vec![StatusFilter::OnHold],
@@ -134,8 +136,13 @@ pub async fn count_held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, 
         &AdmittedRows::ANY,
         FilterContext::from_tx(tx),
     );
-    tx.fetch_all("count the held dead letters", count.param("limit", limit))
-        .await
+    let rows: Vec<(Json<Postponement>, i64)> = tx
+        .fetch_all("count the held dead letters", count.param("limit", limit))
+        .await?;
+    Ok(rows
+        .into_iter()
+        .map(|(hold, count)| (hold.0, count))
+        .collect())
 }
 
 /// Sums amounts by currency. Both JSON paths are relative to the envelope.

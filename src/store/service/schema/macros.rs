@@ -16,7 +16,7 @@ use std::str::FromStr;
 use std::sync::LazyLock;
 
 use super::capabilities::Capabilities;
-use crate::domain::backoff::MAX_DELAY;
+use crate::domain::backoff::{MAX_DELAY, MAX_RETRY_WAIT};
 use crate::domain::claim_window::SET_ASIDE_MARK;
 use crate::domain::diagnosis::cause::USUAL_WAIT;
 use crate::domain::error_text::MAX_CHARS_READ;
@@ -27,11 +27,12 @@ use crate::domain::stream_hold::{ASIDE_HOLD_INSTANCE, HOLD_INSTANCE};
 use crate::domain::work_row::{LATE_AFTER, MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 use crate::store::postgres::sql_text::{replace_parameters, strip_comments};
 
-const FILES: [&str; 7] = [
+const FILES: [&str; 8] = [
     include_str!("macros/audit.sql"),
     include_str!("macros/dead_letters.sql"),
     include_str!("macros/filters.sql"),
     include_str!("macros/messages.sql"),
+    include_str!("macros/postponements.sql"),
     include_str!("macros/sagas.sql"),
     include_str!("macros/states.sql"),
     include_str!("macros/work_rows.sql"),
@@ -94,6 +95,7 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "max_error_length" => |_, _| Some(MAX_CHARS_READ.to_string()),
         "min_idle_priority" => |_, _| Some(MIN_IDLE_PRIORITY.to_string()),
         "max_idle_wait" => |_, _| Some(format!("interval '{} s'", MAX_IDLE_WAIT.as_secs())),
+        "max_retry_wait" => |_, _| Some(format!("interval '{} s'", MAX_RETRY_WAIT.as_secs())),
         "max_retry_delay" => |_, _| Some(format!("interval '{} s'", MAX_DELAY.as_secs())),
         "usual_wait" => |_, _| Some(format!("interval '{} s'", USUAL_WAIT.as_secs())),
         "late_after" => |_, _| Some(format!("interval '{} s'", LATE_AFTER.as_secs())),

@@ -38,7 +38,7 @@ fn shape_definition(
     cutoff: Option<ScanCutoff>,
 ) -> Option<String> {
     let table = |table| with_stand_ins(table, statement, schema);
-    let subquery = |file| format!("({})", rewrite(&strip_comments(file), schema, None));
+    let subquery = |sql| to_subquery(sql, schema);
     let up_to_cutoff = |name| match cutoff {
         Some(ScanCutoff {
             column,
@@ -88,6 +88,19 @@ fn shape_definition(
         "damaged_letters" => subquery(include_str!("shapes/damaged_letters.sql")),
         "damaged_deliveries" => subquery(include_str!("shapes/damaged_deliveries.sql")),
         "streamless_letters" => subquery(include_str!("shapes/streamless_letters.sql")),
+        _ => return audit_shape(name, schema).or_else(|| optional_shape(name, schema)),
+    })
+}
+
+fn to_subquery(sql: &str, schema: &Capabilities) -> String {
+    format!("({})", rewrite(&strip_comments(sql), schema, None))
+}
+
+/// The definition of a shape over the `whizbang_operator` schema.
+fn audit_shape(name: &str, schema: &Capabilities) -> Option<String> {
+    let subquery = |sql| to_subquery(sql, schema);
+
+    Some(match name {
         "recorded_items" if schema.has_operator_schema => "whizbang_operator.items".to_owned(),
         "readable_items" if schema.operations_readable => "whizbang_operator.items".to_owned(),
         "recorded_items" | "readable_items" => subquery(NO_ITEMS),
@@ -98,6 +111,10 @@ fn shape_definition(
             "whizbang_operator.operations".to_owned()
         }
         "recorded_operations" | "readable_operations" => subquery(NO_OPERATIONS),
+        "schedule_changes" if schema.operations_readable => {
+            subquery(include_str!("shapes/schedule_changes.sql"))
+        }
+        "schedule_changes" => subquery(NO_SCHEDULE_CHANGES),
         "job_states" if schema.job_states_readable => "whizbang_operator.notifications".to_owned(),
         "job_states" => subquery("SELECT NULL::bytea AS job WHERE false"),
         "operation_waits" if schema.has_operation_lifecycle => {
@@ -116,7 +133,7 @@ fn shape_definition(
         "dated_operations" => subquery(include_str!("shapes/dated_operations.sql")),
         "operation_resumers" => subquery(include_str!("shapes/operation_resumers.sql")),
         "plan_applications" => subquery(include_str!("shapes/applications.sql")),
-        _ => return optional_shape(name, schema),
+        _ => return None,
     })
 }
 
@@ -154,6 +171,13 @@ const NO_ITEMS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id,
            NULL::text AS result, NULL::uuid AS message_id, NULL::uuid AS stream_id,
            NULL::jsonb AS before, NULL::jsonb AS after
+    WHERE false";
+const NO_SCHEDULE_CHANGES: &str = "
+    SELECT NULL::uuid AS message_id, NULL::text AS service, NULL::text AS source_table,
+           NULL::uuid AS operation_id, NULL::text AS actor, NULL::text AS reason,
+           NULL::text AS kind, NULL::timestamptz AS until, NULL::int AS attempts,
+           NULL::timestamptz AS scheduled_before, NULL::bigint AS recency,
+           NULL::boolean AS is_standing, NULL::timestamptz AS application_schedule
     WHERE false";
 const NO_OPERATIONS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service,

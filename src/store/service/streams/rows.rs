@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use super::delays;
 use crate::domain::diagnosis::{EventState, ProjectionCursorState, RowFacts, StreamOwner};
+use crate::domain::postponement::Postponement;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -74,13 +75,16 @@ pub async fn fetch_rows_with_context(
         };
         facts.is_in_several_tables = in_several_tables.contains(&facts.row.message_id);
 
-        if let Some(park) = parks.iter().find(|park| park.is_about(&facts.row)) {
-            if park.is_in_effect(&facts.row) {
-                facts.parked_by = Some(park.to_parked_by());
-            } else if park.was_lost(Some(&facts.row), tx.now()) {
-                facts.lost_park = Some(park.to_parked_by());
+        let mut recorded = None;
+        if let Some(change) = parks.iter().find(|change| change.is_about(&facts.row)) {
+            if change.is_in_effect(&facts.row) {
+                facts.parked_by = change.is_park().then(|| change.to_parked_by());
+                recorded = Some(change.to_postponement());
+            } else if change.was_lost(Some(&facts.row), tx.now()) {
+                facts.lost_park = Some(change.to_parked_by());
             }
         }
+        facts.postponed_as = Postponement::of_row(&facts.row, recorded, tx.now()).map(|it| it.kind);
     }
     delays::add_to_rows(&mut rows, &held, &owners)?;
 
@@ -167,6 +171,7 @@ impl FromRow<'_, PgRow> for RowFacts {
             cursor: Some(cursor),
             is_passed: row.try_get("is_passed")?,
             occurrence: None,
+            postponed_as: None,
             parked_by: None,
             lost_park: None,
         })

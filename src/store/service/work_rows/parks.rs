@@ -1,4 +1,6 @@
-//! Reads from the audit log who parked a row and what its schedule was before.
+//! Reads from the audit log who parked or rescheduled a row, and what its schedule was before.
+
+use std::collections::BTreeMap;
 
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -6,13 +8,14 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::domain::backoff::MAX_DELAY;
 use crate::domain::diagnosis::ParkedBy;
+use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement_if};
 
 queries! {
-    LATEST = [include_str!("parks/latest.sql")];
+    HISTORY = [include_str!("parks/history.sql")];
 
     // Returns a row if any of our operations involved one of these messages.
     CHANGED = ["
@@ -20,9 +23,9 @@ queries! {
         LIMIT 1"];
 }
 
-/// A park that, according to the audit log, was the last change to the row's schedule.
+/// A park or a retry of a row, according to the audit log.
 #[derive(Clone, Debug, FromRow)]
-pub struct RecordedPark {
+pub struct RecordedSchedule {
     pub message_id: Uuid,
     /// The table, by its short name.
     pub source_table: String,
@@ -30,23 +33,33 @@ pub struct RecordedPark {
     pub actor: String,
     pub reason: String,
     pub started_at: Instant,
-    /// Whether a circuit breaker made it.
-    pub is_pause: bool,
-    pub scheduled_before: Option<Instant>,
-    pub attempts_before: Option<i32>,
-    /// The schedule that the park set.
-    pub parked_for: Option<Instant>,
+    #[sqlx(try_from = "String")]
+    pub kind: PostponementKind,
+    scheduled_before: Option<Instant>,
+    /// The row's attempts after the change.
+    attempts: Option<i32>,
+    /// The schedule that the change set.
+    until: Option<Instant>,
+    /// Whether no later change has ended it or brought it forward.
+    is_standing: bool,
+    /// The time for which the application had scheduled the row, before any of our changes.
+    application_schedule: Option<Instant>,
 }
 
-impl RecordedPark {
-    /// Whether `row` is still as this park left it.
+impl RecordedSchedule {
+    pub fn is_park(&self) -> bool {
+        self.kind.is_park()
+    }
+
+    /// Whether `row` is still as this change left it.
     ///
     /// A different schedule means that someone else changed it. So does a different attempt count,
     /// even with the same schedule, because parked rows are never claimed.
     pub fn is_in_effect(&self, row: &WorkRow) -> bool {
         self.is_about(row)
-            && self.parked_for == row.scheduled_for
-            && self.attempts_before == Some(row.attempts)
+            && self.is_standing
+            && self.until == row.scheduled_for
+            && self.attempts == Some(row.attempts)
     }
 
     pub fn is_about(&self, row: &WorkRow) -> bool {
@@ -61,7 +74,7 @@ impl RecordedPark {
             .and_then(WorkRow::own_schedule)
             .unwrap_or(now)
             .max(now);
-        self.parked_for > Some(runs_at) && runs_at <= now.saturating_add(MAX_DELAY)
+        self.is_park() && self.until > Some(runs_at) && runs_at <= now.saturating_add(MAX_DELAY)
     }
 
     pub fn to_parked_by(&self) -> ParkedBy {
@@ -70,31 +83,98 @@ impl RecordedPark {
             actor: self.actor.clone(),
             reason: self.reason.clone(),
             at: self.started_at,
-            is_pause: self.is_pause,
+        }
+    }
+
+    pub fn to_postponement(&self) -> Postponement {
+        Postponement {
+            kind: self.kind,
+            until: self.until.unwrap_or(self.started_at),
+            actor: Some(self.actor.clone()),
+            reason: Some(self.reason.clone()),
+            decided_at: Some(self.started_at),
         }
     }
 }
 
-/// Finds the parks of these messages that no later operation ended. Empty if the audit log is not
-/// readable.
-pub async fn fetch_latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<RecordedPark>> {
-    if message_ids.is_empty() {
-        return Ok(Vec::new());
+/// The parks and retries of some messages, by table and the newest first.
+pub struct ScheduleHistory(BTreeMap<Uuid, Vec<RecordedSchedule>>);
+
+impl ScheduleHistory {
+    /// The history is empty if the audit log is not readable.
+    pub async fn fetch(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Self> {
+        let mut by_message: BTreeMap<Uuid, Vec<RecordedSchedule>> = BTreeMap::new();
+        if !message_ids.is_empty() {
+            let query = statement_if(tx.capabilities().operations_readable, HISTORY)
+                .param("messages", message_ids)
+                .param("service", tx.service());
+            let [rows] = tx.batch(ERROR_CONTEXT, [query]).await?;
+            for change in read::<RecordedSchedule>(ERROR_CONTEXT, &rows)? {
+                by_message
+                    .entry(change.message_id)
+                    .or_default()
+                    .push(change);
+            }
+        }
+        Ok(Self(by_message))
     }
-    let [parks] = tx
-        .batch(ERROR_CONTEXT, [latest_query(tx, message_ids)])
-        .await?;
-    read(ERROR_CONTEXT, &parks)
+
+    fn of<'h>(&'h self, row: &'h WorkRow) -> impl Iterator<Item = &'h RecordedSchedule> {
+        let changes = self.0.get(&row.message_id).into_iter().flatten();
+        changes.filter(|change| change.is_about(row))
+    }
+
+    /// The change that has given the row its schedule.
+    pub fn in_effect<'h>(&'h self, row: &'h WorkRow) -> Option<&'h RecordedSchedule> {
+        self.of(row).find(|change| change.is_in_effect(row))
+    }
+
+    /// The postponements that the row's current one has only extended.
+    pub fn underlying(&self, row: &WorkRow, now: Instant) -> Vec<Postponement> {
+        let standing = || self.of(row).filter(|change| change.is_standing);
+        let application = standing()
+            .find_map(|change| change.application_schedule)
+            .map(|time| Postponement::anonymous(PostponementKind::Scheduled, time));
+
+        let earlier = standing().filter(|change| !change.is_in_effect(row));
+        let all = earlier
+            .map(RecordedSchedule::to_postponement)
+            .chain(application);
+        all.filter(|it| now < it.until && Some(it.until) <= row.scheduled_for)
+            .collect()
+    }
+
+    /// The schedule that the row had before `park`, and before any parks of the same person that
+    /// this one has extended or shortened.
+    pub fn schedule_before(&self, row: &WorkRow, park: &RecordedSchedule) -> Option<Instant> {
+        let from_park = self
+            .of(row)
+            .skip_while(|it| it.operation_id != park.operation_id);
+
+        let mut before = park.scheduled_before;
+        for earlier in from_park.skip(1) {
+            if !earlier.is_park() || earlier.actor != park.actor || earlier.until != before {
+                break;
+            }
+            before = earlier.scheduled_before;
+        }
+        before
+    }
+}
+
+/// Finds the last park or retry of each row that no later operation has ended.
+pub async fn fetch_latest(
+    tx: &mut ReadTx<'_>,
+    message_ids: &[Uuid],
+) -> Result<Vec<RecordedSchedule>> {
+    let history = ScheduleHistory::fetch(tx, message_ids).await?;
+    let mut changes = Vec::from_iter(history.0.into_values().flatten());
+    changes.retain(|change| change.is_standing);
+    changes.dedup_by(|a, b| a.message_id == b.message_id && a.source_table == b.source_table);
+    Ok(changes)
 }
 
 const ERROR_CONTEXT: &str = "look up who parked the rows";
-
-/// The query behind [`fetch_latest`], for batching.
-pub(super) fn latest_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
-    statement_if(tx.capabilities().operations_readable, LATEST)
-        .param("messages", message_ids)
-        .param("service", tx.service())
-}
 
 /// A cheap check before [`fetch_latest`], for batching. It returns a row if we ever changed one of
 /// these messages.

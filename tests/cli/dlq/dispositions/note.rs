@@ -23,11 +23,11 @@ async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
     let lines: Vec<&str> = notes.lines().collect();
     assert_eq!(lines[0], "as it was");
     assert!(
-        lines[1].ends_with("Z ana: called the broker team") && lines[1].starts_with("20"),
+        lines[1].ends_with("Z ana: note: called the broker team") && lines[1].starts_with("20"),
         "{notes}"
     );
     assert!(
-        lines[2].ends_with("Z ana: they answered: größer"),
+        lines[2].ends_with("Z ana: note: they answered: größer"),
         "{notes}"
     );
     assert_eq!(fetch_status_and_disposition(&db, id).await, (0, 0));

@@ -199,6 +199,8 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
             }
 
             terminal.send("o\r");
+            terminal.expect("Hold the 2 ");
+            terminal.send("n\r");
             terminal.finish().expect_status(3);
             let recorded: Vec<i64> = db
                 .scalar(
@@ -255,7 +257,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
     let lossy = db.insert(letter).await;
     for (verb, kind, id, warning) in [
         (
-            &["unpark"][..],
+            &["unpark", "--include-postponed"][..],
             "Bulk.Blocked",
             blocked,
             "still blocked by 1 message ahead of it in its stream",

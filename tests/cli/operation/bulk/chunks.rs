@@ -288,7 +288,7 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
             &["retry-by-service", "--at", "+1h", "--assume-own"],
             "next_recovery_at > now() + interval '50 minutes'",
         ),
-        (&["give-up"], "recovery_status = 4"),
+        (&["give-up", "--include-postponed"], "recovery_status = 4"),
         (
             &[
                 "hold",

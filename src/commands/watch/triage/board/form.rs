@@ -29,8 +29,8 @@ impl FormState {
     pub fn new(form: ConsentForm, suggested_reason: Option<String>) -> Self {
         let mut options = form.options.iter();
         let mut state = Self {
-            // An override is never chosen for the operator.
-            option: options.position(|option| option.overrides.is_empty()),
+            // A risk is never chosen for the operator.
+            option: options.position(|option| !option.takes_risk),
             reason: TextField::suggesting(suggested_reason.unwrap_or_default()),
             database_name: TextField::default(),
             focus: None,

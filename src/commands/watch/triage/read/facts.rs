@@ -23,7 +23,7 @@ use crate::domain::signature::signature;
 use crate::error::Result;
 use crate::reporting::verdicts::{judge_dead_letters, judge_rows};
 use crate::session::context::Context;
-use crate::store::service::dead_letters::incarnations;
+use crate::store::service::dead_letters;
 use crate::store::service::recent_errors;
 use crate::store::{DecodedRow, ReadTx};
 
@@ -181,16 +181,11 @@ async fn fetch_hold_note(
     }
 
     let id = listed.letter.dead_letter_id;
-    let whole_errors = false;
-    let read =
-        async |tx: &mut ReadTx<'_>| incarnations::fetch_for_messages(tx, &[id], whole_errors).await;
-    let rows = context.store.read(read).await?.into_iter();
+    let read = async |tx: &mut ReadTx<'_>| dead_letters::fetch_postponements(tx, &[id]).await;
+    let hold = context.store.read(read).await?.remove(&id);
 
-    let notes = rows
-        .filter_map(DecodedRow::into_read)
-        .find(|incarnation| incarnation.letter.dead_letter_id == id)
-        .and_then(|incarnation| incarnation.operator_notes);
-    Ok(notes.and_then(|notes| notes.lines().last().map(str::to_owned)))
+    let warning = hold.and_then(|hold| hold.to_warning(Some(context.now())));
+    Ok(warning.map(|warning| warning.about_one.to_string()))
 }
 
 async fn add_group_facts(

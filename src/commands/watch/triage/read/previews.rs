@@ -11,10 +11,9 @@ use crate::base::text::counted;
 use crate::changes::SagaGuard;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::preview::Preview;
+use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::give_up::GiveUpVerb;
-use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
-use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
-use crate::changes::verbs::guards::handover::HandoverGuard;
+use crate::changes::verbs::dead_letters::hold::HoldVerb;
 use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb};
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
@@ -93,14 +92,7 @@ pub async fn for_dead_letters(
 ) -> Result<KeyPreviews> {
     let will_prompt = true;
     let replay = ReplayVerb::new(ReplayOptions::plain(will_prompt), &context.settings)?;
-    let hold = HoldVerb {
-        options: HoldOptions {
-            until_deploy: false,
-        },
-        guard: DispositionGuard::default(),
-        handover: HandoverGuard::default(),
-        author: NoteAuthor::with_reason(context)?,
-    };
+    let hold = HoldVerb::indefinite(NoteAuthor::with_reason(context)?);
     let give_up = GiveUpVerb {
         author: NoteAuthor::with_reason(context)?,
     };

@@ -9,6 +9,7 @@ use crate::output::terminal::{ConsentForm, ConsentOption};
 fn replay_form() -> ConsentForm {
     let option = |label: &str, overrides: &[&'static str]| ConsentOption {
         label: label.to_owned(),
+        takes_risk: !overrides.is_empty(),
         overrides: overrides.to_vec(),
     };
 

@@ -272,6 +272,7 @@ fn an_override_is_never_chosen_for_the_operator() {
         asks_reason: true,
         options: vec![ConsentOption {
             label: "all 6".to_owned(),
+            takes_risk: true,
             overrides: vec!["--allow-unknown-order"],
         }],
         database_to_type: None,

@@ -311,7 +311,7 @@ fn options_line(form: &FormState, layout: &Layout) -> Line<'static> {
     let spans = options.map(|(index, option)| {
         let label = &option.label;
         match form.option {
-            Some(chosen) if chosen == index && option.overrides.is_empty() => {
+            Some(chosen) if chosen == index && !option.takes_risk => {
                 format!("({dot}) {label}   ").bold()
             }
             Some(chosen) if chosen == index => format!("({dot}) {label}   ").yellow().bold(),

@@ -8,7 +8,7 @@ CROSS JOIN LATERAL (
            error_start(d.error_text) AS error_text,
            CASE WHEN $with_whole_error
                THEN d.error_text END AS whole_error, d.last_recovery_at, d.retried_on_generations,
-           d.operator_notes, d.operator_actor,
+           d.operator_notes, d.operator_actor, postponement_as_json(d) AS postponement,
            CASE WHEN is_projection_item(d) THEN d.envelope ->> 'event_id' END AS event_id,
            schedule_metadata_of(d) AS schedule,
            pg_column_size(d.envelope)::bigint AS body_bytes, stack_id::text

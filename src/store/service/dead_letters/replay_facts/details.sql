@@ -15,7 +15,8 @@ SELECT
     CASE WHEN jsonb_typeof(d.envelope -> 'is_event') = 'boolean' AND has_saved_row(d)
          THEN (d.envelope ->> 'is_event')::boolean END AS saved_is_event,
     was_tried(d) AS was_tried,
-    CASE WHEN is_held_indefinitely(d) THEN coalesce(d.operator_notes, '') END AS held_notes,
+    postponement_as_json(d) AS postponement,
+    edited_copy_of(d) AS edited_copy,
 
     -- The keys that describe a schedule, from all copies of the metadata.
     CASE WHEN schedule_metadata_of(d) IS NOT NULL OR may_be_occurrence(image.before -> 'metadata') THEN (

@@ -14,6 +14,14 @@ WITH sample AS (
         FROM (SELECT * FROM event_rows AS e ORDER BY event_id DESC LIMIT $sample_size) AS e
         WHERE unversioned_type(e.event_type) = ANY ($types)
     )
+    UNION ALL
+    (
+        -- These remain when newer events have pushed a rare type out of the sample.
+        SELECT unversioned_type(e.event_type), true, e.flags, e.event_id
+        FROM unnest($streams::uuid[]) AS stream (id)
+        CROSS JOIN LATERAL (SELECT * FROM event_rows AS e WHERE e.stream_id = stream.id ORDER BY e.version DESC LIMIT 100) AS e
+        WHERE unversioned_type(e.event_type) = ANY ($types)
+    )
 )
 SELECT s.message_type, (array_agg(s.is_event ORDER BY s.message_id DESC))[1] AS is_event,
        CASE WHEN min(s.flags) = max(s.flags) THEN min(s.flags) END AS flags

@@ -47,6 +47,10 @@ was_handed_over($item) := coalesce(($item.after ->> 'handed_over')::boolean, fal
 -- The schedule that the change gave to the row.
 schedule_after($item) := ($item.after ->> 'scheduled_for')::timestamptz;
 
+-- Whether an operation has put off its items with `--at`.
+sets_retry_time($operation) :=
+    ($operation.action IN ('retry', 'retry-by-service') AND $operation.parameters ->> 'at' IS NOT NULL) IS TRUE;
+
 -- Whether a circuit breaker made this park.
 is_pause($operation) := $operation.action = 'park' AND $operation.selection -> 'filter' ? 'failing-types';
 -- The end of a park, or infinity if it has none or recorded it in another form.

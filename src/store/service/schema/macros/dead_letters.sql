@@ -90,11 +90,6 @@ schedule_metadata_of($letter) :=
     CASE WHEN may_be_occurrence($letter.metadata) OR may_be_occurrence($letter.envelope -> 'metadata')
          THEN jsonb_build_array($letter.metadata, $letter.envelope -> 'metadata') END;
 
--- Its notes with one more line. domain/replay/holder.rs reads this format.
-append_note($letter, $actor, $text) :=
-    coalesce($letter.operator_notes || E'\n', '')
-    || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || $actor || ': ' || $text;
-
 -- One dead letter. The OFFSET makes the planner look it up by its key, even if there are thousands of ids.
 dead_letter_by_id($id) := SELECT * FROM wh_dead_letters AS letter WHERE letter.dead_letter_id = $id OFFSET 0;
 

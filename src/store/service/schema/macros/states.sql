@@ -27,13 +27,9 @@ state_of($letter) :=
         WHEN is_recovered($letter) OR is_back_in_queue($letter) OR is_detached($letter) THEN 'requeued'
         WHEN is_given_up($letter) THEN 'given-up'
         WHEN has_disposition($letter, 'hold-indefinitely') THEN
-            CASE last_hold_of($letter) WHEN 'promote:' THEN 'promoted' ELSE 'on-hold' END
+            CASE WHEN is_promoted($letter) THEN 'promoted' ELSE 'on-hold' END
         ELSE 'needs-decision'
     END;
-
--- How the last note that holds the dead letter begins, as in domain/replay/holder.rs.
-last_hold_of($letter) :=
-    coalesce(substring($letter.operator_notes COLLATE "default" FROM '^.*: (hold:|promote:|reserved for operation) '), 'hold:');
 
 -- Whether the service will look at it. A table that we don't know may need a newer service.
 awaits_service($letter) :=
@@ -100,8 +96,9 @@ is_sweepable($letter, $generation) :=
 successor_of($letter) :=
     CASE WHEN has_status($letter, 'held', 'given-up') AND has_operator_decision($letter)
           AND strpos($letter.operator_notes COLLATE "C", 'dead-lettered again as') > 0
-         THEN substring($letter.operator_notes COLLATE "default"
-                        FROM '^.*dead-lettered again as ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})(?!.*: hold: )')::uuid
+         THEN substring(notes_without_remarks($letter)
+                        FROM '^.*dead-lettered again as ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})'
+                             || '(?!.*\n' || note_start() || 'hold: )')::uuid
     END;
 
 is_replaced($letter) := successor_of($letter) IS NOT NULL;
@@ -120,7 +117,7 @@ could_run_again($letter) :=
 -- The service leaves a note if a requeued message didn't run.
 was_requeued_by_service($letter) :=
     $letter.last_recovery_at IS NOT NULL
-    AND ($letter.operator_notes COLLATE "default" ~ 'recovery (did not complete|cannot re-enter)') IS NOT TRUE;
+    AND (notes_without_remarks($letter) ~ 'recovery (did not complete|cannot re-enter)') IS NOT TRUE;
 
 -- Maintenance marks some dead letters as recovered although their messages never ran (facts §1.17).
 was_settled_by_maintenance($notes) := ($notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') IS TRUE;

@@ -34,11 +34,9 @@ is_scheduled_ahead($row) := ($row.scheduled_for > now() + interval '5 seconds') 
 -- Whether it waits for longer than one of the service's retries can.
 has_long_wait($row) := ($row.scheduled_for > now() + max_retry_delay()) IS TRUE;
 
--- Whether it is postponed no further than by one of the service's retries. A failure may commit after our snapshot's
--- time.
+-- Whether it is postponed no further than by one of the service's retries.
 has_retry_wait($row) :=
-    $row.scheduled_for > now() AND $row.scheduled_for <= now() + max_retry_delay() + interval '5 seconds'
-    AND NOT has_aside_mark($row);
+    $row.scheduled_for > now() AND $row.scheduled_for <= now() + max_retry_wait() AND NOT has_aside_mark($row);
 
 is_unleased($row) := $row.instance_id IS NULL OR $row.lease_expiry < now();
 

@@ -1,0 +1,45 @@
+//! Keeps track of the dead letters that a replay skips because of their order, although the service
+//! will retry them by itself.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use uuid::Uuid;
+
+use super::plan::ReplayItem;
+use crate::domain::change::PlannedItem;
+use crate::domain::objection::Objection;
+use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
+use crate::domain::tables::SourceTable;
+
+/// The dead letters with their tables. A large replay keeps no outcomes, so they are collected
+/// while it is planned. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub struct RetriedAnyway(Rc<RefCell<BTreeMap<Uuid, SourceTable>>>);
+
+impl RetriedAnyway {
+    /// Takes note of a batch. If an item is planned again, the later plan counts.
+    pub(super) fn update(&self, planned: &[PlannedItem<ReplayItem>], overrides: &[&'static str]) {
+        let mut letters = self.0.borrow_mut();
+        for item in planned {
+            let Some(replay) = &item.facts else { continue };
+            let letter = &replay.message.choice.chosen.letter;
+
+            let is_about_order = |objection: &Objection| objection.flag == Some(ALLOW_OUT_OF_ORDER);
+            if item.remaining_objections(overrides).any(is_about_order)
+                && letter.automatic_retry_at().is_some()
+                && !letter.is_handed_over()
+                && let Some(table) = SourceTable::from_wh_name(&letter.source_table)
+            {
+                letters.insert(letter.dead_letter_id, table);
+            } else {
+                letters.remove(&letter.dead_letter_id);
+            }
+        }
+    }
+
+    pub fn take(&self) -> BTreeMap<Uuid, SourceTable> {
+        self.0.take()
+    }
+}

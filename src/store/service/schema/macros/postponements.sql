@@ -1,0 +1,121 @@
+-- Macros that say who has postponed a message. The kinds are those of domain/postponement.rs.
+
+-- Only a dead letter's notes record who holds it. whizbang writes a line for each change:
+--
+--   2026-12-31T08:00:00Z maria@oncall-2: hold: waiting for the fix
+--
+-- The action of `dlq note` is "note", so that its text can't pass for a decision. The service and people with SQL write
+-- lines of their own.
+append_note($letter, $actor, $text) :=
+    coalesce($letter.operator_notes || E'\n', '')
+    || to_char(now() AT TIME ZONE 'UTC', note_time_format()) || ' ' || note_author($actor) || ': ' || $text;
+
+note_time_format() := 'YYYY-MM-DD"T"HH24:MI:SS"Z"';
+
+-- The first colon and space of a line end the actor's name.
+note_author($actor) := replace($actor, ': ', ':');
+
+-- A regular expression for one of our lines, up to its action.
+note_start() := '\d{4}-[0-9T:-]+Z (?:[^:\n]|:[^ ])*: ';
+
+-- The actions that hold a dead letter, as a regular expression. An import holds it too, but yields to any of these.
+hold_actions() := '(?:hold: |promote: |compensate: |reconcile: |reserved for operation )';
+
+-- The last line that matches a regular expression.
+last_note_of($letter, $pattern) :=
+    SELECT note.line
+    FROM unnest(string_to_array($letter.operator_notes COLLATE "default", E'\n')) WITH ORDINALITY AS note (line, position)
+    WHERE note.line ~ ('^' || $pattern)
+    ORDER BY note.position DESC
+    LIMIT 1;
+
+-- The notes without those of `dlq note`, for finding the words of the service.
+notes_without_remarks($letter) :=
+    regexp_replace($letter.operator_notes COLLATE "default", '(?n)^' || note_start() || 'note: .*', '', 'g');
+
+-- Whether the last line that holds it is that of a promotion. Counts evaluate this for every hold, and a subquery would
+-- keep them from running in parallel.
+is_promoted($letter) :=
+    ($letter.operator_notes COLLATE "default"
+     ~ ('(?:^|\n)(?!.*\n' || note_start() || hold_actions() || ')' || note_start() || 'promote: ')) IS TRUE;
+
+-- Returns a row with the columns of a `Postponement` if someone has postponed a dead letter.
+letter_postponement_of($letter) :=
+    SELECT postponed.kind,
+           -- Each of our lines replaces operator_actor.
+           CASE WHEN $letter.operator_notes COLLATE "default" ~ ('(?n)^' || note_start())
+                THEN substr(split_part(note.line, ': ', 1), 22)
+                ELSE $letter.operator_actor::text
+           END COLLATE "default" AS actor,
+           left(note.line, 20) AS decided_at,
+           coalesce(regexp_replace(note.line, '^' || note_start() || '[^:]+: ', ''),
+                    last_note_of($letter, '(?!' || note_start() || ')\s*\S')) AS reason,
+           CASE WHEN postponed.kind = 'rescheduled' THEN $letter.next_recovery_at ELSE 'infinity' END AS until
+    FROM (
+        SELECT CASE WHEN has_disposition($letter, 'hold-indefinitely')
+            THEN coalesce(last_note_of($letter, note_start() || hold_actions()), last_note_of($letter, note_start() || 'import: '))
+            ELSE last_note_of($letter, note_start() || '(?:hold|unhold|retry-by-service|sweep|release-cohort): ')
+        END
+        WHERE is_open($letter) AND NOT is_replaced($letter)
+          AND ($letter.operator_notes IS NOT NULL OR has_disposition($letter, 'hold-indefinitely'))
+        OFFSET 0
+    ) AS note (line)
+    CROSS JOIN LATERAL (SELECT split_part(note.line, ': ', 2)) AS decision (action)
+    CROSS JOIN LATERAL (
+        SELECT CASE
+            WHEN has_disposition($letter, 'hold-indefinitely') THEN CASE
+                WHEN is_promoted($letter) THEN 'promoted'
+                WHEN decision.action IN ('compensate', 'reconcile') THEN 'compensated'
+                WHEN decision.action LIKE 'reserved for operation %' THEN 'reserved'
+                WHEN decision.action = 'import' THEN 'imported'
+                ELSE 'held'
+            END
+            -- The service has tried it since, so it is the service that makes it wait.
+            WHEN to_char($letter.last_recovery_at AT TIME ZONE 'UTC', note_time_format()) COLLATE "C" > left(note.line, 20)
+                THEN NULL
+            WHEN decision.action = 'hold' AND has_status($letter, 'held') AND has_disposition($letter, 'none')
+                THEN 'held-until-deploy'
+            WHEN decision.action = 'retry-by-service' AND has_status($letter, 'pending') AND $letter.next_recovery_at > now()
+                THEN 'rescheduled'
+        END
+        OFFSET 0
+    ) AS postponed (kind)
+    WHERE postponed.kind IS NOT NULL;
+
+-- The same as one JSON value, or null.
+postponement_as_json($letter) := SELECT to_jsonb(found) FROM letter_postponement_of($letter) AS found;
+
+-- The id of the message that `dlq edit` sent in place of a dead letter's, or null.
+edited_copy_of($letter) :=
+    CASE WHEN strpos($letter.operator_notes COLLATE "C", 'edit: superseded') > 0
+         THEN try_uuid(substring($letter.operator_notes COLLATE "default"
+                                 FROM '^(?:.*\n)?' || note_start() || 'edit: superseded by message ([0-9a-f-]{36})'))
+    END;
+
+-- Returns the postponements for which a work row of `passing` waits. There are several if one has extended another. The
+-- kinds without a record follow Postponement::of_row.
+row_postponements_of($row, $service_name) :=
+    WITH standing AS MATERIALIZED (
+        SELECT c.*
+        FROM (SELECT * FROM schedule_changes AS c WHERE c.message_id = $row.message_id AND c.service = $service_name OFFSET 0) AS c
+        WHERE has_own_wait($row) AND $row.coalesce_group IS NULL
+          AND wh_table_name(c.source_table) = $row.source_table AND c.kind IS NOT NULL AND c.is_standing
+          AND c.until <= $row.scheduled_for
+    )
+    SELECT kind, actor, reason, until FROM standing
+    UNION ALL
+    SELECT 'scheduled', NULL, NULL, application_schedule FROM standing WHERE application_schedule <= $row.scheduled_for
+    UNION ALL
+    SELECT CASE
+               WHEN is_parked($row) AND has_failed($row) AND may_be_occurrence($row.metadata) THEN 'stopped'
+               WHEN is_parked($row) THEN 'parked'
+               WHEN $row.source_table = 'wh_outbox' AND NOT has_failed($row) THEN 'scheduled'
+               WHEN has_retry_wait($row) THEN 'backing-off'
+               ELSE 'rescheduled'
+           END,
+           NULL, NULL, $row.scheduled_for
+    WHERE has_own_wait($row) AND $row.coalesce_group IS NULL
+      AND NOT EXISTS (SELECT FROM standing WHERE until = $row.scheduled_for AND attempts = $row.attempts);
+
+-- An aggregate that returns the value of a group's rows if they all have the same, or else null.
+shared_value($value) := CASE WHEN min($value) = max($value) AND count($value) = count(*) THEN min($value) END;

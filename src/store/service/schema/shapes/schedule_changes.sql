@@ -1,0 +1,33 @@
+-- The changes of the audit log to the schedule of each message in each table. `kind` is null unless a change can have
+-- postponed the message. Broker dead letters return to the inbox.
+SELECT i.message_id, o.service, place.source_table, o.operation_id, o.actor, o.reason,
+       CASE
+           WHEN o.action = 'retry' THEN 'rescheduled'
+           WHEN o.action <> 'park' THEN NULL
+           WHEN is_pause(o) THEN 'paused'
+           WHEN (SELECT may_hold_messages(parent) FROM whizbang_operator.operations AS parent
+                 WHERE parent.operation_id = o.parent_id) THEN 'compensated'
+           ELSE 'parked'
+       END AS kind,
+       schedule_after(i) AS until,
+       coalesce(i.after ->> 'attempts', i.before ->> 'attempts')::int AS attempts,
+       was.scheduled_for AS scheduled_before,
+       row_number() OVER newest_first AS recency,
+       -- A change stands until a later one brings the row forward, or moves it away or back. Extending it doesn't end it.
+       (schedule_after(i) <= min(coalesce(schedule_after(i), '-infinity')) OVER newest_first) IS TRUE AS is_standing,
+       -- The time that the application had set before our first change (facts §18.8).
+       last_value(CASE WHEN i.source_table = 'outbox' AND NOT has_failed(was) THEN nullif(was.scheduled_for, 'infinity') END)
+           OVER (newest_first ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS application_schedule
+FROM whizbang_operator.items AS i
+JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
+CROSS JOIN LATERAL (
+    SELECT CASE i.source_table WHEN 'broker' THEN 'inbox' ELSE i.source_table END AS source_table
+) AS place
+CROSS JOIN LATERAL (
+    SELECT (i.before ->> 'scheduled_for')::timestamptz AS scheduled_for, (i.before ->> 'status')::int AS status
+) AS was
+WHERE i.result = 'done' AND can_end_park(o) AND NOT was_undone(i)
+-- Operations may finish in a different order than they were planned.
+WINDOW newest_first AS (
+    PARTITION BY i.message_id, o.service, place.source_table ORDER BY o.settled_at DESC NULLS FIRST, o.operation_id DESC
+)
