@@ -36,8 +36,11 @@ notes_without_remarks($letter) :=
 -- Whether the last line that holds it is that of a promotion. Counts evaluate this for every hold, and a subquery would
 -- keep them from running in parallel.
 is_promoted($letter) :=
-    ($letter.operator_notes COLLATE "default"
-     ~ ('(?:^|\n)(?!.*\n' || note_start() || hold_actions() || ')' || note_start() || 'promote: ')) IS TRUE;
+    CASE WHEN strpos($letter.operator_notes COLLATE "C", ': promote: ') > 0
+         THEN $letter.operator_notes COLLATE "default"
+              ~ ('(?:^|\n)' || note_start() || 'promote: (?!.*\n' || note_start() || hold_actions() || ')')
+         ELSE false
+    END;
 
 -- Returns a row with the columns of a `Postponement` if someone has postponed a dead letter.
 letter_postponement_of($letter) :=
@@ -64,7 +67,7 @@ letter_postponement_of($letter) :=
     CROSS JOIN LATERAL (
         SELECT CASE
             WHEN has_disposition($letter, 'hold-indefinitely') THEN CASE
-                WHEN is_promoted($letter) THEN 'promoted'
+                WHEN decision.action = 'promote' THEN 'promoted'
                 WHEN decision.action IN ('compensate', 'reconcile') THEN 'compensated'
                 WHEN decision.action LIKE 'reserved for operation %' THEN 'reserved'
                 WHEN decision.action = 'import' THEN 'imported'
