@@ -197,6 +197,7 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             "dlq",
             "give-up",
             "--all",
+            "--include-postponed",
             "--dry-run",
             "--reason",
             "r",
