@@ -117,7 +117,9 @@ impl UndoArgs {
             previewed.last_change = self.id.is_none().then_some(id);
         }
 
-        if let Some(hold) = hold.filter(|_| !self.change.dry_run) {
+        if !self.change.dry_run
+            && let Some(hold) = hold
+        {
             let is_undone = matches!(conclusion.status, ExitStatus::Ok | ExitStatus::Partial)
                 && !self.bulk.plan_only;
             let undo = command!("undo {hold}");

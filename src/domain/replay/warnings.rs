@@ -63,10 +63,10 @@ pub fn warnings(
 /// Names whoever has postponed the dead letter, unless that was only a step towards this replay.
 pub fn postponement_warning(details: &ReplayDetails) -> Option<Warning> {
     let postponement = details.postponement.as_ref()?;
-    let routine = [PostponementKind::Imported, PostponementKind::Reserved];
-    postponement
-        .to_warning(None)
-        .filter(|_| !routine.contains(&postponement.kind))
+    if [PostponementKind::Imported, PostponementKind::Reserved].contains(&postponement.kind) {
+        return None;
+    }
+    postponement.to_warning(None)
 }
 
 fn assumed_kind_warning(facts: &ReplayFacts) -> Warning {

@@ -35,7 +35,9 @@ impl RiskOffer {
         self.follower_count += u64::from(!has_own_risk);
         self.ids.push(item.requested_id);
 
-        if let Some(dead_letter_id) = item.dead_letter_id().filter(|_| retry_at.is_some()) {
+        if retry_at.is_some()
+            && let Some(dead_letter_id) = item.dead_letter_id()
+        {
             self.retried_anyway
                 .insert(item.requested_id, dead_letter_id);
             self.last_retry_at = self.last_retry_at.max(retry_at);
