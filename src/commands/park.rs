@@ -82,8 +82,7 @@ impl ParkArgs {
 /// Finds how many messages can be parked without an approver. A circuit breaker that waited for one
 /// would pause nothing, so it leaves the rest of a larger backlog to its next runs.
 async fn find_approval_limit(context: &mut Context<'_>) -> Result<Option<u32>> {
-    let environment = context.settings.environment.as_ref();
-    let environment = environment.map(|environment| environment.value.clone());
+    let environment = context.settings.environment_name();
 
     let find = async |tx: &mut ReadTx<'_>| {
         approvals::find_limit(tx, ChangeAction::Park, environment.as_deref()).await

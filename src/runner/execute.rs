@@ -152,7 +152,9 @@ impl RequestAttempt {
 
         if let Some(environment) = adopted_environment(&context.settings, runners) {
             let origin = Origin::Derived("another runner");
-            context.settings.environment = Some(Sourced::new(environment, origin));
+            context
+                .settings
+                .adopt_environment(Sourced::new(environment, origin));
         }
 
         context.route = ChangeRoute::Delegated(Box::new(DelegatedChange {

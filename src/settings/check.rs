@@ -12,6 +12,7 @@ use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
 use super::resolve::{Settings, resolve_collecting_problems, resolve_connect_timeout};
+use super::risks::list_risks;
 use super::{input, target};
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::call::{SagaCallee, SagaProbe};
@@ -133,6 +134,9 @@ fn describe_settings(settings: &Settings) -> Vec<ConfigFinding> {
 
     let sagas = &settings.sagas.or_default().value;
     findings.extend(sagas.iter().filter_map(check_sum_is_reported));
+    for risk in list_risks(settings) {
+        findings.push(ConfigFinding::warning(risk.message).with_remedy(risk.remedy));
+    }
     findings
 }
 

@@ -44,6 +44,9 @@ impl Settings {
             row("profile", self.profile.as_ref()),
             row("environment", self.environment.as_ref()),
         ];
+        if self.production.is_some() {
+            rows.push(row("production", self.production.as_ref()));
+        }
         rows.extend(server_rows(&self.target));
         rows.extend(login_rows(&self.target));
         rows.extend(self.session_rows());

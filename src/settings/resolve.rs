@@ -25,6 +25,8 @@ use crate::domain::scope::ServiceScope;
 use crate::error::{Error, Result};
 use crate::input::audit_text::AuditText;
 
+const PRODUCTION: &str = "production";
+
 const DEFAULT_STATEMENT_TIMEOUT: Duration = Duration::from_secs(30);
 const DEFAULT_LOCK_TIMEOUT: Duration = Duration::from_secs(2);
 const DEFAULT_CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -35,6 +37,8 @@ pub struct Settings {
     pub target: ConnectTarget,
     pub profile: Option<Sourced<String>>,
     pub environment: Option<Sourced<String>>,
+    /// Whether the profile is production, if it says so.
+    pub production: Option<Sourced<bool>>,
     /// The default profile, if it is a production profile and a variable (the origin) overrides it
     /// with another database.
     pub overridden_production_profile: Option<Sourced<String>>,
@@ -89,18 +93,31 @@ impl Settings {
             .is_some_and(|name| demo::is_demo(&name.value))
     }
 
-    /// Whether the profile's environment is `production` or an alias of it, ignoring case.
+    /// Whether the profile says that it is production, or else has an environment of that name.
     pub fn is_production(&self) -> bool {
-        self.environment
-            .as_ref()
-            .is_some_and(|environment| is_production(&environment.value))
+        match &self.production {
+            Some(production) => production.value,
+            None => self
+                .environment
+                .as_ref()
+                .is_some_and(|environment| is_production(&environment.value)),
+        }
     }
 
-    /// The profile's environment, normalised by [`environment_name`].
+    /// The environment as approval rules name it.
     pub fn environment_name(&self) -> Option<String> {
-        self.environment
-            .as_ref()
-            .map(|environment| environment_name(&environment.value))
+        if self.is_production() {
+            return Some(PRODUCTION.to_owned());
+        }
+
+        let name = environment_name(&self.environment.as_ref()?.value);
+        (name != PRODUCTION).then_some(name)
+    }
+
+    /// Replaces what the profile says about its environment.
+    pub fn adopt_environment(&mut self, environment: Sourced<String>) {
+        self.environment = Some(environment);
+        self.production = None;
     }
 }
 
@@ -127,7 +144,7 @@ fn active_invariants(sections: Vec<InvariantFile>, profile: Option<&str>) -> Vec
 /// Normalises an environment for use in rules: lower case, with aliases mapped to `production`.
 pub fn environment_name(environment: &str) -> String {
     if is_production(environment) {
-        "production".to_owned()
+        PRODUCTION.to_owned()
     } else {
         environment.to_lowercase()
     }
@@ -136,7 +153,7 @@ pub fn environment_name(environment: &str) -> String {
 /// Whether an environment is production. Common aliases count, so that an abbreviation does not
 /// bypass the production prompt.
 pub(super) fn is_production(environment: &str) -> bool {
-    ["production", "prod", "prd", "live"]
+    [PRODUCTION, "prod", "prd", "live"]
         .iter()
         .any(|name| environment.eq_ignore_ascii_case(name))
 }
@@ -153,8 +170,10 @@ fn overridden_production_profile(
     }
 
     let name = &configuration.default_profile.as_ref()?.value;
-    let environment = configuration.profiles.get(name)?.environment.as_deref()?;
-    is_production(environment).then(|| Sourced::new(name.clone(), url.origin.clone()))
+    let profile = configuration.profiles.get(name)?;
+    let has_production_name = profile.environment.as_deref().is_some_and(is_production);
+    let is_production = profile.production.unwrap_or(has_production_name);
+    is_production.then(|| Sourced::new(name.clone(), url.origin.clone()))
 }
 
 /// Resolves all settings. Reads the configuration and password files, and runs the profile's
@@ -321,6 +340,7 @@ impl SettingSources<'_> {
             target: target?,
             profile: profile.map(|profile| profile.name.clone()),
             environment: self.profile_value(|file| file.environment.clone()),
+            production: self.profile_value(|file| file.production),
             overridden_production_profile,
             schemas: schemas?,
             trace_url: self.profile_value(|file| file.trace_url.clone()),

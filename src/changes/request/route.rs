@@ -53,8 +53,8 @@ pub async fn choose_route(context: &mut Context<'_>, invocation: &Invocation) ->
     if let Some(environment) = runners.environment
         && !context.settings.is_production()
     {
-        context.settings.environment =
-            Some(Sourced::new(environment, Origin::Derived("the runner")));
+        let environment = Sourced::new(environment, Origin::Derived("the runner"));
+        context.settings.adopt_environment(environment);
     }
     Ok(())
 }

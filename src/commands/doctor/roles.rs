@@ -12,6 +12,7 @@ use crate::store::ReadTx;
 use crate::store::service::schema::privileges::holders::{
     self, AbilityHolder, EventStoreUpdater, PrivilegeBasis, RoleAbility,
 };
+use crate::store::service::schema::privileges::private_functions;
 
 /// How many names a finding on the default screen lists.
 const MAX_NAMES: usize = 3;
@@ -33,6 +34,22 @@ pub(super) async fn check(tx: &mut ReadTx<'_>, service: &str) -> Result<Vec<Doct
     let updaters = holders::list_event_store_updaters(tx, service).await?;
     findings.extend(event_store_finding(&updaters));
     Ok(findings)
+}
+
+/// Reports the functions that every role can call, although the migrations have revoked that.
+pub(super) async fn check_private_functions(tx: &mut ReadTx<'_>) -> Result<Option<DoctorFinding>> {
+    let mut functions = private_functions::list(tx).await?;
+    functions.retain(|function| function.is_public);
+    let Some(revocation) = private_functions::format_revocation(&functions) else {
+        return Ok(None);
+    };
+
+    let text = "every role can call functions that guard approvals or the audit log, as after \
+                `pg_restore --no-acl`";
+    let finding = DoctorFinding::problem("public-functions", text)
+        .with_remedy("run this as the owner of the whizbang_operator schema:")
+        .with_code([revocation]);
+    Ok(Some(finding))
 }
 
 fn list_finding(holders: &[AbilityHolder], ability: RoleAbility) -> DoctorFinding {

@@ -6,7 +6,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::finding::{DoctorFinding, DoctorStatus, KIND, recover_from_error};
-use super::{locks, screen, server, service};
+use super::{locks, roles, screen, server, service};
 use crate::base::sentences::as_clause;
 use crate::base::text::counted;
 use crate::domain::scope::ServiceScope;
@@ -15,6 +15,7 @@ use crate::invocation::suggest::command;
 use crate::output::format::Summary;
 use crate::reporting::service_boundary::BoundaryAdvice;
 use crate::session::context::Context;
+use crate::settings::{ConfigRisk, list_risks};
 use crate::store::operator::service_boundary::{self, AuditLogSharing};
 use crate::store::operator::{audit, migrate};
 use crate::store::service::schema::capabilities::migration_hint;
@@ -26,6 +27,8 @@ impl DoctorArgs {
     /// Prints all findings. Once connected, it exits with 0 whatever it finds.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut findings = server::check(context).await?;
+        findings.extend(list_risks(&context.settings).into_iter().map(describe_risk));
+
         let capabilities = context
             .store
             .read_without_service(async |tx| Ok(tx.capabilities().clone()))
@@ -43,6 +46,7 @@ impl DoctorArgs {
                 findings.extend(audit::fetch_size(tx).await?.map(describe_size));
                 let sharing = service_boundary::fetch_sharing(tx).await?;
                 findings.extend(sharing.as_ref().map(check_service_boundary));
+                findings.extend(roles::check_private_functions(tx).await?);
                 Ok(findings)
             })
             .await;
@@ -83,6 +87,10 @@ fn summary(findings: &[DoctorFinding]) -> Summary {
         summary.insert(key.to_owned(), json!(count));
     }
     summary
+}
+
+fn describe_risk(risk: ConfigRisk) -> DoctorFinding {
+    DoctorFinding::warning("configuration", risk.message).with_remedy(risk.remedy)
 }
 
 fn check_services(services: &[String]) -> DoctorFinding {

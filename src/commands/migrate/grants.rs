@@ -8,6 +8,7 @@ use crate::invocation::suggest::command;
 use crate::reporting::service_boundary::BoundaryAdvice;
 use crate::session::context::Context;
 use crate::store::operator::service_boundary;
+use crate::store::service::schema::privileges::private_functions::{self, PrivateFunction};
 use crate::store::service::schema::privileges::{self, Privilege, RolePurpose, assertion};
 
 const DIRECT_ACCESS_WARNING: &str = "-- With these grants, the role can also insert, change and \
@@ -73,9 +74,13 @@ impl MigrateGrantsArgs {
             .store
             .read_without_service(service_boundary::fetch_sharing)
             .await?;
+        let private = context
+            .store
+            .read_without_service(private_functions::list)
+            .await?;
         context
             .console
-            .print_script(&self.format_script(&required))?;
+            .print_script(&self.format_script(&required, &private))?;
 
         if let Some(advice) = sharing.as_ref().map(BoundaryAdvice::new) {
             context.console.note(&advice.state);
@@ -85,7 +90,7 @@ impl MigrateGrantsArgs {
         Ok(ExitStatus::Ok)
     }
 
-    fn format_script(&self, required: &[Privilege]) -> String {
+    fn format_script(&self, required: &[Privilege], private: &[PrivateFunction]) -> String {
         let (purpose, audience) = self.purpose();
 
         let mut script = String::new();
@@ -97,6 +102,12 @@ impl MigrateGrantsArgs {
             env!("CARGO_PKG_VERSION")
         ));
         script.push_str(&privileges::format_grants(required, &self.role, purpose));
+
+        if let Some(revocation) = private_functions::format_revocation(private) {
+            script.push_str("-- The migrations do this too, but a restore may have undone it.\n");
+            script.push_str(&revocation);
+            script.push('\n');
+        }
 
         script.push_str("-- Fail unless the role now has every privilege that it needs.\n");
         if purpose == RolePurpose::Reading || privileges::include_operator_schema(required) {

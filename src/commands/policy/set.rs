@@ -11,6 +11,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::input::audit_text::AuditText;
+use crate::invocation::suggest::{command, quote};
 use crate::session::context::Context;
 use crate::settings::environment_name;
 use crate::store::AuditedTx;
@@ -29,8 +30,8 @@ const ANY: &str = "any";
                        payloads."
 )]
 pub struct PolicySetArgs {
-    /// Action, such as `replay`; use `any` for all message changes, `reconcile` for a job's repairs,
-    /// or `look` for payload views
+    /// Action, such as `replay`; use `any` for all message changes, `reconcile` for a job's
+    /// repairs, or `look` for payload views
     #[arg(value_name = "ACTION", value_parser = PossibleValuesParser::new(actions_with_rules()))]
     action: String,
     /// Require approval for changes to more than N items, or log views of more than N messages; 0
@@ -79,6 +80,10 @@ impl PolicySetArgs {
         }
 
         let environment = environment_name(&self.environment);
+        if action == ANY && self.over == Some(0) {
+            warn_about_freeze(context, &environment);
+        }
+
         let message = match self.over {
             Some(over) if action == ChangeAction::Look.name() => {
                 format!(
@@ -123,6 +128,23 @@ impl PolicySetArgs {
             .await
             .map_err(explain_forbidden)
     }
+}
+
+/// Says what a rule for every change doesn't stop, and what it stops that is easily forgotten.
+fn warn_about_freeze(context: &mut Context<'_>, environment: &str) {
+    let scope = if environment == ANY {
+        String::new()
+    } else {
+        format!(" --environment {}", quote(environment))
+    };
+    context.console.warn(&format!(
+        "refunds go on during a freeze. To stop them, also run {} and {}",
+        command!("policy set reconcile --over 0{scope}"),
+        command!("policy set compensate --over 0{scope}")
+    ));
+    context.console.warn(
+        "a freeze also stops your jobs, so a circuit breaker won't pause messages that keep failing",
+    );
 }
 
 /// Rewrites a permission error to say that only the owner may do this, since no grant would help.

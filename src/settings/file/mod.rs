@@ -108,10 +108,12 @@ pub(super) struct ProfileFile {
     pub url_command: Option<String>,
     /// The service's schema, if the database has several.
     pub schema: Option<String>,
-    /// The environment's name. In `production`, changes ask for the name of the database, payload
-    /// views are recorded, and more changes need approval. `prod`, `prd` and `live` mean the same,
-    /// but other names, such as `prod-eu`, don't.
+    /// The environment's name, which alerts show and approval rules can refer to.
     pub environment: Option<String>,
+    /// Whether this is production. Changes then ask for the name of the database, payload views are
+    /// recorded, and the approval rules for `production` apply instead of those for its own name.
+    /// By default, only the environments `production`, `prod`, `prd` and `live` are.
+    pub production: Option<bool>,
     /// Whether to accept that row-level security hides rows, as `--partial-view` does.
     pub partial_view: Option<bool>,
     /// The timeout of each statement, such as `"30s"`.

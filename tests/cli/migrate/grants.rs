@@ -532,3 +532,40 @@ async fn replay_in_every_way(db: &TestDatabase, url: &str) {
         .expect_status(0);
     }
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn the_grants_revoke_what_a_restore_has_given_to_public() {
+    let db = TestDatabase::empty().await;
+    let as_owner = |line: &str| {
+        let program = Whizbang::without_database().env("WHIZBANG_DATABASE_URL", db.url());
+        program.args(line.split(' ')).run().expect_status(0)
+    };
+    as_owner("migrate run --stand-alone --schema orders --reason r --yes");
+
+    let public_sql = "SELECT array_agg(proname::text ORDER BY proname) FROM pg_proc
+                      WHERE pronamespace = 'whizbang_operator'::regnamespace
+                        AND has_function_privilege('public', oid, 'EXECUTE')";
+    let as_migrated: Vec<String> = db.scalar(public_sql).await;
+    let find_problem = || {
+        let findings = as_owner("doctor -o json").json();
+        let mut findings = findings["data"].as_array().unwrap().iter();
+        findings
+            .find(|finding| finding["check"] == "public-functions")
+            .cloned()
+    };
+    assert_eq!(find_problem(), None);
+
+    let restore = "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA whizbang_operator TO PUBLIC";
+    db.execute(restore).await;
+    let problem = find_problem().unwrap();
+    assert_eq!(problem["status"], "problem");
+    db.execute(problem["remedies"][1].as_str().unwrap()).await;
+    assert_eq!(db.scalar::<Vec<String>>(public_sql).await, as_migrated);
+
+    db.execute(restore).await;
+    let (role, _) = db.create_role().await;
+    let grants = as_owner(&format!("migrate grants --read-only --role {role}"));
+    psql(&db, &grants.stdout).expect_status(0);
+    assert_eq!(db.scalar::<Vec<String>>(public_sql).await, as_migrated);
+}

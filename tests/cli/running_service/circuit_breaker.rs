@@ -188,7 +188,9 @@ async fn an_approved_pause_needs_attention_until_it_is_applied(db: TestDatabase)
     let check = Whizbang::new(&db).args(["check", "pending-approvals"]);
     add_outage(&db).await;
     let freeze = change(&db, "policy set any --over 0").by_owner();
-    freeze.run().expect_status(0);
+    let frozen = freeze.run().expect_status(0);
+    frozen.assert_stderr_contains("policy set reconcile --over 0");
+    frozen.assert_stderr_contains("circuit breaker");
 
     // Another request, which has been posted already, must not hide the pause.
     let webhook = Webhook::start();

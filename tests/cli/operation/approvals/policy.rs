@@ -72,21 +72,23 @@ async fn only_the_owner_sets_the_policy() {
     set(&["edit", "--over", "1"]).expect_status(2);
 
     // The environment comes from the profile.
-    let hold = |environment: &str| {
-        let config = format!(
-            "default_profile = 'p'\n[profile.p]\nurl = '{}'\nenvironment = '{environment}'",
-            guarded.maria.url
-        );
-        let args = ["dlq", "hold", "--type", "Dual.*", "--yes", "--reason", "r"];
-
-        Whizbang::new(&guarded.db)
-            .without_env("WHIZBANG_DATABASE_URL")
-            .config(&config)
-            .args(args)
-            .run()
+    let run = |keys: &str, line: &str| {
+        let url = &guarded.maria.url;
+        let config = format!("default_profile = 'p'\n[profile.p]\nurl = '{url}'\n{keys}");
+        let program = Whizbang::new(&guarded.db).without_env("WHIZBANG_DATABASE_URL");
+        program.config(&config).args(line.split(' ')).run()
     };
-    hold("live").expect_status(5);
-    hold("staging").expect_status(0);
+    let hold = |keys: &str| run(keys, "dlq hold --type Dual.* --yes --reason r");
+    let unsure = "environment = 'prod-eu'";
+    let declared = "environment = 'prod-eu'\nproduction = true";
+    hold("environment = 'live'").expect_status(5);
+    hold(declared).expect_status(5);
+    hold("environment = 'live'\nproduction = false").expect_status(0);
+
+    let warning = "looks like production";
+    run(unsure, "config check").assert_stdout_contains(warning);
+    run(unsure, "doctor").assert_stdout_contains(warning);
+    assert!(!run(declared, "config check").stdout.contains(warning));
 
     guarded.verify_audit();
 }

@@ -2,6 +2,7 @@
 
 pub mod assertion;
 pub mod holders;
+pub mod private_functions;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,0 +1,52 @@
+//! The functions of our schema that PUBLIC must not call.
+//!
+//! The migrations revoke them, but `pg_restore --no-acl` brings back PostgreSQL's default, under
+//! which every role can call them and, for example, approve a plan.
+
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    REVOCATION = ["
+        SELECT 'REVOKE ALL ON FUNCTION '
+               || string_agg(format('%I.%I(%s)', n.nspname, p.proname, oidvectortypes(p.proargtypes)),
+                             ', ' ORDER BY p.proname)
+               || ' FROM PUBLIC' AS statement
+        FROM pg_proc AS p
+        JOIN pg_namespace AS n ON n.oid = p.pronamespace
+        WHERE n.nspname = 'whizbang_operator' AND p.proname = ANY ($names::text[]::name[])
+          AND has_function_privilege('public', p.oid, 'EXECUTE')"];
+}
+
+const NAMES: [&str; 22] = [
+    "abandon_request",
+    "adopt_environment_of_runners",
+    "append_audit",
+    "append_audit_of_chunk",
+    "cancel_operation",
+    "cancel_request",
+    "decide_operation",
+    "erase_items",
+    "extend_chain",
+    "has_repair_in_effect",
+    "is_covered_by_repair",
+    "keep_to_policy",
+    "name_requester",
+    "plan_needs_approval",
+    "prune_items",
+    "refuse_decision_of_outsider",
+    "refuse_resolving_alone",
+    "request_missing_approvals",
+    "require_full_view",
+    "require_read_committed",
+    "submit_request",
+    "use_approval",
+];
+
+/// Returns the statement that revokes those which PUBLIC can call, if there are any.
+pub async fn fetch_revocation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
+    let query = statement(REVOCATION).param("names", NAMES.to_vec());
+    let (revocation,): (Option<String>,) = tx.fetch_one("read the privileges", query).await?;
+    Ok(revocation.map(|sql| sql + ";"))
+}
