@@ -80,6 +80,23 @@ items:
 
   - apiVersion: batch/v1
     kind: CronJob
+    metadata: { name: whizbang-quiet-sagas }
+    spec:
+      schedule: "0 1 * * *"
+      concurrencyPolicy: Forbid
+      jobTemplate:
+        spec:
+          backoffLimit: 0
+          activeDeadlineSeconds: 3600
+          template:
+            spec:
+              <<: *pod
+              containers:
+                - <<: *container
+                  args: [runbook, /etc/whizbang/quiet-sagas.toml, --profile, jobs]
+
+  - apiVersion: batch/v1
+    kind: CronJob
     metadata: { name: whizbang-nightly }
     spec:
       schedule: "30 2 * * *"

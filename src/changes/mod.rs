@@ -28,6 +28,7 @@ use self::engine::{any_verb, bulk, items};
 pub use self::report::closing::print_follow_up;
 use crate::base::instant::Instant;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::saga::closed::MessageStop;
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::session::context::{ChangeRoute, Context};
@@ -76,6 +77,11 @@ pub trait Verb {
     /// engine applies its [guards](engine::guards) to it.
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<Self::Facts>)
     -> Option<RunnableMessage<'i>>;
+
+    /// How the change keeps its messages from running, if that matters to their sagas.
+    fn stops_messages(&self) -> Option<MessageStop> {
+        None
+    }
 
     /// Adds the notes that depend on which other items change too. Called once, after all
     /// objections are known.

@@ -1,15 +1,21 @@
 //! Findings: violations of invariants, tracked from the first check that sees one to the first that
 //! no longer does.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 use uuid::Uuid;
 
 use super::invariant::{BuiltInInvariant, InvariantSeverity, RepairPolicy};
+use super::saga::SagaKey;
+use super::saga::stuck::PAST_DEADLINE;
 use crate::base::instant::Instant;
 
 /// The states of a finding. It is open if the last conclusive check saw it, and closed if not. It
 /// is resolved if an operator settled it and its details have not changed since.
-pub const STATES: [&str; 3] = ["open", "closed", "resolved"];
+pub const STATES: [&str; 3] = [OPEN, "closed", RESOLVED];
+pub const OPEN: &str = "open";
+const RESOLVED: &str = "resolved";
 
 #[derive(Clone, Debug)]
 pub struct InvariantFinding {
@@ -53,12 +59,12 @@ pub struct InvariantFinding {
 impl InvariantFinding {
     /// Whether the last conclusive check saw the violation and it has not been resolved.
     pub fn is_open(&self) -> bool {
-        self.state == STATES[0]
+        self.state == OPEN
     }
 
     /// Whether an operator settled it.
     pub fn is_resolved(&self) -> bool {
-        self.state == STATES[2]
+        self.state == RESOLVED
     }
 
     pub fn is_critical(&self) -> bool {
@@ -68,6 +74,14 @@ impl InvariantFinding {
     /// Whether no command deals with its cause.
     pub fn is_repaired_by_hand(&self) -> bool {
         self.repair == RepairPolicy::Human.name() && self.built_in_invariant().is_none()
+    }
+
+    /// Whether it only says again that one of these sagas is unfinished. A repair would close it,
+    /// but only by cancelling the saga.
+    pub fn follows_from(&self, sagas: &BTreeSet<SagaKey>) -> bool {
+        let is_repairable = !self.is_repaired_by_hand() || self.invariant.ends_with(PAST_DEADLINE);
+        let saga = self.saga.clone().zip(self.saga_id.clone());
+        is_repairable && saga.is_some_and(|saga| sagas.contains(&saga))
     }
 
     /// The invariant, unless it comes from the configuration or from a saga.

@@ -114,13 +114,15 @@ pub fn list_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
 pub struct PostponedWork {
     /// The check that would otherwise report this work.
     pub check: &'static str,
-    /// Whether the check was acknowledged. Otherwise this is about held dead letters.
+    /// Whether the check was acknowledged. Otherwise this is about held dead letters, or the sagas
+    /// that wait for them.
     pub is_acknowledged: bool,
     pub text: String,
     pub command: SuggestedCommand,
 }
 
-/// Lists the dead letters that operators hold, and the acknowledged checks.
+/// Lists the dead letters that operators hold, the sagas that wait for them, and the
+/// acknowledged checks.
 pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
     let service = vitals.service.as_str();
     let mut postponed = Vec::new();
@@ -145,6 +147,15 @@ pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
         });
     }
 
+    if let Some(text) = describe_postponed_sagas(vitals) {
+        postponed.push(PostponedWork {
+            check: "stuck-sagas",
+            is_acknowledged: false,
+            text,
+            command: command!("saga stuck").for_service(service),
+        });
+    }
+
     for result in &vitals.check_results {
         let Some((record, terms)) = &result.acknowledgement else {
             continue;
@@ -163,6 +174,17 @@ pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
     }
 
     postponed
+}
+
+pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {
+    let count = vitals.postponed_saga_count;
+    (count > 0).then(|| {
+        counted(
+            count,
+            "stuck saga waits for a message on hold",
+            "stuck sagas wait for messages on hold",
+        )
+    })
 }
 
 /// Describes what the service will retry automatically. Returns `None` if there is nothing, or if

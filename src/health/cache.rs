@@ -1,25 +1,22 @@
 //! Data that several checks share, fetched at most once per service.
 
-use std::collections::BTreeSet;
 use std::mem;
 use std::time::Duration;
 
 use super::checks::InvariantGaps;
-use crate::base::amount::Amount;
+use super::saga_counts::SagaCounts;
 use crate::domain::claim_window::BusyCause;
 use crate::domain::diagnosis::{BrokerOutage, ServiceCircumstances};
 use crate::domain::invariant::Invariant;
 use crate::domain::redact::Redactor;
-use crate::domain::saga::{SagaDefinition, SagaStatus};
+use crate::domain::saga::SagaDefinition;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::LATE_AFTER;
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::operator::repairs;
 use crate::store::service::dead_letters::totals::{self, DeadLetterVitals};
 use crate::store::service::partial_reads::TablePart;
-use crate::store::service::sagas;
 use crate::store::service::streams::{self, BlockedFilter, BlockedLanes, delays};
 use crate::store::service::work_rows::overview::{self, WorkCountsByTable};
 
@@ -117,11 +114,21 @@ impl ServiceCache {
     pub async fn sagas(&mut self, tx: &mut ReadTx<'_>) -> Result<&SagaCounts> {
         if let CacheEntry::Empty = self.sagas {
             self.sagas = CacheEntry::from(match self.options.saga_definitions.get() {
-                Ok(definitions) => SagaCounts::fetch(tx, definitions).await,
+                Ok(definitions) => {
+                    SagaCounts::fetch(tx, definitions, self.options.is_human_readable).await
+                }
                 Err(error) => Err(error),
             });
         }
         self.sagas.get()
+    }
+
+    /// How many sagas wait for a message on hold, if a check has looked for them.
+    pub fn postponed_saga_count(&self) -> usize {
+        match &self.sagas {
+            CacheEntry::Loaded(sagas) => sagas.postponed.len(),
+            _ => 0,
+        }
     }
 
     pub fn invariants(&self) -> Result<&[Invariant]> {
@@ -193,74 +200,6 @@ impl ServiceCache {
             self.dead_letters = CacheEntry::from(totals);
         }
         self.dead_letters.get()
-    }
-}
-
-/// The stuck sagas and failed compensations of one service.
-#[derive(Debug, Default)]
-pub struct SagaCounts {
-    /// The number of saga definitions.
-    pub definition_count: usize,
-    /// The kind and id of each saga whose compensation failed.
-    pub failed_compensations: BTreeSet<(String, String)>,
-    /// The amount and currency of each failed compensation that has both.
-    pub failed_amounts: Vec<(Amount, String)>,
-    /// How many failed compensations appear as such in `saga list`. The others are known only from
-    /// their repair record.
-    pub listed_count: usize,
-    /// How many sagas meet one of their definition's criteria for being stuck.
-    pub stuck_count: i64,
-    /// How many of those are also among the failed compensations.
-    pub stuck_and_failed_count: i64,
-    /// One error message for each kind that could not be read.
-    pub read_errors: Vec<String>,
-}
-
-impl SagaCounts {
-    pub(super) async fn fetch(tx: &mut ReadTx<'_>, definitions: &[SagaDefinition]) -> Result<Self> {
-        let mut counts = Self {
-            definition_count: definitions.len(),
-            ..Self::default()
-        };
-        for definition in definitions {
-            counts.add(tx, definition).await?;
-        }
-        Ok(counts)
-    }
-
-    async fn add(&mut self, tx: &mut ReadTx<'_>, definition: &SagaDefinition) -> Result<()> {
-        let now = tx.now();
-        let name = &definition.name;
-
-        // The repairs come first, so that the scan can pick up the amounts of their sagas.
-        let failed_repairs = repairs::find_failed_compensations(tx, name).await?;
-
-        let scan = sagas::for_each_in_savepoint(tx, definition, |saga| {
-            let is_listed = definition.status(&saga) == SagaStatus::CompensationFailed;
-            let has_failed = is_listed || failed_repairs.contains(&saga.saga_id);
-            if has_failed
-                && self
-                    .failed_compensations
-                    .insert((name.clone(), saga.saga_id.clone()))
-            {
-                self.listed_count += usize::from(is_listed);
-                self.failed_amounts
-                    .extend(saga.amount.zip(saga.currency.clone()));
-            }
-            if let Some(judgement) = definition.judge(&saga, now)
-                && !judgement.reasons.is_empty()
-            {
-                self.stuck_count += 1;
-                self.stuck_and_failed_count += i64::from(has_failed);
-            }
-        });
-        if let Err(error) = scan.await? {
-            self.read_errors.push(error.message_with_causes());
-        }
-
-        self.failed_compensations
-            .extend(failed_repairs.into_iter().map(|id| (name.clone(), id)));
-        Ok(())
     }
 }
 

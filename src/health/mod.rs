@@ -10,6 +10,7 @@ pub mod checks;
 pub mod evaluate;
 pub mod pauses;
 pub mod run;
+pub mod saga_counts;
 pub mod vitals;
 
 pub use cache::{CacheEntry, CheckOptions};

@@ -36,6 +36,8 @@ pub struct ServiceVitals {
     pub dead_letters: Option<DeadLetterVitals>,
     pub invariant_gaps: InvariantGaps,
     pub busy_cause: Option<BusyCause>,
+    /// How many stuck sagas wait for a message on hold.
+    pub postponed_saga_count: usize,
     /// The errors for the data that could not be read, including those of [`Self::try_read`].
     pub errors: Vec<Error>,
 }
@@ -114,6 +116,7 @@ impl ServiceVitals {
             service: round.service,
             now: round.now,
             check_results: round.results,
+            postponed_saga_count: round.cache.postponed_saga_count(),
             invariant_gaps: round.cache.invariant_gaps,
             busy_cause: round.cache.busy_cause,
             partial_tables: round.cache.partial_tables,

@@ -17,6 +17,9 @@ use crate::store::operator::findings::{
 use crate::store::operator::repairs;
 use crate::store::{CommitMode, ReadTx};
 
+/// The built-in invariant of a saga whose compensation by whizbang has failed.
+pub const COMPENSATION_FAILED: &str = "compensation-failed";
+
 /// The service whose findings a command works with, and whether it may change them.
 #[derive(Clone, Copy)]
 pub struct FindingScope<'s> {
@@ -33,6 +36,26 @@ impl<'s> FindingScope<'s> {
     }
 }
 
+/// A check of one of a saga's built-in invariants.
+#[derive(Clone, Copy)]
+pub struct BuiltInCheck<'c> {
+    /// The invariant, without the name of the saga.
+    pub name: &'c str,
+    pub repair: RepairPolicy,
+    /// The keys that were checked, if not all were.
+    pub only_keys: Option<&'c [String]>,
+}
+
+impl<'c> BuiltInCheck<'c> {
+    pub const fn of_all(name: &'c str, repair: RepairPolicy) -> Self {
+        Self {
+            name,
+            repair,
+            only_keys: None,
+        }
+    }
+}
+
 /// Records violations of one of the saga's built-in invariants, and returns the unresolved ones.
 ///
 /// If this role may not record findings, it returns all violations.
@@ -40,15 +63,14 @@ pub async fn record(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
     scope: FindingScope<'_>,
-    invariant_name: &str,
-    repair: RepairPolicy,
+    check: BuiltInCheck<'_>,
     violations: Vec<Violation>,
 ) -> Result<Vec<Violation>> {
     let invariant = Invariant {
-        name: definition.built_in_invariant_name(invariant_name),
+        name: definition.built_in_invariant_name(check.name),
         query: InvariantQuery::Configured(String::new()),
         severity: InvariantSeverity::Critical,
-        repair,
+        repair: check.repair,
         saga: Some(definition.name.clone()),
         timeout: None,
     };
@@ -84,6 +106,7 @@ pub async fn record(
         verdict,
         violations: &violations,
         is_complete: true,
+        only_keys: check.only_keys,
         checked_at: at,
         error: None,
     };
@@ -126,15 +149,8 @@ pub async fn record_failed_compensations(
         })
         .collect();
 
-    let invariant_name = "compensation-failed";
-    record(
-        context,
-        definition,
-        FindingScope::recording(service),
-        invariant_name,
-        RepairPolicy::Human,
-        violations,
-    )
-    .await?;
+    let check = BuiltInCheck::of_all(COMPENSATION_FAILED, RepairPolicy::Human);
+    let scope = FindingScope::recording(service);
+    record(context, definition, scope, check, violations).await?;
     Ok(())
 }

@@ -83,6 +83,7 @@ impl Prober {
                 probe: probe.name.clone(),
                 answer: reply.answer,
                 details: ProbeDetail::list(&output, &probe.ignored),
+                is_irreversible: probe.is_irreversible,
             });
         }
         Ok(answers)

@@ -10,7 +10,34 @@ pub struct ConfigRisk {
 }
 
 pub fn list_risks(settings: &Settings) -> Vec<ConfigRisk> {
-    Vec::from_iter(check_production(settings))
+    let mut risks = Vec::from_iter(check_production(settings));
+
+    let invariants = &settings.invariants.or_default().value;
+    let sagas = settings.sagas.or_default().value.iter();
+    for saga in sagas.filter(|saga| saga.may_be_compensated_by_job(invariants)) {
+        if saga.messages.is_none() {
+            risks.push(ConfigRisk {
+                message: format!(
+                    "[saga.{}] has no `messages` setting, so `reconcile --apply` can't tell whether \
+                     a saga is quiet, and compensates none",
+                    saga.name
+                ),
+                remedy: "add `messages`, which says how to find the messages of a saga".to_owned(),
+            });
+        }
+        if saga.quiet_period.is_none() {
+            risks.push(ConfigRisk {
+                message: format!(
+                    "[saga.{}] has no quiet period, so `reconcile --apply` can refund an order whose \
+                     message has just been published",
+                    saga.name
+                ),
+                remedy: "add `quiet_period = \"1h\"`, or longer if your receivers can lag more"
+                    .to_owned(),
+            });
+        }
+    }
+    risks
 }
 
 /// Warns about a profile that is named like production, but isn't treated as such.

@@ -54,8 +54,8 @@ pub(super) struct SagaFile {
     /// `updated_at`.
     #[serde(default, deserialize_with = "deserialize_duration")]
     no_progress: Option<Duration>,
-    /// `stream` if the stream's id is the saga's, or a case-sensitive path to its id, such as
-    /// `payload.SagaId`.
+    /// `stream` if the stream's id is the saga's, or a path to its id, such as `payload.SagaId`.
+    /// Keys are case-sensitive after their first letter.
     #[serde(default, deserialize_with = "deserialize_from_str")]
     messages: Option<SagaMessageMatch>,
     /// A query for the saga `$1` that returns `step`, and optionally `done`, `state` and `at`. The
@@ -75,6 +75,10 @@ pub(super) struct SagaFile {
     /// minutes.
     #[serde(default, deserialize_with = "deserialize_duration")]
     settle: Option<Duration>,
+    /// How long a saga must have been quiet before a job compensates it. Choose more than your
+    /// receivers can lag behind. Without it, the first run pays.
+    #[serde(default, deserialize_with = "deserialize_duration")]
+    quiet_period: Option<Duration>,
     /// The call that compensates a saga.
     compensate: Option<CallFile>,
     /// The call that completes a saga.
@@ -100,6 +104,10 @@ struct CallFile {
     /// `?`, as in `headers.*`.
     #[serde(default)]
     ignore: Vec<String>,
+    /// Whether a compensation can't undo the probe's step, such as a shipment. If it took effect,
+    /// the saga is left to a person.
+    #[serde(default)]
+    irreversible: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -117,11 +125,13 @@ impl SagaFile {
             .into_iter()
             .filter_map(|(name, file)| {
                 let ignored = file.ignore.iter().flat_map(|name| name.parse()).collect();
+                let is_irreversible = file.irreversible;
                 let call = file.into_call()?;
                 Some(SagaProbe {
                     name,
                     call,
                     ignored,
+                    is_irreversible,
                 })
             })
             .collect();
@@ -150,6 +160,7 @@ impl SagaFile {
             probes,
             repair: self.repair,
             settle_time: self.settle.unwrap_or(DEFAULT_SETTLE_TIME),
+            quiet_period: self.quiet_period,
             compensate: self.compensate.and_then(CallFile::into_call),
             complete: self.complete.and_then(CallFile::into_call),
             ..base
@@ -175,6 +186,9 @@ impl CallFile {
     fn find_problem(&self, purpose: CallPurpose) -> Option<String> {
         if purpose == CallPurpose::Repair && !self.ignore.is_empty() {
             return Some("has `ignore`, which only a probe can have".to_owned());
+        }
+        if purpose == CallPurpose::Repair && self.irreversible {
+            return Some("has `irreversible`, which only a probe can have".to_owned());
         }
         if let Some(error) = self
             .ignore

@@ -4,12 +4,14 @@
 //! engine then checks the state of its stream, whether it was handled or superseded, and its sagas.
 //! Whether it would run twice or out of order depends on how it returns, so verbs check that.
 
+use serde_json::Value;
+
 use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::rerun::{self, MessageSource, RerunEvidence, RerunRoute};
 use crate::domain::saga::SagaDefinition;
-use crate::domain::saga::closed::{INCLUDE_CLOSED_SAGAS, MessageIdentity};
+use crate::domain::saga::closed::{INCLUDE_CLOSED_SAGAS, MessageIdentity, MessageStop};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::settings::{FileSetting, Settings, Sourced};
@@ -48,13 +50,30 @@ impl<'f> RunnableMessage<'f> {
 pub struct SagaGuard {
     definitions: FileSetting<Sourced<Vec<SagaDefinition>>>,
     include_library: bool,
+    /// The kinds of saga that a job may compensate.
+    repaired_by_job: Vec<String>,
+    is_selected_by_filter: bool,
 }
 
 impl SagaGuard {
     pub fn new(settings: &Settings) -> Self {
+        let invariants = &settings.invariants.or_default().value;
+        let sagas = settings.sagas.or_default().value.iter();
+        let repaired = sagas.filter(|saga| saga.may_be_compensated_by_job(invariants));
+
         Self {
             definitions: settings.sagas.clone(),
             include_library: settings.library_sagas.value,
+            repaired_by_job: repaired.map(|saga| saga.name.clone()).collect(),
+            is_selected_by_filter: false,
+        }
+    }
+
+    /// The guard for an operation that has recorded this selection.
+    pub fn for_selection(settings: &Settings, selection: &Value) -> Self {
+        Self {
+            is_selected_by_filter: selection.get("filter").is_some(),
+            ..Self::new(settings)
         }
     }
 
@@ -95,6 +114,9 @@ pub async fn plan<V: Verb>(
     check_evidence(tx, verb, &mut planned).await?;
     if let Some(sagas) = sagas {
         check_sagas(tx, verb, &mut planned, sagas).await?;
+        if let Some(stop) = verb.stops_messages() {
+            warn_about_waiting_sagas(tx, &mut planned, stop, sagas).await?;
+        }
     }
     Ok(planned)
 }
@@ -172,24 +194,68 @@ async fn check_sagas<V: Verb>(
         if let Some(message) = identify_saga_message(verb, item)
             && let Some(sagas) = sagas.get(&message.source.id())
         {
-            sagas.add_to(item);
+            sagas.add_to(item, guard.is_selected_by_filter);
         }
     }
     Ok(())
 }
 
-/// Projections are exempt, because they only reflect past events and must catch up.
+/// Says what a hold or giving up means for the sagas of the messages. Stopping a message must work
+/// in any case, so a saga that can't be read gets no warning.
+async fn warn_about_waiting_sagas<F>(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<F>],
+    stop: MessageStop,
+    guard: &SagaGuard,
+) -> Result<()> {
+    let lookup = SagaLookup {
+        include_library: false,
+        ..guard.lookup(&[INCLUDE_CLOSED_SAGAS])?
+    };
+    let identify = |item: &PlannedItem<F>| {
+        let row = item.target.as_ref()?.row()?;
+        let source = match row.table {
+            Some(table) => MessageSource::WorkRow(table, row.id),
+            None => MessageSource::DeadLetter(row.id),
+        };
+        identify_message(item, source)
+    };
+    let messages = Vec::from_iter(planned.iter().filter_map(identify));
+    if messages.is_empty() || lookup.configured.is_empty() {
+        return Ok(());
+    }
+
+    let sagas_by_id = closed_sagas::find_states(tx, &lookup, &messages).await?;
+    for item in planned {
+        let sagas = identify(item).and_then(|message| sagas_by_id.get(&message.source.id()));
+        for saga in sagas.iter().flat_map(|sagas| &sagas.configured) {
+            let is_repaired_by_job = guard.repaired_by_job.contains(&saga.saga);
+            item.warnings
+                .extend(saga.warn_about_stop(stop, is_repaired_by_job));
+        }
+    }
+    Ok(())
+}
+
 fn identify_saga_message<'i, V: Verb>(
     verb: &V,
     item: &'i PlannedItem<V::Facts>,
 ) -> Option<MessageIdentity<'i>> {
+    identify_message(item, verb.makes_runnable(item)?.source)
+}
+
+/// Projections are exempt, because they only reflect past events and must catch up.
+fn identify_message<'s, F>(
+    item: &PlannedItem<F>,
+    source: MessageSource<'s>,
+) -> Option<MessageIdentity<'s>> {
     let target = item.target.as_ref()?;
     if target.source_table == WorkTable::Perspective.name() {
         return None;
     }
 
     Some(MessageIdentity {
-        source: verb.makes_runnable(item)?.source,
+        source,
         message_id: target.message_id,
         stream_id: target.stream_id.filter(|stream| !stream.is_nil()),
     })

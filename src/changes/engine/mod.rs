@@ -247,7 +247,7 @@ impl<'a> ChangeRun<'a> {
             selected: chosen,
             flags,
             bulk,
-            sagas: SagaGuard::new(&context.settings),
+            sagas: SagaGuard::for_selection(&context.settings, &request.selection),
             spec: request,
             needs_reason,
             named_ids: named,

@@ -38,9 +38,7 @@ pub(super) async fn check(tx: &mut ReadTx<'_>, service: &str) -> Result<Vec<Doct
 
 /// Reports the functions that every role can call, although the migrations have revoked that.
 pub(super) async fn check_private_functions(tx: &mut ReadTx<'_>) -> Result<Option<DoctorFinding>> {
-    let mut functions = private_functions::list(tx).await?;
-    functions.retain(|function| function.is_public);
-    let Some(revocation) = private_functions::format_revocation(&functions) else {
+    let Some(revocation) = private_functions::fetch_revocation(tx).await? else {
         return Ok(None);
     };
 

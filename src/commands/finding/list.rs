@@ -2,6 +2,8 @@
 //!
 //! This needs only the `whizbang_operator` schema, not a service.
 
+use std::collections::BTreeSet;
+
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use uuid::Uuid;
@@ -12,17 +14,20 @@ use crate::base::text::counted;
 use crate::commands::invariant::details::describe_amount;
 use crate::domain::finding::{InvariantFinding, STATES};
 use crate::domain::invariant::InvariantSeverity;
+use crate::domain::saga::SagaKey;
+use crate::domain::saga::aftermath::AFTER_COMPENSATION;
+use crate::domain::saga::stuck::PAST_DEADLINE;
 use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
+use crate::health::saga_counts::SagaCounts;
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{
     Cell, Column, ColumnSelection, Field, InService, NextStep, ReportKind, ReportShape, Tone,
 };
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
-use crate::sagas::repair::PAST_DEADLINE;
 use crate::session::context::Context;
 use crate::store::operator::findings::{self, FindingFilter};
 use crate::store::{DecodedRow, ReadTx};
@@ -90,10 +95,25 @@ impl FindingListArgs {
         let mut findings = FindingListing {
             filter,
             order: self.sort,
+            postponed_sagas: find_postponed_sagas(context).await,
             shown: FindingTotals::default(),
         };
         listing::run(context, &mut findings, &self.page).await
     }
+}
+
+/// Finds the sagas that the overview lists as postponed. They only affect which finding is
+/// suggested, so there are none if they can't be read.
+async fn find_postponed_sagas(context: &mut Context<'_>) -> BTreeSet<SagaKey> {
+    let definitions = &context.settings.sagas.or_default().value;
+    if definitions.is_empty() || !context.console.is_on_terminal() {
+        return BTreeSet::new();
+    }
+
+    let finds_postponed = true;
+    let read =
+        async |tx: &mut ReadTx<'_>| SagaCounts::fetch(tx, definitions, finds_postponed).await;
+    context.store.read(read).await.unwrap_or_default().postponed
 }
 
 /// Fetches the newest open findings.
@@ -108,6 +128,7 @@ pub async fn fetch_open(
             ..FindingFilter::default()
         },
         order: TimeOrder::Newest,
+        postponed_sagas: BTreeSet::new(),
         shown: FindingTotals::default(),
     };
     listing::fetch_first(&mut context.store, &mut findings, limit).await
@@ -122,7 +143,7 @@ pub(super) fn recheck_step(finding: &InvariantFinding) -> Option<NextStep> {
     let check = match own_check {
         _ if !finding.is_open() => return None,
         None => command!("invariant check"),
-        Some((saga, PAST_DEADLINE)) => command!("reconcile {}", quote(saga)),
+        Some((saga, PAST_DEADLINE | AFTER_COMPENSATION)) => command!("reconcile {}", quote(saga)),
         // The others need a ledger, or are closed by a repair.
         Some(_) => return None,
     };
@@ -145,6 +166,7 @@ pub(super) fn selected_services(context: &Context<'_>) -> Vec<String> {
 struct FindingListing {
     filter: FindingFilter,
     order: TimeOrder,
+    postponed_sagas: BTreeSet<SagaKey>,
     shown: FindingTotals,
 }
 
@@ -225,6 +247,10 @@ impl listing::PagedList for FindingListing {
         } else {
             self.shown.warnings += 1;
         }
+    }
+
+    fn needs_attention(&self, row: &InvariantFinding) -> bool {
+        row.is_open() && !row.follows_from(&self.postponed_sagas)
     }
 
     fn footer(&self) -> Option<String> {

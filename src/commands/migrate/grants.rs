@@ -8,8 +8,9 @@ use crate::invocation::suggest::command;
 use crate::reporting::service_boundary::BoundaryAdvice;
 use crate::session::context::Context;
 use crate::store::operator::service_boundary;
-use crate::store::service::schema::privileges::private_functions::{self, PrivateFunction};
-use crate::store::service::schema::privileges::{self, Privilege, RolePurpose, assertion};
+use crate::store::service::schema::privileges::{
+    self, Privilege, RolePurpose, assertion, private_functions,
+};
 
 const DIRECT_ACCESS_WARNING: &str = "-- With these grants, the role can also insert, change and \
                                      delete messages and dead letters with psql. The audit log\n-- \
@@ -74,13 +75,13 @@ impl MigrateGrantsArgs {
             .store
             .read_without_service(service_boundary::fetch_sharing)
             .await?;
-        let private = context
+        let revocation = context
             .store
-            .read_without_service(private_functions::list)
+            .read_without_service(private_functions::fetch_revocation)
             .await?;
         context
             .console
-            .print_script(&self.format_script(&required, &private))?;
+            .print_script(&self.format_script(&required, revocation))?;
 
         if let Some(advice) = sharing.as_ref().map(BoundaryAdvice::new) {
             context.console.note(&advice.state);
@@ -90,7 +91,7 @@ impl MigrateGrantsArgs {
         Ok(ExitStatus::Ok)
     }
 
-    fn format_script(&self, required: &[Privilege], private: &[PrivateFunction]) -> String {
+    fn format_script(&self, required: &[Privilege], revocation: Option<String>) -> String {
         let (purpose, audience) = self.purpose();
 
         let mut script = String::new();
@@ -103,8 +104,10 @@ impl MigrateGrantsArgs {
         ));
         script.push_str(&privileges::format_grants(required, &self.role, purpose));
 
-        if let Some(revocation) = private_functions::format_revocation(private) {
-            script.push_str("-- The migrations do this too, but a restore may have undone it.\n");
+        if let Some(revocation) = revocation {
+            script.push_str(
+                "-- The migrations did this too, but something has undone it, such as a restore.\n",
+            );
             script.push_str(&revocation);
             script.push('\n');
         }

@@ -152,7 +152,8 @@ impl OperationApplyArgs {
         // The pacer sees drift only in chunks that are committed. Whoever resumes has seen those.
         let tally = run.operation.tally();
         if run.pace.measures_drift() && tally.pending == tally.matched() {
-            let preview = Preview::for_remaining(context, &verb, self.id).await?;
+            let selection = &run.operation.selection;
+            let preview = Preview::for_remaining(context, &verb, self.id, selection).await?;
             run.pace
                 .check_drift_since_plan(self.id, run.operation, preview.skipped_count())?;
         }

@@ -16,15 +16,16 @@ use crate::changes::engine::bulk::{self, PlanOptions};
 use crate::changes::report::preview_screen::{PreviewScreen, draw_warnings};
 use crate::changes::{self, OneStepChange, PromptPolicy, report};
 use crate::commands::saga::manual_repair::find_planned_saga;
+use crate::commands::saga::sources::SagaWithDefinition;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::operation::ApprovalDecision;
-use crate::domain::saga::Saga;
-use crate::domain::saga::repair::SagaPosition;
+use crate::domain::saga::repair::{MESSAGES_CHANGED, SagaPosition, SagaRepair};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Mark, NextStep, Screen};
+use crate::sagas::activity;
 use crate::sagas::repair::{RepairOptions, hold};
 use crate::session::context::Context;
 use crate::store::OperationSpec;
@@ -91,9 +92,10 @@ impl OperationDecideArgs {
         let mut plan = draw_plan(context, self.id, &operation, preview)?;
         let mut saga = None;
         if let Some(repair) = remaining::repair_to_make(&operation) {
-            saga = find_planned_saga(context, &repair).await;
-            plan.gap()
-                .append(draw_warnings(warn_if_outdated(&repair, saga.as_ref())));
+            let found = find_planned_saga(context, &repair).await;
+            let warnings = warn_if_outdated(context, &repair, found.as_ref()).await;
+            plan.gap().append(draw_warnings(warnings));
+            saga = found.map(|found| found.saga);
         }
 
         if will_prompt {
@@ -136,14 +138,41 @@ fn draw_plan(
 }
 
 /// Warns if the facts in the plan of a repair are not, or may not be, the current ones.
-fn warn_if_outdated(repair: &RepairOptions, saga: Option<&Saga>) -> Option<String> {
-    let Some(saga) = saga else {
-        return Some("The saga could not be read, so these facts may be out of date.".to_owned());
+async fn warn_if_outdated(
+    context: &mut Context<'_>,
+    repair: &RepairOptions,
+    found: Option<&SagaWithDefinition>,
+) -> Vec<String> {
+    let Some(SagaWithDefinition { definition, saga }) = found else {
+        let warning = "The saga could not be read, so these facts may be out of date.";
+        return vec![warning.to_owned()];
     };
-    let change = repair.describe_saga_change(saga)?;
-    Some(format!(
-        "This plan can't be applied, because {change} since it was made."
-    ))
+
+    let mut warnings = Vec::new();
+    let mut change = repair.describe_saga_change(saga);
+    if repair.repair == SagaRepair::Compensate.name() {
+        let planned = repair.facts.clone().unwrap_or_default();
+        match activity::fetch_one(context, definition, saga).await {
+            Ok(activity) if activity.doubt.is_none() => {
+                warnings = activity.warn_before_compensation(definition, context.now());
+                warnings.retain(|warning| !planned.warnings.contains(warning));
+                if planned
+                    .messages
+                    .is_some_and(|digest| digest != activity.digest())
+                {
+                    change.get_or_insert(MESSAGES_CHANGED.to_owned());
+                }
+            }
+            _ => warnings.push("The saga's messages could not be checked again.".to_owned()),
+        }
+    }
+
+    warnings.extend(
+        change.map(|change| {
+            format!("This plan can't be applied, because {change} since it was made.")
+        }),
+    );
+    warnings
 }
 
 /// Names what a rejected operation leaves on hold, which an approver has no privilege to release.

@@ -78,5 +78,5 @@ async fn read_preview(
         verb: planned_verb.as_ref(),
         baseline: Baseline::of_plan(id),
     };
-    Preview::for_remaining(context, &verb, id).await
+    Preview::for_remaining(context, &verb, id, &operation.selection).await
 }

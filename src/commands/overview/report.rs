@@ -306,7 +306,7 @@ pub static KIND: ReportKind<ServiceVitals> = ReportKind {
         .with_cell(|vitals| worst_stream_rows(vitals).into()),
         Column::nested(
             "on_hold",
-            "dead letters held by operators, and acknowledged checks",
+            "dead letters held by operators, the sagas that wait for them, and acknowledged checks",
             &attention::POSTPONED_COLUMNS,
         )
         .with_cell(|vitals| {

@@ -218,6 +218,7 @@ fn describe_postponed(service: &ServiceVitals, layout: &Layout) -> Vec<String> {
         }
     }
 
+    sentences.extend(attention::describe_postponed_sagas(service).map(|text| as_sentence(&text)));
     for postponed in attention::list_postponed(service) {
         if postponed.is_acknowledged {
             sentences.push(as_sentence(&postponed.text));

@@ -9,15 +9,18 @@ use crate::base::instant::Instant;
 use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::domain::change::ItemResult;
 use crate::domain::invariant::RepairPolicy;
+use crate::domain::saga::activity::SagaActivity;
 use crate::domain::saga::money::MoneyTotals;
+use crate::domain::saga::need::{SagaNeed, UNFINISHED_COMPENSATION};
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairFacts, RepairProposal,
     RepairRejection, SagaRepair, StepAnswer, StepFacts, has_taken_effect,
 };
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{Error, Result};
+use crate::sagas::needs::command_for_message;
 use crate::sagas::probe::Prober;
-use crate::sagas::repair::{RepairHistory, RepairReport, find_postponed_message};
+use crate::sagas::repair::{RepairHistory, RepairReport};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 
@@ -67,6 +70,11 @@ pub struct SagaCase {
     /// The participants' answers to the probes.
     pub answers: Vec<ParticipantAnswer>,
     pub probed_at: Option<Instant>,
+    pub(super) activity: SagaActivity,
+    /// What the saga needs first, if its messages are why it isn't compensated.
+    pub(super) need: Option<SagaNeed>,
+    /// Whether its compensation is proposed to a person before the quiet period is over.
+    pub(super) is_early: bool,
     /// The proposed action, or `None` until the saga has been probed.
     pub proposal: Option<RepairProposal>,
     /// The outcome of the repair, if this run attempted one.
@@ -101,20 +109,38 @@ impl SagaCase {
 
     /// Whether a new repair is proposed.
     pub fn has_proposed_repair(&self) -> bool {
+        matches!(self.proposal, Some(RepairProposal::Make(_)))
+    }
+
+    pub(super) fn is_compensation_proposed(&self) -> bool {
+        self.proposal == Some(RepairProposal::Make(SagaRepair::Compensate))
+    }
+
+    pub(super) fn needs_person(&self) -> bool {
         matches!(
             self.proposal,
-            Some(RepairProposal::Make(_) | RepairProposal::NotUndone)
+            Some(RepairProposal::Human(_) | RepairProposal::NotUndone)
         )
     }
 
+    /// Names the message that the saga waits for, with the command that deals with it.
+    pub(super) fn advise_on_message(&self) -> Option<String> {
+        let (command, purpose) = command_for_message(self.need.as_ref()?)?;
+        Some(format!("Run {command} to {purpose}."))
+    }
+
     /// Why no repair is proposed, or `None` if one is.
-    pub fn why_not_repaired(&self) -> Option<&str> {
-        match &self.proposal {
-            Some(RepairProposal::Make(_)) => None,
-            Some(RepairProposal::NotUndone) => Some("its own compensation did not finish"),
-            Some(RepairProposal::Wait(why) | RepairProposal::Human(why)) => Some(why),
-            None => Some("it was not probed"),
+    pub fn why_not_repaired(&self) -> Option<String> {
+        if let Some(need) = &self.need {
+            return Some(need.sentence());
         }
+
+        Some(as_sentence(match &self.proposal {
+            Some(RepairProposal::Make(_)) => return None,
+            Some(RepairProposal::NotUndone) => UNFINISHED_COMPENSATION,
+            Some(RepairProposal::Wait(why) | RepairProposal::Human(why)) => why,
+            None => "it was not probed",
+        }))
     }
 
     pub fn problem_descriptions(&self) -> Vec<String> {
@@ -194,18 +220,6 @@ impl SagaCase {
             && has_taken_effect(open_repair.repair, status, &self.answers)
     }
 
-    /// The saga, if it is running and `proposal` would begin to compensate it. A repair that has
-    /// already begun holds the saga's messages itself.
-    fn saga_to_cut_short(&self, proposal: &RepairProposal) -> Option<&Saga> {
-        let begins_compensation =
-            *proposal == RepairProposal::Make(SagaRepair::Compensate) && self.open_repair.is_none();
-        if begins_compensation && self.status == Some(SagaStatus::Running) {
-            self.saga.as_ref()
-        } else {
-            None
-        }
-    }
-
     pub(super) fn urgency(&self) -> Urgency {
         let most_urgent = self
             .problems
@@ -260,8 +274,7 @@ impl SagaCase {
             return RepairProposal::Human("no saga has this id".to_owned());
         };
         let is_overdue = self.overdue_since.is_some();
-        let status = definition.status(saga);
-        let proposal = definition.propose(self.policy(), status, is_overdue, &self.answers);
+        let proposal = definition.propose(self.policy(), saga, is_overdue, &self.answers);
 
         if let RepairProposal::Make(repair) = proposal
             && let Some(rejection) = self
@@ -312,10 +325,9 @@ pub(super) fn describe_worth(cases: &[&SagaCase]) -> String {
 pub(super) fn describe_refunds<'c>(
     cases: impl IntoIterator<Item = &'c SagaCase>,
 ) -> Option<String> {
-    let compensation = Some(RepairProposal::Make(SagaRepair::Compensate));
     let due = cases
         .into_iter()
-        .filter(|case| case.proposal == compensation && case.repair_report.is_none());
+        .filter(|case| case.is_compensation_proposed() && case.repair_report.is_none());
 
     let mut count = 0_usize;
     let mut total = MoneyTotals::default();
@@ -351,6 +363,8 @@ pub(super) struct Reconciliation {
     pub uncompared_count: u64,
     /// Sagas that differ from the ledger, but changed after it was made.
     pub not_yet_reported_count: u64,
+    /// The probes of compensated sagas that got no answer.
+    pub unanswered_afterwards_count: u64,
     /// Invariants that could not be checked, and why.
     pub unchecked_invariants: Vec<(String, Error)>,
 }
@@ -399,7 +413,6 @@ impl Reconciliation {
             .console
             .start_progress("probing participants", Some(remaining_probes));
 
-        let mut repair_count = 0;
         for case in &mut self.cases {
             if limits.too_many_unanswered(*prober, remaining_probes) {
                 break;
@@ -418,16 +431,7 @@ impl Reconciliation {
             {
                 proposal = RepairProposal::Human(why);
             }
-            // This search can scan the queues, so it is left out for repairs beyond the limit.
-            if repair_count < limits.max_repairs
-                && let Some(saga) = case.saga_to_cut_short(&proposal)
-                && let Some(why) = find_postponed_message(context, definition, saga).await?
-            {
-                proposal = RepairProposal::Human(why);
-            }
-
             case.proposal = Some(proposal);
-            repair_count += u64::from(case.has_proposed_repair());
         }
 
         Ok(())

@@ -4,6 +4,7 @@
 mod cases;
 mod ledger;
 mod preview;
+mod quiet;
 mod repairs;
 pub mod report;
 mod screen;
@@ -24,6 +25,8 @@ use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeArgs;
+use crate::invocation::suggest::quote;
+use crate::sagas::aftermath::{self, Aftermath};
 use crate::sagas::findings::FindingScope;
 use crate::sagas::probe::Prober;
 use crate::sagas::{findings, repair};
@@ -90,6 +93,8 @@ struct ReconcileLimits {
     max_unanswered_percent: u32,
     /// The maximum number of sagas to examine.
     max_cases: usize,
+    /// Whether a person is there to decide, so that the quiet period need not be over.
+    is_attended: bool,
 }
 
 impl ReconcileLimits {
@@ -141,17 +146,13 @@ impl ReconcileArgs {
 
         let run = ReconcileRun {
             definition: &definition,
-            has_default_scope: ledger.is_none() && self.ids.is_empty() && self.has_default_limits(),
+            scope_flags: ledger.is_none().then(|| self.scope_flags()).flatten(),
         };
-        let limits = self.limits();
-        let mut result =
-            search::find(context, &definition, self.finding_scope(&service), ledger).await?;
-        for id in result.narrow(&self.ids, limits.max_cases) {
-            let id = escape_terminal(id);
-            context.console.warn(&format!(
-                "saga {id} is not overdue and violates no invariant, or doesn't exist"
-            ));
-        }
+        let limits = self.limits(context);
+        let scope = self.finding_scope(&service);
+        let aftermath = aftermath::check(context, &definition, scope, self.rate).await?;
+        let mut result = search::find(context, &definition, scope, ledger, aftermath).await?;
+        warn_about_unmatched(context, result.narrow(&self.ids, limits.max_cases));
         if apply && let Some((invariant, error)) = result.unchecked_invariants.pop() {
             return Err(unchecked_invariant_error(&invariant, error));
         }
@@ -160,8 +161,11 @@ impl ReconcileArgs {
         result
             .probe(context, &definition, &mut prober, limits)
             .await?;
+        result
+            .require_quiet(context, &definition, scope, limits.is_attended)
+            .await?;
         if limits.too_many_unanswered(prober, 0) {
-            report::print(context, run, &result, prober, RepairIntent::Refuse)?;
+            report::print(context, &run, &result, prober, RepairIntent::Refuse)?;
             context
                 .console
                 .warn(&self.participant_down_warning(&result, prober));
@@ -170,30 +174,31 @@ impl ReconcileArgs {
 
         check_expected(result.proposed_count(), self.change.expect)?;
         if !apply {
-            repairs::suggest_replay_first(context, &definition, &result).await;
-            return report::print(context, run, &result, prober, RepairIntent::Propose);
+            return report::print(context, &run, &result, prober, RepairIntent::Propose);
         }
 
         // An invalid actor must fail the run, and not each of its repairs.
         context.actor()?;
         let preview = repairs::preview(context, &definition, &result, limits).await?;
-        let reason = preview.confirm(context, &service, &self.change)?;
-        repairs::apply(
-            context,
-            &definition,
-            &mut result,
-            &reason,
-            &mut prober,
-            limits,
-            &mut lock,
-        )
-        .await?;
+        if !preview.due.is_empty() {
+            let reason = preview.confirm(context, &service, &self.change)?;
+            repairs::apply(
+                context,
+                &definition,
+                &mut result,
+                &reason,
+                &mut prober,
+                limits,
+                &mut lock,
+            )
+            .await?;
+        }
 
         findings::record_failed_compensations(context, &definition, &service).await?;
         if result.any_repaired() {
             refresh_findings(context, &definition, &service).await;
         }
-        let status = report::print(context, run, &result, prober, RepairIntent::Apply)?;
+        let status = report::print(context, &run, &result, prober, RepairIntent::Apply)?;
         fail_if_stopped(context)?;
         Ok(status)
     }
@@ -216,13 +221,19 @@ impl ReconcileArgs {
         FindingScope { service, mode }
     }
 
-    fn has_default_limits(&self) -> bool {
-        self.limit == DEFAULT_LIMIT
-            && parse_percent(DEFAULT_MAX_UNKNOWN).is_ok_and(|percent| percent == self.max_unknown)
+    /// The flags with which another run finds the same cases, if no others than `--id` are needed.
+    fn scope_flags(&self) -> Option<String> {
+        let has_default_limits = self.limit == DEFAULT_LIMIT
+            && parse_percent(DEFAULT_MAX_UNKNOWN).is_ok_and(|percent| percent == self.max_unknown);
+        let flags = self.ids.iter().map(|id| format!(" --id={}", quote(id)));
+        has_default_limits.then(|| flags.collect())
     }
 
-    fn limits(&self) -> ReconcileLimits {
+    fn limits(&self, context: &Context<'_>) -> ReconcileLimits {
+        // A screen of proposals shows what the prompt of `--apply` would offer.
+        let is_for_prompt = self.apply || context.console.layout().shows_screen();
         ReconcileLimits {
+            is_attended: context.console.is_interactive() && !self.change.yes && is_for_prompt,
             max_repairs: self.max_repairs,
             max_unanswered_percent: self.max_unknown,
             max_cases: usize::try_from(self.limit).unwrap_or(usize::MAX),
@@ -272,6 +283,15 @@ fn fail_if_stopped(context: &Context<'_>) -> Result<()> {
     }
 }
 
+fn warn_about_unmatched(context: &mut Context<'_>, ids: impl IntoIterator<Item: AsRef<str>>) {
+    for id in ids {
+        let id = escape_terminal(id.as_ref());
+        context.console.warn(&format!(
+            "saga {id} is not overdue and violates no invariant, or doesn't exist"
+        ));
+    }
+}
+
 fn unchecked_invariant_error(invariant: &str, error: Error) -> Error {
     let unknown = format!("which sagas violate {invariant}, which affects how they are repaired");
     explain_query_failure(error, &unknown, &format!("the invariant {invariant}"))
@@ -285,10 +305,10 @@ pub(super) async fn refresh_findings(
     definition: &SagaDefinition,
     service: &str,
 ) {
-    // Only the findings are needed, so there is no ledger.
-    if let Err(error) =
-        search::find(context, definition, FindingScope::recording(service), None).await
-    {
+    // Only the findings are needed, so there is no ledger and nothing is probed.
+    let scope = FindingScope::recording(service);
+    let found = search::find(context, definition, scope, None, Aftermath::default());
+    if let Err(error) = found.await {
         let cause = error.message_with_causes();
         context.console.warn(&format!(
             "findings for repaired sagas stay open until the next check: {cause}"

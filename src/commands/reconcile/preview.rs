@@ -9,7 +9,7 @@ use crate::changes::consent::prompt::{self, ConfirmationQuestion};
 use crate::changes::{reason_before_preview, resolve_reason};
 use crate::domain::change::ChangeAction;
 use crate::domain::saga::Saga;
-use crate::domain::saga::repair::{RepairProposal, SagaRepair};
+use crate::domain::saga::repair::RepairProposal;
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::format::{Entry, Mark, Screen, Text, Tone};
@@ -27,8 +27,6 @@ pub(super) struct RepairPreview<'c> {
     pub deferred_count: u64,
     pub max_repairs: u64,
     pub warnings: Vec<String>,
-    /// The running sagas to be compensated that still have messages.
-    pub cut_short: Vec<&'c str>,
 }
 
 impl RepairPreview<'_> {
@@ -48,9 +46,7 @@ impl RepairPreview<'_> {
             ready_count,
         };
 
-        let is_confirmed = flags.yes
-            || ready_count + self.deferred_count == 0
-            || !context.console.is_interactive();
+        let is_confirmed = flags.yes || !context.console.is_interactive();
         if !prompt::must_ask(context, &question, is_confirmed)? {
             // Nobody is asked, but the warnings must still come before money moves.
             for warning in &self.warnings {
@@ -124,26 +120,8 @@ impl RepairPreview<'_> {
         for warning in &self.warnings {
             screen.line(Text::from(as_sentence(warning)).toned(Tone::Warning));
         }
-        if let Some(warning) = warn_about_cut_short(&self.cut_short) {
-            screen.line(Text::from(warning).toned(Tone::Warning));
-        }
-        let compensation = Some(RepairProposal::Make(SagaRepair::Compensate));
-        if self.due.iter().any(|case| case.proposal == compensation) {
-            screen.line("A compensation first puts the saga's pending messages on hold.");
-        }
         screen
     }
-}
-
-fn warn_about_cut_short(saga_ids: &[&str]) -> Option<String> {
-    let sagas = counted(saga_ids.len(), "saga has", "sagas have");
-    (!saga_ids.is_empty()).then(|| {
-        format!(
-            "{sagas} messages that could still finish the work ({}). If those can succeed, now or \
-             after a fix, replay them instead.",
-            saga_ids.join(", ")
-        )
-    })
 }
 
 /// Returns a verb for the work on a case, and a sentence on its effect.
@@ -152,10 +130,6 @@ fn describe_work(case: &SagaCase) -> (&'static str, String) {
         Some(RepairProposal::Make(repair)) => {
             (repair.name(), repair.describe_effect(&case.answers))
         }
-        Some(RepairProposal::NotUndone) => (
-            "record",
-            "The service's own compensation is recorded as failed. Nothing is undone.".to_owned(),
-        ),
         _ => (
             "resume",
             "An unfinished repair is checked, and then finished or abandoned.".to_owned(),

@@ -3,14 +3,13 @@
 use super::ReconcileLimits;
 use super::cases::{Reconciliation, SagaCase};
 use super::preview::RepairPreview;
-use crate::base::text::counted;
+use super::quiet::warn_about_early;
 use crate::domain::saga::SagaDefinition;
-use crate::domain::saga::repair::{RepairProposal, SagaRepair};
+use crate::domain::saga::repair::RepairProposal;
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
-use crate::invocation::suggest::{command, quote};
 use crate::sagas::probe::Prober;
-use crate::sagas::repair::{self, RepairHistory, RepairInitiator, RepairTask};
+use crate::sagas::repair::{self, JobFindings, RepairHistory, RepairInitiator, RepairTask};
 use crate::session::context::Context;
 use crate::store::postgres::named_lock::NamedLock;
 
@@ -48,23 +47,18 @@ pub(super) async fn preview<'c>(
             .saturating_sub(limits.max_repairs),
         max_repairs: limits.max_repairs,
         warnings: Vec::new(),
-        cut_short: Vec::new(),
     };
 
     for index in select_due_cases(reconciliation, limits) {
         let case = &reconciliation.cases[index];
-        let Some(task) = build_task(definition, case) else {
+        let Some(task) = build_task(definition, case, limits) else {
             continue;
         };
 
         preview.due.push(case);
         if let Some(RepairProposal::Make(_)) = case.proposal {
-            if context.console.is_interactive() && repair::cuts_saga_short(context, &task).await {
-                preview.cut_short.push(&case.saga_id);
-            }
-
             let history = RepairHistory::fetch(context, definition, &case.saga_id).await?;
-            for warning in repair::find_warnings(&task, &history, &case.answers) {
+            for warning in repair::find_warnings(&task, &history, &case.activity, &case.answers) {
                 preview
                     .warnings
                     .push(format!("Saga {}: {warning}", case.saga_id));
@@ -73,45 +67,19 @@ pub(super) async fn preview<'c>(
     }
 
     // This is about the configuration, so it is said once, and not if some saga has a bound sum.
-    let compensation = Some(RepairProposal::Make(SagaRepair::Compensate));
     let unbound: Option<Vec<&str>> = preview
         .due
         .iter()
-        .filter(|case| case.proposal == compensation)
+        .filter(|case| case.is_compensation_proposed())
         .filter_map(|case| case.facts().filter(|facts| facts.has_step_done()))
         .map(|facts| facts.warn_about_unbound_sum())
         .collect();
     let unbound = unbound.into_iter().flatten().next();
     preview.warnings.extend(unbound.map(str::to_owned));
+
+    let early = warn_about_early(definition, preview.due.iter().copied());
+    preview.warnings.extend(early);
     Ok(preview)
-}
-
-/// Points out the proposed compensations that a replay could make unnecessary.
-pub(super) async fn suggest_replay_first(
-    context: &mut Context<'_>,
-    definition: &SagaDefinition,
-    reconciliation: &Reconciliation,
-) {
-    if !context.console.is_interactive() {
-        return;
-    }
-
-    let mut ids = Vec::new();
-    for case in &reconciliation.cases {
-        if let Some(RepairProposal::Make(_)) = case.proposal
-            && let Some(task) = build_task(definition, case)
-            && repair::cuts_saga_short(context, &task).await
-        {
-            ids.push(case.saga_id.as_str());
-        }
-    }
-    if let Some(first) = ids.first() {
-        let sagas = counted(ids.len(), "saga", "sagas");
-        context.suggest(
-            &command!("saga show {}", quote(first)),
-            format!("look first, because a replay could still finish {sagas}"),
-        );
-    }
 }
 
 /// Makes as many repairs as the limits allow, and stops early if the participants stop answering
@@ -136,19 +104,18 @@ pub(super) async fn apply(
         }
 
         lock.ensure_held().await?;
-        let Some(task) = build_task(definition, case) else {
+        let Some(task) = build_task(definition, case, limits) else {
             continue;
         };
 
-        let spec = repair::plan_for_job(
-            context,
-            &task,
-            &case.answers,
-            case.probed_at,
-            reason,
-            prober,
-        )
-        .await?;
+        let found = JobFindings {
+            answers: &case.answers,
+            probed_at: case.probed_at,
+            messages: case
+                .is_compensation_proposed()
+                .then(|| case.activity.digest()),
+        };
+        let spec = repair::plan_for_job(context, &task, found, reason, prober).await?;
         let repaired = repair::run(context, &task, &spec, prober).await?;
         case.repair_report = Some(repaired);
     }
@@ -156,15 +123,19 @@ pub(super) async fn apply(
 }
 
 /// Builds the task for a case. A resumed repair keeps the invariant that it was started under.
-fn build_task<'c>(definition: &'c SagaDefinition, case: &'c SagaCase) -> Option<RepairTask<'c>> {
+fn build_task<'c>(
+    definition: &'c SagaDefinition,
+    case: &'c SagaCase,
+    limits: ReconcileLimits,
+) -> Option<RepairTask<'c>> {
     let deciding_problem = case.deciding_problem();
     let initiator = RepairInitiator::Job {
         policy: case.policy(),
         overdue: case.overdue_since.is_some(),
+        is_attended: limits.is_attended,
     };
     let proposed = match case.proposal {
         Some(RepairProposal::Make(repair)) => Some(repair),
-        Some(RepairProposal::NotUndone) => Some(SagaRepair::Compensate),
         _ => None,
     };
     let (invariant, repair) = match (case.resumable_repair(), proposed) {

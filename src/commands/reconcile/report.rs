@@ -7,11 +7,13 @@ use uuid::Uuid;
 use super::cases::{Reconciliation, SagaCase, describe_refunds};
 use super::{RepairIntent, screen};
 use crate::base::sentences::as_clause;
-use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::change::{ItemOutcome, ItemTally};
-use crate::domain::saga::SagaDefinition;
-use crate::domain::saga::repair::RepairProposal;
+use crate::domain::saga::need::SagaNeed;
+use crate::domain::saga::repair::{
+    RepairProposal, describe_irreversible_step, first_unproved_answer,
+};
+use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Summary};
@@ -19,17 +21,16 @@ use crate::sagas::probe::Prober;
 use crate::session::context::Context;
 
 /// What the report needs to know about the command that produced it.
-#[derive(Clone, Copy)]
 pub(super) struct ReconcileRun<'d> {
     pub definition: &'d SagaDefinition,
-    /// Whether a run without further flags would find the same cases.
-    pub has_default_scope: bool,
+    /// The flags with which another run finds the same cases, if they are few enough to suggest.
+    pub scope_flags: Option<String>,
 }
 
 /// Prints the cases with their warnings and next steps, and returns the exit status.
 pub(super) fn print(
     context: &mut Context<'_>,
-    run: ReconcileRun<'_>,
+    run: &ReconcileRun<'_>,
     reconciliation: &Reconciliation,
     prober: Prober,
     intent: RepairIntent,
@@ -38,6 +39,7 @@ pub(super) fn print(
     let is_complete = reconciliation.unchecked_invariants.is_empty()
         && reconciliation.overdue_unknown_count == 0
         && reconciliation.uncompared_count == 0
+        && reconciliation.unanswered_afterwards_count == 0
         && !context.store.has_partial_view();
 
     let cases = &reconciliation.cases;
@@ -130,7 +132,7 @@ fn print_warnings(context: &mut Context<'_>, reconciliation: &Reconciliation) {
 
 fn print_next_steps(
     context: &mut Context<'_>,
-    run: ReconcileRun<'_>,
+    run: &ReconcileRun<'_>,
     reconciliation: &Reconciliation,
     intent: RepairIntent,
 ) {
@@ -151,13 +153,16 @@ fn print_next_steps(
             counted(repair_count, "proposed repair is", "proposed repairs are")
         ));
     }
-    if can_apply && run.has_default_scope && context.console.layout().is_human_readable() {
+    if let Some(scope_flags) = &run.scope_flags
+        && can_apply
+        && context.console.layout().is_human_readable()
+    {
         let purpose = match describe_refunds(&reconciliation.cases) {
             Some(refunds) => format!("repair them, which refunds {refunds}"),
             None => "make the repairs, which can't be undone".to_owned(),
         };
         context.suggest(
-            &command!("reconcile {name} --apply --max-repairs {repair_count}"),
+            &command!("reconcile {name} --apply --max-repairs {repair_count}{scope_flags}"),
             purpose,
         );
     } else if can_apply && intent == RepairIntent::Propose {
@@ -181,16 +186,69 @@ fn print_next_steps(
 
     // A further suggestion would push the headline off a short terminal.
     let is_crowded = can_apply && context.console.layout().is_short();
-    let review_count = count_proposals(reconciliation, "human");
-    if review_count > 0 && !is_crowded {
-        if !context.console.layout().shows_screen() {
-            let sagas = counted(review_count, "saga needs", "sagas need");
-            context.console.note(&format!("{sagas} a person."));
+    if !is_crowded {
+        suggest_review(context, run.definition, reconciliation);
+    }
+}
+
+/// Suggests where to go on with the sagas that need a person.
+fn suggest_review(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    reconciliation: &Reconciliation,
+) {
+    let cases = Vec::from_iter(
+        reconciliation
+            .cases
+            .iter()
+            .filter(|case| case.needs_person()),
+    );
+    let name = quote(&definition.name);
+    let step = match cases[..] {
+        [] => return,
+        [case] if case.saga.is_some() => suggest_decision(definition, case),
+        _ if cases
+            .iter()
+            .any(|case| case.need.is_some() && case.overdue_since.is_some()) =>
+        {
+            NextStep::new(
+                &command!("saga stuck --saga {name}"),
+                "see what each one needs",
+            )
         }
-        let findings = command!("finding list --saga {name} --state open");
-        context
-            .console
-            .suggest_in_any_format(NextStep::new(&findings, "list the open findings"));
+        _ => NextStep::new(
+            &command!("finding list --saga {name} --state open"),
+            "list the open findings",
+        ),
+    };
+
+    if !context.console.layout().shows_screen() {
+        let sagas = counted(cases.len(), "saga needs", "sagas need");
+        context.console.note(&format!("{sagas} a person."));
+    }
+    context.console.suggest_in_any_format(step);
+}
+
+/// `saga show` sends people here to learn what the probes say, so this doesn't send them back.
+fn suggest_decision(definition: &SagaDefinition, case: &SagaCase) -> NextStep {
+    let id = quote(&case.saga_id);
+    let is_ours_to_repair = case.status == Some(SagaStatus::Running)
+        && case.need.is_none()
+        && case.open_repair.is_none()
+        && !case.answers.is_empty();
+    let is_all_done = first_unproved_answer(&case.answers).is_none();
+
+    if is_ours_to_repair && is_all_done && definition.complete.is_some() {
+        let complete = command!("saga complete {id} --dry-run");
+        NextStep::new(&complete, "see what a completion would do")
+    } else if is_ours_to_repair && describe_irreversible_step(&case.answers).is_some() {
+        let probe = command!("saga probe {id}");
+        NextStep::new(&probe, "see which steps are left to finish by hand")
+    } else if is_ours_to_repair && definition.compensate.is_some() {
+        let compensate = command!("saga compensate {id} --dry-run");
+        NextStep::new(&compensate, "see what a compensation would do")
+    } else {
+        NextStep::new(&command!("saga show {id}"), "see what it needs")
     }
 }
 
@@ -220,6 +278,17 @@ fn print_omissions(context: &mut Context<'_>, reconciliation: &Reconciliation) {
             context.console.note(&format!("{sagas} {rest}"));
         }
     }
+
+    if reconciliation.unanswered_afterwards_count > 0 {
+        let probes = counted(
+            reconciliation.unanswered_afterwards_count,
+            "probe",
+            "probes",
+        );
+        context
+            .console
+            .note(&format!("{probes} of compensated sagas got no answer."));
+    }
 }
 
 /// The stable name of the proposal.
@@ -248,7 +317,8 @@ fn describe_case(case: &SagaCase) -> String {
     let sentences = [
         case.describe_problems(),
         case.describe_answers(),
-        case.why_not_repaired().map(as_sentence),
+        case.why_not_repaired(),
+        case.advise_on_message(),
     ];
     sentences
         .into_iter()
@@ -300,9 +370,9 @@ pub static KIND: ReportKind<SagaCase> = ReportKind {
         .with_cell(|case| state(case).into()),
         Column::new(
             "repair",
-            "the proposed action: compensate, complete, record (its own compensation failed), wait \
-             (a participant is not responding, or a repair is running) or human (needs a manual \
-             decision)",
+            "the proposed action: compensate, complete, record (the service's own compensation is \
+             overdue, which is only reported), wait (a participant is not responding, a repair is \
+             running, or the saga is not quiet yet) or human (needs a manual decision)",
         )
         .with_cell(|case| proposal_name(case).into()),
         Column::new(
@@ -361,13 +431,19 @@ pub static KIND: ReportKind<SagaCase> = ReportKind {
         .wide_only()
         .align_right()
         .with_cell(|case| captured(case).into()),
+        Column::new(
+            "waits_for",
+            "the unfinished message or dead letter that it waits for",
+        )
+        .wide_only()
+        .with_cell(|case| case.need.as_ref().and_then(SagaNeed::message_id).into()),
     ],
     id: "saga_id",
     shape: ReportShape::List,
     summary: &[
         ("compensate", "sagas that need compensation"),
         ("complete", "sagas that can be completed"),
-        ("record", "sagas whose own compensation failed"),
+        ("record", "sagas whose own compensation is overdue"),
         ("wait", "sagas that have to wait"),
         ("human", "sagas that need a manual decision"),
         ("left_out", "sagas beyond --limit"),

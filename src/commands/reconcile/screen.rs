@@ -8,7 +8,7 @@ use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::base::text::counted;
 use crate::domain::change::ItemResult;
 use crate::domain::saga::Saga;
-use crate::domain::saga::repair::{RepairProposal, SagaRepair, steps_done};
+use crate::domain::saga::repair::{RepairProposal, SagaRepair, steps_to_undo};
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
 
 /// The lines around the screen: the suggestions, and the shell's prompts.
@@ -21,7 +21,7 @@ const MAX_NAMED_SAGAS: usize = 2;
 enum CaseStanding {
     RepairFailed,
     NeedsPerson,
-    /// The service's own compensation did not finish.
+    /// The service's own compensation is overdue.
     NotUndone,
     Unconfirmed,
     Skipped,
@@ -73,7 +73,7 @@ impl CaseStanding {
             Self::RepairFailed => format!("Failed to repair {sagas}"),
             Self::NeedsPerson if cases.len() == 1 => format!("{sagas} needs a person"),
             Self::NeedsPerson => format!("{sagas} need a person"),
-            Self::NotUndone => format!("The service failed to compensate {sagas}"),
+            Self::NotUndone => format!("The service is late in compensating {sagas}"),
             Self::Unconfirmed => format!("Can't confirm the repair of {sagas} yet"),
             Self::Skipped => format!("Skipped {sagas}"),
             Self::Waiting => format!("{sagas} must wait"),
@@ -90,7 +90,7 @@ impl CaseStanding {
         match self {
             Self::Proposed(repair) => Some(repair.describe_effect(&case.answers)),
             Self::Repaired(Some(SagaRepair::Compensate)) => {
-                Some(match &steps_done(&case.answers)[..] {
+                Some(match &steps_to_undo(&case.answers)[..] {
                     [] => "No step was done, so there was nothing to undo.".to_owned(),
                     steps => format!("This undid {}.", list_in_prose(steps)),
                 })
@@ -154,7 +154,7 @@ fn summarize(standing: CaseStanding, effect: Option<&str>, cases: &[&SagaCase]) 
             None
         }
         Some(report) => Some(as_sentence(&report.outcome.message)),
-        None => case.why_not_repaired().map(as_sentence),
+        None => case.why_not_repaired(),
     };
 
     let mut ids_by_remark: BTreeMap<String, Vec<&str>> = BTreeMap::new();
@@ -201,7 +201,12 @@ fn headline(kind: &str, cases: &[SagaCase], intent: RepairIntent, is_complete: b
     });
     let repaired = select(|standing| matches!(standing, CaseStanding::Repaired(_)));
 
+    let are_all_waiting = select(|standing| standing == CaseStanding::Waiting).len() == cases.len();
+
     match intent {
+        RepairIntent::Propose | RepairIntent::Apply if are_all_waiting => {
+            format!("{problems} None can be repaired yet.")
+        }
         RepairIntent::Propose if proposed.is_empty() => {
             format!("{problems} None can be repaired automatically.")
         }
@@ -260,12 +265,13 @@ fn explain(standing: CaseStanding, case: &SagaCase) -> Vec<Text> {
         (CaseStanding::Confirmable | CaseStanding::Proposed(_), _) => Vec::new(),
         (_, Some(report)) => vec![as_sentence(&report.outcome.message)],
         (_, None) => {
-            let why = case.why_not_repaired().map(as_sentence);
-            case.describe_answers().into_iter().chain(why).collect()
+            let sentences = [case.describe_answers(), case.why_not_repaired()];
+            sentences.into_iter().flatten().collect()
         }
     };
     problems
         .into_iter()
         .chain(others.into_iter().map(Text::data))
+        .chain(case.advise_on_message().map(Text::from))
         .collect()
 }

@@ -10,12 +10,13 @@ use crate::base::instant::Instant;
 use crate::commands::invariant::check::check_and_record;
 use crate::commands::saga::short_ids::SagaIdCollector;
 use crate::domain::invariant::{InvariantSeverity, RepairPolicy, Violation};
+use crate::domain::saga::aftermath::AFTER_COMPENSATION;
 use crate::domain::saga::ledger::{self, LedgerDifference, ProviderLedger};
-use crate::domain::saga::stuck::elapsed_suffix;
+use crate::domain::saga::stuck::{PAST_DEADLINE, elapsed_suffix};
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::error::{Error, ExitStatus, Result};
-use crate::sagas::findings::{self, FindingScope};
-use crate::sagas::repair::PAST_DEADLINE;
+use crate::sagas::aftermath::Aftermath;
+use crate::sagas::findings::{self, BuiltInCheck, FindingScope};
 use crate::session::context::Context;
 use crate::store::operator::repairs;
 use crate::store::service::sagas;
@@ -174,6 +175,7 @@ pub(super) async fn find(
     definition: &SagaDefinition,
     scope: FindingScope<'_>,
     ledger: Option<ProviderLedger>,
+    aftermath: Aftermath,
 ) -> Result<Reconciliation> {
     let has_ledger = ledger.is_some();
     let mut scan = SagaScan::run(context, definition, ledger).await?;
@@ -210,6 +212,10 @@ pub(super) async fn find(
         )
         .await?,
     );
+    reconciliation.unanswered_afterwards_count = aftermath.unanswered_count;
+    for (violation, predicate) in aftermath.problems {
+        problems.push((violation, problem_after_compensation(definition, predicate)));
+    }
 
     let mut cases: BTreeMap<String, SagaCase> = BTreeMap::new();
     for (violation, problem) in problems {
@@ -223,6 +229,18 @@ pub(super) async fn find(
 
     reconciliation.cases = into_sorted_cases(definition, cases);
     Ok(reconciliation)
+}
+
+fn problem_after_compensation(definition: &SagaDefinition, predicate: String) -> SagaProblem {
+    SagaProblem {
+        invariant: definition.built_in_invariant_name(AFTER_COMPENSATION),
+        policy: Some(RepairPolicy::Human),
+        wording: ProblemWording {
+            description: predicate.clone(),
+            predicate,
+        },
+        urgency: Urgency::Critical,
+    }
 }
 
 /// Fills in each case's id and status, and sorts them as [`Reconciliation::cases`] describes.
@@ -264,16 +282,8 @@ async fn record_findings(
         violations.push(violation);
     }
 
-    let recorded_policy = policy.unwrap_or(RepairPolicy::Human);
-    let unresolved = findings::record(
-        context,
-        definition,
-        scope,
-        check,
-        recorded_policy,
-        violations,
-    )
-    .await?;
+    let built_in = BuiltInCheck::of_all(check, policy.unwrap_or(RepairPolicy::Human));
+    let unresolved = findings::record(context, definition, scope, built_in, violations).await?;
 
     let urgency = if check == PAST_DEADLINE {
         Urgency::Late

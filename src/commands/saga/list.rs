@@ -14,6 +14,7 @@ use crate::base::text::counted;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
+use crate::invocation::suggest::{command, quote};
 use crate::output::format::{Cell, Column, Field, ReportKind, ReportShape, Summary, Tone};
 use crate::reporting::listing::PageArgs;
 use crate::session::context::Context;
@@ -95,7 +96,14 @@ impl SagaListArgs {
         let matched_count: u64 = matched.values().sum();
         let footer = (query_status == ExitStatus::Ok).then(|| describe_totals(&matched));
         let summary = Summary::from_iter([("matched".to_owned(), json!(matched_count))]);
+        let page = collector.page_mut();
+        let show = page
+            .first()
+            .map(|row| command!("saga show {}", quote(&row.saga.saga_id)));
         let shown_count = collector.print(context, &KIND, &summary, footer)?;
+        if let Some(show) = show {
+            context.suggest(&show, "look at the first one");
+        }
         sources::note_unreadable(context, unreadable_count);
         if undated_count > 0 {
             context.console.note(&format!(

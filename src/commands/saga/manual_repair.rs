@@ -12,6 +12,7 @@ use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::finding::InvariantFinding;
 use crate::domain::objection::Warning;
 use crate::domain::saga::repair::{RepairPreview, SagaRepair};
+use crate::domain::saga::stuck::PAST_DEADLINE;
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::parse_id_argument;
@@ -22,7 +23,7 @@ use crate::output::format::{Layout, NextStep};
 use crate::sagas::findings::record_failed_compensations;
 use crate::sagas::probe::Prober;
 use crate::sagas::repair::{
-    self, PAST_DEADLINE, RepairHistory, RepairInitiator, RepairOptions, RepairReport, RepairTask,
+    self, RepairHistory, RepairInitiator, RepairOptions, RepairReport, RepairTask,
 };
 use crate::session::context::Context;
 use crate::store::operator::findings;
@@ -258,14 +259,17 @@ fn describe_change(
 }
 
 /// Reads the saga of a stored plan as it is now, if this role and its configuration can.
-pub async fn find_planned_saga(context: &mut Context<'_>, options: &RepairOptions) -> Option<Saga> {
+pub async fn find_planned_saga(
+    context: &mut Context<'_>,
+    options: &RepairOptions,
+) -> Option<SagaWithDefinition> {
     let flags = SagaFlags::from(options.saga.as_str());
     let definitions = flags.load_definitions(context, Some(SagaSource::Configured));
     let definitions = definitions.await.ok()?;
 
     let ids = SagaIds::from(options.saga_id.as_str());
     let mut matches = sources::find(context, &definitions, &ids).await.ok()?;
-    matches.sagas.pop().map(|found| found.saga)
+    matches.sagas.pop()
 }
 
 /// Continues the stored operation of a repair.
@@ -299,6 +303,8 @@ pub async fn apply(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Co
         Some(policy) => RepairInitiator::Job {
             policy,
             overdue: definition.overdue_since(&saga, context.now()).is_some(),
+            // Whoever confirmed the plan hasn't seen what has happened since.
+            is_attended: false,
         },
         None => RepairInitiator::Person {
             again: options.again,

@@ -3,7 +3,6 @@
 
 use crate::base::cursor::{CursorKey, PageCursor};
 use crate::error::{Error, Result};
-use crate::invocation::suggest::{command, quote};
 use crate::output::format::{PageInfo, ReportKind, Summary};
 use crate::output::terminal::output_error;
 use crate::reporting::listing::PageArgs;
@@ -115,6 +114,14 @@ impl<R> PageCollector<R> {
         self.rows.truncate(self.rows_to_keep());
     }
 
+    /// The rows of the page, for adding what is too costly to find for every saga.
+    pub fn page_mut(&mut self) -> Vec<&mut R> {
+        self.sort_and_truncate();
+        let page_size = self.rows_to_keep() - 1;
+        let page = self.rows.iter_mut().take(page_size);
+        page.map(|(_, row)| row).collect()
+    }
+
     /// Prints the page and returns its number of rows. People see the `footer` below it.
     pub fn print(
         mut self,
@@ -151,11 +158,6 @@ impl<R> PageCollector<R> {
             context.console.note(&footer);
         }
         context.console.offer_next_page(&page);
-        if let Some((first, _)) = self.rows.first() {
-            let show = command!("saga show {}", quote(&first.saga_id));
-            context.suggest(&show, "look at the first one");
-        }
-
         Ok(page.count)
     }
 }

@@ -9,7 +9,7 @@ use crate::changes::report::preview_screen::draw_warnings;
 use crate::domain::audit_record::RepairRecord;
 use crate::domain::saga::repair::{RepairFacts, StepAnswer, StepFacts};
 use crate::flags::recorded;
-use crate::output::format::{Entry, Layout, Screen, Text, Tone};
+use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
 use crate::sagas::repair::RepairOptions;
 
 /// How many of a probe's details are shown without `--wide`, unless more are sums of money.
@@ -34,11 +34,20 @@ pub fn draw_plan(options: &RepairOptions, layout: &Layout) -> Option<Screen> {
     let verb = capitalize(&options.repair);
     let mut screen =
         Screen::with_headline(format!("{verb} {} saga {}.", options.saga, options.saga_id));
+
+    // The refund is what the decision is about, so it comes before the facts.
+    let refund = facts.warn_about_refund();
+    let (risk, others): (Vec<_>, Vec<_>) =
+        sentences.partition(|sentence| refund.as_deref() == Some(*sentence));
+    let risk = risk
+        .into_iter()
+        .map(|risk| Text::from(risk).toned(Tone::Urgent));
     screen
+        .entries(risk.map(|risk| Entry::marked(Mark::Warning, risk)))
         .gap()
         .append(draw_facts(facts, layout))
         .gap()
-        .lines(sentences);
+        .lines(others);
     Some(screen)
 }
 

@@ -28,6 +28,21 @@ pub(super) fn describe(chain: &ExceptionChain<'_>, message: &str) -> String {
     })
 }
 
+/// The status, the reason or the exception's name, without any of the error's values.
+pub(super) fn label(chain: &ExceptionChain<'_>) -> Option<String> {
+    let cause = chain.cause();
+    let message = cause.message.lines().next().unwrap_or_default();
+    let reworded = http_status(message)
+        .or_else(|| amqp_reply(message))
+        .or_else(|| grpc_status(message))
+        .or_else(|| service_bus_reason(chain, message));
+
+    match reworded {
+        Some(text) => text.split([':', '.']).next().map(str::to_owned),
+        None => cause.type_name.map(|name| simple_name(name).to_owned()),
+    }
+}
+
 fn http_status(message: &str) -> Option<String> {
     let status = message.strip_prefix("Response status code does not indicate success: ")?;
     let status = status.trim_end_matches('.').replace(['(', ')'], "");

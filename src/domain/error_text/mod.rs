@@ -63,6 +63,11 @@ pub fn brief_headline(text: &str) -> String {
     summarize(text, brief::describe)
 }
 
+/// Names an error in a word or two, such as `JsonException` or `HTTP 503 Service Unavailable`.
+pub fn error_label(text: &str) -> Option<String> {
+    brief::label(ErrorText::parse(text).chains.first()?)
+}
+
 /// `describe` gets the first chain, and the useful part of its cause's message.
 fn summarize(text: &str, describe: impl Fn(&ExceptionChain<'_>, &str) -> String) -> String {
     let error = ErrorText::parse(text);

@@ -41,6 +41,8 @@ pub struct SagaProbe {
     pub call: SagaCall,
     /// The names of the values that a repair doesn't depend on.
     pub ignored: Vec<Glob>,
+    /// Whether a compensation can't undo the step.
+    pub is_irreversible: bool,
 }
 
 /// The reason why a saga's id cannot be passed to a command.

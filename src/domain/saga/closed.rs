@@ -50,7 +50,8 @@ impl RecordedCompensation {
         saga.saga == self.saga && saga.saga_id == self.saga_id
     }
 
-    fn objection(&self) -> Objection {
+    /// With `needs_id`, no flag overrides it.
+    fn objection(&self, needs_id: bool) -> Objection {
         let Self {
             saga,
             saga_id,
@@ -67,7 +68,17 @@ impl RecordedCompensation {
         };
 
         let risk = "Running it could repeat a refund, or redo a step that was undone.";
-        let message = Sentences::from_iter([event.as_str(), risk]);
+        let mut message = Sentences::from_iter([event.as_str(), risk]);
+        if needs_id {
+            message.push(format!(
+                "To run it anyway, give its id and {INCLUDE_CLOSED_SAGAS}."
+            ));
+            return Objection::new(ObjectionCode::SagaClosed, message).with_plural(
+                "Their sagas were compensated, so they run only by id, and with \
+                 --include-closed-sagas.",
+            );
+        }
+
         Objection::unless(INCLUDE_CLOSED_SAGAS, ObjectionCode::SagaClosed, message).with_plural(
             "Running them could repeat refunds, because a compensation of their sagas is on record.",
         )
@@ -95,20 +106,66 @@ pub struct MessageSagas {
 
 impl MessageSagas {
     /// Adds the sagas' objections and warnings to the message's item in a plan.
-    pub fn add_to<F>(&self, item: &mut PlannedItem<F>) {
+    ///
+    /// People give the flag for harmless messages, such as a receipt. So a filter never lets a
+    /// message run whose place a compensation has taken.
+    pub fn add_to<F>(&self, item: &mut PlannedItem<F>, is_selected_by_filter: bool) {
+        let message_id = item.target.as_ref().map(|target| target.message_id);
+        let object = |compensation: &RecordedCompensation| {
+            let is_replaced = message_id.is_some_and(|id| compensation.message_ids.contains(&id));
+            compensation.objection(is_selected_by_filter && is_replaced)
+        };
+
         let compensation = self.compensation.as_ref();
         let configured = self.configured.iter();
         let others = configured.filter(|saga| !compensation.is_some_and(|made| made.is_of(saga)));
 
-        item.objections
-            .extend(compensation.map(RecordedCompensation::objection));
+        item.objections.extend(compensation.map(object));
         item.objections
             .extend(others.filter_map(MessageSaga::objection));
         item.warnings.extend(self.warnings.iter().cloned());
     }
 }
 
+/// A decision that keeps a message from running.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MessageStop {
+    Hold,
+    GiveUp,
+}
+
 impl MessageSaga {
+    /// Says what stopping one of its messages means for the saga. `is_repaired_by_job` is whether
+    /// `reconcile --apply` may compensate it.
+    pub fn warn_about_stop(&self, stop: MessageStop, is_repaired_by_job: bool) -> Option<Warning> {
+        let saga = format!("{} {}", self.saga, self.saga_id);
+        match self.status {
+            Ok(SagaStatus::Running) => {}
+            Ok(SagaStatus::Compensating | SagaStatus::CompensationFailed) => {
+                return Some(Warning::new(
+                    format!("It may be the refund of its saga ({saga}), which is then still owed."),
+                    "They may be the refunds of their sagas, which are then still owed.",
+                ));
+            }
+            _ => return None,
+        }
+
+        Some(match stop {
+            MessageStop::Hold => Warning::new(
+                format!("Its saga ({saga}) waits for it, and no job refunds it meanwhile."),
+                "Their sagas wait for them, and no job refunds those meanwhile.",
+            ),
+            MessageStop::GiveUp if is_repaired_by_job => Warning::new(
+                format!("`reconcile --apply` may then cancel and refund its saga ({saga})."),
+                "`reconcile --apply` may then cancel and refund their sagas.",
+            ),
+            MessageStop::GiveUp => Warning::new(
+                format!("Its saga ({saga}) may then never finish, unless someone repairs it."),
+                "Their sagas may then never finish, unless someone repairs them.",
+            ),
+        })
+    }
+
     /// The objection, if any, to running a message of this saga again.
     pub fn objection(&self) -> Option<Objection> {
         let saga = format!("{} {}", self.saga, self.saga_id);
@@ -123,11 +180,14 @@ impl MessageSaga {
 
         let objection = match &self.status {
             Ok(SagaStatus::Running) => return None,
-            Ok(SagaStatus::Compensating) => {
-                closed("is being compensated").with_plural("Their sagas are being compensated.")
+            Ok(SagaStatus::Compensating) => closed(
+                "is being compensated by the service, so this message may be its refund",
+            )
+            .with_plural("The service is compensating their sagas, so they may be its refunds."),
+            Ok(SagaStatus::CompensationFailed) => {
+                closed("has a failed compensation, so this message may be its refund")
+                    .with_plural("The compensations of their sagas have failed, so they may be refunds.")
             }
-            Ok(SagaStatus::CompensationFailed) => closed("has a failed compensation")
-                .with_plural("The compensations of their sagas have failed."),
             Ok(SagaStatus::Failed) => closed(
                 "has ended (failed), so running it could repeat a refund or redo an undone step",
             )

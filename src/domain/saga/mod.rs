@@ -4,11 +4,14 @@
 //! or built in. Only the id column is required, and whatever depends on a missing column is
 //! unknown.
 
+pub mod activity;
+pub mod aftermath;
 pub mod call;
 pub mod closed;
 pub mod ledger;
 pub mod library;
 pub mod money;
+pub mod need;
 pub mod repair;
 pub mod report;
 pub mod row;
@@ -20,10 +23,13 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use self::call::{SagaCall, SagaProbe};
-use super::invariant::RepairPolicy;
+use super::invariant::{Invariant, RepairPolicy};
 use crate::base::json_path::WhereClause;
 
 pub use self::row::{Saga, SagaQueryRow};
+
+/// The kind and id of a saga.
+pub type SagaKey = (String, String);
 
 /// A kind of saga, as `[saga.NAME]` of the configuration defines it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -63,6 +69,8 @@ pub struct SagaDefinition {
     /// How long a saga is left alone after its deadline, and how long a repair may take to show its
     /// effect.
     pub settle_time: Duration,
+    /// How long a saga must have been quiet before a job compensates it.
+    pub quiet_period: Option<Duration>,
     /// The call that undoes a saga.
     pub compensate: Option<SagaCall>,
     /// The call that finishes a saga successfully.
@@ -83,7 +91,8 @@ pub enum SagaMessageMatch {
 impl FromStr for SagaMessageMatch {
     type Err = String;
 
-    /// Parses `stream`, or a path that begins with `payload` or `metadata`, written as for `--where`.
+    /// Parses `stream`, or a path that begins with `payload` or `metadata`, written as for
+    /// `--where`.
     fn from_str(text: &str) -> Result<Self, String> {
         if text == "stream" {
             return Ok(Self::Stream);
@@ -170,6 +179,15 @@ impl SagaDefinition {
             .any(|probe| matches!(probe.call.callee, call::SagaCallee::Command(_)))
     }
 
+    /// Whether `reconcile --apply` may compensate these sagas, by their own policy or by that of
+    /// one of these invariants.
+    pub fn may_be_compensated_by_job(&self, invariants: &[Invariant]) -> bool {
+        let own = invariants.iter();
+        let own = own.filter(|invariant| invariant.saga.as_ref() == Some(&self.name));
+        let mut policies = own.map(|invariant| invariant.repair).chain(self.repair);
+        self.compensate.is_some() && policies.any(|policy| policy != RepairPolicy::Human)
+    }
+
     /// Classifies a saga.
     ///
     /// The row's `terminal` column overrides the list of terminal states, but a failed compensation
@@ -222,6 +240,7 @@ pub(super) fn checkout_definition() -> SagaDefinition {
         probes: Vec::new(),
         repair: None,
         settle_time: Duration::ZERO,
+        quiet_period: None,
         compensate: None,
         complete: None,
     }

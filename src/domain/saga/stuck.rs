@@ -7,6 +7,9 @@ use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 
+/// The built-in invariant of a saga that is past its deadline, without the name of the saga.
+pub const PAST_DEADLINE: &str = "past-deadline";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum StuckCriterion {

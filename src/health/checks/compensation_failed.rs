@@ -33,13 +33,16 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         tx.capabilities().forbid_hidden_audit_log()?;
     }
 
-    let mut summary = counted(count, "compensation failed", "compensations failed");
-    if let Some(amounts) = format_amounts(&sagas.failed_amounts, total) {
-        summary = format!("{summary} ({amounts})");
-    }
-    let message = format!("{summary}{}", format_name_list(&sagas.failed_compensations));
+    let failed = &sagas.failed_compensations;
+    let names = failed.keys().cloned().collect();
+    let message = format!("{}{}", summarize(failed.values()), format_name_list(&names));
+    let urgent = failed
+        .iter()
+        .filter(|(key, _)| !sagas.postponed.contains(key));
+    let urgent = Vec::from_iter(urgent.map(|(_, money)| money));
+    let summary = summarize(urgent.iter().copied());
 
-    let command = match sagas.failed_compensations.first() {
+    let command = match failed.keys().next() {
         None => "saga list".to_owned(),
         Some(_) if total > 1 && sagas.listed_count == total => {
             "saga list --standing compensation-failed".to_owned()
@@ -55,7 +58,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         reading.values = vec![MeasuredValue::at_least(count)];
     }
 
-    Ok(if count == 0 {
+    Ok(if urgent.is_empty() {
         reading
     } else if sagas.listed_count == total {
         reading
@@ -64,6 +67,16 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     } else {
         reading.with_advice(summary, None)
     })
+}
+
+/// Counts failed compensations with their money, as in `2 compensations failed (74.33 EUR)`.
+fn summarize<'m>(money: impl ExactSizeIterator<Item = &'m Option<(Amount, String)>>) -> String {
+    let count = money.len();
+    let summary = counted(count, "compensation failed", "compensations failed");
+    match format_amounts(&Vec::from_iter(money.flatten().cloned()), count) {
+        Some(amounts) => format!("{summary} ({amounts})"),
+        None => summary,
+    }
 }
 
 /// Sums the known amounts of `saga_count` sagas by currency, as in `74.33 EUR, 12.00 USD`. Returns

@@ -92,15 +92,18 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     };
 
     if open_count > 0 {
-        let advice = counted(
-            open_count,
-            "invariant finding is open",
-            "invariant findings are open",
-        );
-        return Ok(
-            CheckReading::new(values, message, "finding list --state open")
-                .with_advice(advice, None),
-        );
+        let reading = CheckReading::new(values, message, "finding list --state open");
+        return Ok(match open_count - count_postponed(tx, cache).await? {
+            0 => reading,
+            count => reading.with_advice(
+                counted(
+                    count,
+                    "invariant finding is open",
+                    "invariant findings are open",
+                ),
+                None,
+            ),
+        });
     }
 
     let reading = CheckReading::new(values, message, "invariant check");
@@ -110,6 +113,23 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     } else {
         Ok(reading)
     }
+}
+
+/// Counts the open findings that follow from a saga being postponed.
+async fn count_postponed(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<i64> {
+    if !cache.options.is_human_readable {
+        return Ok(0);
+    }
+    let postponed = match cache.sagas(tx).await {
+        Ok(sagas) if !sagas.postponed.is_empty() => &sagas.postponed,
+        _ => return Ok(0),
+    };
+
+    let services = [tx.capabilities().service.clone()];
+    let ids = Vec::from_iter(postponed.iter().map(|(_, id)| id.clone()));
+    let mut found = findings::look_up(tx, &services, &[], &ids).await?;
+    found.retain(|finding| finding.is_open() && finding.follows_from(postponed));
+    Ok(found.len() as i64)
 }
 
 fn describe_age(age: Duration) -> String {

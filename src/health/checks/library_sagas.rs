@@ -63,7 +63,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         return Ok(CheckReading::omitted());
     }
 
-    let sagas = SagaCounts::fetch(tx, &discovered.definitions).await?;
+    let finds_postponed = false;
+    let sagas = SagaCounts::fetch(tx, &discovered.definitions, finds_postponed).await?;
     let message = counted(
         sagas.stuck_count,
         "library saga is stuck",

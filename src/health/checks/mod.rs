@@ -29,7 +29,8 @@ pub use invariants::InvariantGaps;
 use std::future::Future;
 use std::pin::Pin;
 
-use super::cache::{CheckOptions, SagaCounts, ServiceCache};
+use super::cache::{CheckOptions, ServiceCache};
+use super::saga_counts::SagaCounts;
 use crate::base::text::counted;
 use crate::domain::cause::FailedMessages;
 use crate::domain::check::{MeasuredValue, MeasurementUnit};

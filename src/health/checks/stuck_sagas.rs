@@ -29,7 +29,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     );
 
     // People see the failed compensations on a line of their own, and must not count them twice.
-    let advice = match sagas.stuck_count - sagas.stuck_and_failed_count {
+    let advice = match sagas.other_stuck_count() {
         0 => return Ok(reading),
         count if count == sagas.stuck_count => message.clone(),
         count => counted(count, "other saga is stuck", "other sagas are stuck"),

@@ -291,6 +291,7 @@ pub enum ColumnLookup {
     Tenant,
     ReplayPlan,
     ErrorActivity,
+    SagaNeed,
 }
 
 /// A column together with the function that takes its cell from a row `R`.

@@ -14,10 +14,7 @@ use super::unheld::UnheldMessages;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_clause;
 use crate::changes::engine::bulk::attribution;
-use crate::domain::saga::repair::{
-    NextRepairStep, ParticipantAnswer, RepairEffect, RepairKey, RepairProposal, RepairResult,
-    SagaRepair, judge,
-};
+use crate::domain::saga::repair::{NextRepairStep, RepairEffect, RepairKey, SagaRepair};
 use crate::error::Result;
 use crate::sagas::probe::Prober;
 use crate::session::context::Context;
@@ -31,14 +28,6 @@ pub(super) struct RepairSession<'s> {
     /// The operation, with the actor and reason of this session.
     pub spec: &'s OperationSpec,
     pub operation: &'s RepairOperation,
-}
-
-/// The result of a try that was not refused.
-enum CarriedOut {
-    /// The effect has run, and is not judged yet. The time is the start of the try.
-    Effect(RepairEffect, Instant),
-    /// There was nothing to run.
-    Verdict(RepairResult),
 }
 
 impl RepairSession<'_> {
@@ -101,14 +90,13 @@ impl RepairSession<'_> {
 
         let carried_out = self.carry_out(context, history, attempt, &mut result, prober);
         match carried_out.await {
-            Ok(CarriedOut::Effect(effect, started_at)) => {
+            Ok((effect, started_at)) => {
                 self.judge_effect(context, &effect, started_at, &mut result, prober)
                     .await?;
                 // The effect must be recorded, even if this search fails.
                 let unheld = UnheldMessages::find(context, self.task, &[]).await;
                 result.unheld_warning = unheld.unwrap_or_default().warning();
             }
-            Ok(CarriedOut::Verdict(verdict)) => result.judgement = Some(verdict),
             Err(stop) => {
                 let refusal = stop.into_refusal("failed")?;
                 return self
@@ -130,6 +118,8 @@ impl RepairSession<'_> {
 
     /// Probes, records the start, and runs the effect. A compensation first holds the pending
     /// messages and probes again. If this stops with a refusal, nothing took effect.
+    ///
+    /// Returns the effect, which is not judged yet, and the time at which the try started.
     async fn carry_out(
         &self,
         context: &mut Context<'_>,
@@ -137,17 +127,14 @@ impl RepairSession<'_> {
         attempt: RepairAttempt<'_>,
         result: &mut AttemptResult,
         prober: &mut Prober,
-    ) -> Result<CarriedOut, RepairStop> {
+    ) -> Result<(RepairEffect, Instant), RepairStop> {
         let task = self.task;
         self.check_records(history)?;
         let call = task.call()?;
 
         result.before = task.probe(context, prober).await?;
-        if task.proposal(&result.before) == Some(RepairProposal::NotUndone) {
-            self.start(context, attempt, &[], result).await?;
-            return Ok(CarriedOut::Verdict(self.judge_not_undone(&result.before)));
-        }
         self.check_answers(&result.before)?;
+        self.check_quiet(context, attempt, &result.before).await?;
         let pending = hold::find_pending(context, task).await?;
         self.check_announced()?;
 
@@ -167,6 +154,7 @@ impl RepairSession<'_> {
             result.before = task.probe(context, prober).await?;
             self.check_answers(&result.before)?;
             hold::check_nothing_escaped(context, task, &pending).await?;
+            self.check_quiet(context, attempt, &result.before).await?;
         }
 
         // The probes and holds take time, in which an approver may have rejected another plan, or a
@@ -176,7 +164,7 @@ impl RepairSession<'_> {
 
         let effect = effect::apply(context, attempt, call, self.spec).await?;
         result.parked_ids = pending.parked_ids;
-        Ok(CarriedOut::Effect(effect, started_at))
+        Ok((effect, started_at))
     }
 
     async fn start(
@@ -200,21 +188,5 @@ impl RepairSession<'_> {
 
         result.has_started = true;
         Ok(())
-    }
-
-    /// The verdict on the service's own compensation, which did not finish. No second compensation
-    /// is run, because it could undo steps twice.
-    fn judge_not_undone(&self, answers: &[ParticipantAnswer]) -> RepairResult {
-        let task = self.task;
-        let why = "the service's own compensation did not finish in time".to_owned();
-        let status = Some(task.definition.status(task.saga));
-        let is_overdue = true;
-        judge(
-            task.repair,
-            &RepairEffect::Failed(why),
-            status,
-            answers,
-            is_overdue,
-        )
     }
 }

@@ -68,9 +68,13 @@ impl RepairHistory {
             tx.capabilities().require_repairs()?;
             let ids = [saga_id.to_owned()];
 
-            let rows =
-                repairs::list_open_operations(tx, &definition.name, saga_id, requester.as_deref())
-                    .await?;
+            let rows = repairs::list_open_operations(
+                tx,
+                &definition.name,
+                Some(saga_id),
+                requester.as_deref(),
+            )
+            .await?;
 
             let mut open_operations = Vec::new();
             for row in rows {

@@ -9,7 +9,6 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use super::postponed::fetch_letter_postponements;
 use super::stop::RepairStop;
 use super::task::{RepairInitiator, RepairTask};
 use super::unheld::UnheldMessages;
@@ -27,13 +26,15 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::saga::repair::SagaRepair;
 use crate::domain::saga::{Saga, SagaDefinition, SagaMessageMatch};
-use crate::domain::tables::{SourceTable, WorkTable};
+use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::FutureTime;
 use crate::invocation::suggest::command;
+use crate::sagas::activity::is_of_projection;
 use crate::session::context::Context;
 use crate::store::operator::repairs;
+use crate::store::service::dead_letters;
 use crate::store::service::sagas::messages;
 use crate::store::service::streams::EntryContent;
 use crate::store::service::writes::promotion;
@@ -48,8 +49,6 @@ pub struct PendingSagaMessages {
     pub(super) types: BTreeSet<String>,
     /// The ids of all the saga's messages, including those that are parked, held or given up.
     pub(super) all_message_ids: Vec<Uuid>,
-    /// Whether any message has yet to run, even if it is parked or on hold.
-    pub(super) has_unfinished: bool,
     /// Whether only a record would connect them with the saga, and the schema is too old for one.
     pub(super) lacks_record: bool,
     row_ids: Vec<Uuid>,
@@ -123,15 +122,16 @@ async fn read_pending(
     };
 
     let search = messages::fetch_for_saga(tx, queries, saga, messages::SagaItemScope::All).await?;
-    if !search.is_complete {
-        let left_out = search.omissions.first().cloned().unwrap_or_default();
+    if let Some(left_out) = search.omissions.first() {
         return refused(
             "messages-unknown",
             format!("can't hold all of its messages; the search skipped {left_out}"),
         );
     }
 
-    let postponements = fetch_letter_postponements(tx, &search.entries).await?;
+    let letter_ids = search.entries.iter().map(|entry| entry.key.dead_letter_id);
+    let letter_ids = Vec::from_iter(letter_ids.filter(|id| !id.is_nil()));
+    let postponements = dead_letters::fetch_postponements(tx, &letter_ids).await?;
     let now = tx.now();
     let mut pending = PendingSagaMessages::default();
     for entry in search.entries {
@@ -144,7 +144,6 @@ async fn read_pending(
             None => continue,
         };
 
-        pending.has_unfinished |= is_unfinished(content);
         match content {
             EntryContent::Row(facts) if !advances_saga(&facts.row) => continue,
             EntryContent::Row(facts) if facts.row.is_parked() => {
@@ -181,18 +180,6 @@ async fn read_pending(
 /// Whether the row would advance the saga if it ran.
 fn advances_saga(row: &WorkRow) -> bool {
     row.table != WorkTable::Perspective && row.processed_at.is_none() && !row.is_state_missing
-}
-
-/// Whether the message would advance the saga if someone let it run.
-pub(super) fn is_unfinished(content: &EntryContent) -> bool {
-    match content {
-        EntryContent::Row(facts) => advances_saga(&facts.row),
-        EntryContent::DeadLetter(letter) => !is_of_projection(letter) && !letter.state.is_closed(),
-    }
-}
-
-fn is_of_projection(letter: &DeadLetter) -> bool {
-    SourceTable::from_wh_name(&letter.source_table) == Some(SourceTable::Perspective)
 }
 
 /// Whether the service may requeue a dead letter without any change by an operator.

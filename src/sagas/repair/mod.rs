@@ -1,7 +1,8 @@
 //! Repairs one saga, as a stored operation that later attempts continue.
 //!
 //! An attempt probes, records the start, runs the effect, probes again and records the result.
-//! Before the effect, a compensation also holds the saga's messages and repeats the probes.
+//! Before the effect, a compensation also holds the saga's messages and repeats the probes. A job
+//! also checks, before and after that, that the saga is quiet.
 //!
 //! Only one session at a time repairs a saga. An operation runs its effect at most once, and stays
 //! open until the participants have confirmed or refuted it.
@@ -14,8 +15,8 @@ mod ending;
 mod history;
 pub mod hold;
 mod leftovers;
-mod postponed;
 mod preview;
+mod quiet;
 mod record;
 mod result;
 mod stop;
@@ -27,9 +28,8 @@ use uuid::Uuid;
 use self::attempt::RepairSession;
 pub use self::history::RepairHistory;
 use self::leftovers::cancel_obsolete_plan;
-pub use self::postponed::find_postponed_message;
 pub use self::preview::{
-    confirm_instead_of_repeating, cuts_saga_short, find_warnings, plan_for_job, preview,
+    JobFindings, confirm_instead_of_repeating, find_warnings, plan_for_job, preview,
 };
 pub use self::record::{RepairOptions, exit_status, no_unique_saga_error};
 use self::result::AttemptResult;
@@ -45,9 +45,6 @@ use crate::store::operator::bulk;
 use crate::store::operator::repairs::RepairRefusal;
 use crate::store::postgres::named_lock::LockAttempt;
 use crate::store::{AuditedTx, CommitMode, OperationSpec, UnfinishedWork};
-
-/// The invariant of a saga that is past its deadline.
-pub const PAST_DEADLINE: &str = "past-deadline";
 
 pub struct RepairReport {
     pub operation_id: Uuid,

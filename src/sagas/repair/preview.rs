@@ -14,13 +14,16 @@ use crate::base::sentences::{as_sentence, capitalize, list_in_prose};
 use crate::base::text::counted;
 use crate::changes::new_operation_spec;
 use crate::domain::saga::SagaStatus;
+use crate::domain::saga::activity::SagaActivity;
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairFacts, RepairPreview, SagaRepair,
-    StepFacts, first_unproved_answer, has_taken_effect, steps_done, steps_duplicated,
+    StepFacts, describe_irreversible_step, first_unproved_answer, has_taken_effect, steps_done,
+    steps_duplicated, steps_to_undo,
 };
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
 use crate::invocation::suggest::command;
+use crate::sagas::activity;
 use crate::sagas::probe::Prober;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
@@ -84,20 +87,28 @@ pub async fn preview(
     Ok(preview)
 }
 
-/// Builds the operation for a job's repair, whose participants gave `answers` at `probed_at`. It
-/// is the open one that the job continues, if there is one.
+/// What a job has found out about a saga, and has decided on.
+pub struct JobFindings<'f> {
+    pub answers: &'f [ParticipantAnswer],
+    pub probed_at: Option<Instant>,
+    /// The digest of its messages, if the repair depends on them.
+    pub messages: Option<String>,
+}
+
+/// Builds the operation for a job's repair. It is the open one that the job continues, if there is
+/// one.
 pub async fn plan_for_job(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
-    answers: &[ParticipantAnswer],
-    probed_at: Option<Instant>,
+    found: JobFindings<'_>,
     reason: &ActionReason,
     prober: &mut Prober,
 ) -> Result<OperationSpec> {
     let history = RepairHistory::fetch(context, task.definition, &task.saga.saga_id).await?;
-    let mut preview = preview_from_answers(context, task, &history, answers, prober).await?;
+    let mut preview = preview_from_answers(context, task, &history, found.answers, prober).await?;
     if let Some(facts) = &mut preview.facts {
-        facts.probed_at = probed_at.or(facts.probed_at);
+        facts.probed_at = found.probed_at.or(facts.probed_at);
+        facts.messages = found.messages;
     }
     let mut spec = new_operation_spec(context, task.action(), reason)?;
     spec.requested_ids = vec![task.saga.saga_id.clone()];
@@ -140,7 +151,13 @@ async fn preview_from_answers(
     facts.probed_at = Some(history.read_at);
     match find_holds(context, task, history, answers).await {
         Ok(holds) => {
-            preview.description = describe_effect(task, history, &holds, answers);
+            let mut activity = SagaActivity::default();
+            if task.repair == SagaRepair::Compensate {
+                activity = activity::fetch_one(context, task.definition, task.saga).await?;
+                activity::abbreviate(context, activity.unfinished());
+            }
+
+            preview.description = describe_effect(task, history, &holds, &activity, answers);
             preview.holds = holds.message_ids;
             if task.repair == SagaRepair::Compensate {
                 let steps = steps_done(answers).into_iter();
@@ -154,7 +171,7 @@ async fn preview_from_answers(
                 tokio::time::sleep(READING_INTERVAL).await;
                 facts.unbind_changed_details(&first, &task.probe(context, prober).await?);
             }
-            facts.warnings = find_warnings(task, history, answers);
+            facts.warnings = find_warnings(task, history, &activity, answers);
             if task.repair == SagaRepair::Compensate {
                 let unbound = facts.warn_about_unbound_sum();
                 facts.warnings.extend(unbound.map(str::to_owned));
@@ -195,25 +212,22 @@ async fn find_holds(
     hold::find_pending(context, task).await
 }
 
-/// Whether a compensation would cancel a running saga that its own messages could still finish.
-pub async fn cuts_saga_short(context: &mut Context<'_>, task: &RepairTask<'_>) -> bool {
-    if task.definition.status(task.saga) != SagaStatus::Running {
-        return false;
-    }
-
-    // If the messages can't be found, the repair itself is refused.
-    let pending = hold::find_pending(context, task).await;
-    pending.is_ok_and(|pending| pending.has_unfinished)
-}
-
 /// Finds what may change the decision to make a repair, the most serious first.
 pub fn find_warnings(
     task: &RepairTask<'_>,
     history: &RepairHistory,
+    activity: &SagaActivity,
     answers: &[ParticipantAnswer],
 ) -> Vec<String> {
     let mut warnings = Vec::new();
     if task.repair == SagaRepair::Compensate {
+        warnings.extend(
+            describe_irreversible_step(answers)
+                .as_deref()
+                .map(as_sentence),
+        );
+        warnings.extend(activity.warn_before_compensation(task.definition, history.read_at));
+
         let is_all_done = first_unproved_answer(answers).is_none();
         // A job's policy has already chosen between the two repairs.
         let could_complete = task.definition.complete.is_some()
@@ -238,7 +252,7 @@ pub fn find_warnings(
     let was_attempted = history
         .attempts()
         .any(|attempt| attempt.repair == task.repair);
-    if task.repair == SagaRepair::Compensate && was_attempted && steps_done(answers).is_empty() {
+    if task.repair == SagaRepair::Compensate && was_attempted && steps_to_undo(answers).is_empty() {
         warnings.push(
             "The earlier attempt has already undone every step, so a command that ignores the \
              repair key would pay twice."
@@ -268,13 +282,19 @@ fn describe_effect(
     task: &RepairTask<'_>,
     history: &RepairHistory,
     holds: &PendingSagaMessages,
+    activity: &SagaActivity,
     answers: &[ParticipantAnswer],
 ) -> String {
     let verb = capitalize(task.repair.name());
-    let mut sentences = vec![
-        format!("{verb} {}.", task.describe_saga(&StepFacts::list(answers))),
-        task.repair.describe_effect(answers),
-    ];
+    let steps = StepFacts::list(answers);
+    let refund = match task.repair {
+        SagaRepair::Compensate => task.facts(&steps).warn_about_refund(),
+        SagaRepair::Complete => None,
+    };
+
+    let mut sentences = vec![format!("{verb} {}.", task.describe_saga(&steps))];
+    sentences.extend(refund.clone());
+    sentences.push(task.repair.describe_effect(answers));
     if let Some(earlier) = history.earlier_try(task)
         && earlier.next_step() != NextRepairStep::Retry
     {
@@ -293,12 +313,16 @@ fn describe_effect(
         let types = list_in_prose(&Vec::from_iter(holds.types.iter().cloned()));
         sentences.push(format!("{messages} put on hold first ({types})."));
     }
-    if holds.has_unfinished && task.definition.status(task.saga) == SagaStatus::Running {
+    let has_unfinished = activity.unfinished().next().is_some();
+    if has_unfinished && task.definition.status(task.saga) == SagaStatus::Running {
         sentences
             .push("A replay could still finish the saga instead, now or after a fix.".to_owned());
     }
+    if refund.is_none() {
+        sentences.push("The repair can't be undone.".to_owned());
+    }
     sentences.push(format!(
-        "The repair can't be undone. It is recorded for the invariant {}.",
+        "It is recorded for the invariant {}.",
         task.invariant
     ));
     sentences.join(" ")

@@ -242,9 +242,12 @@ fn describe_result(task: &RepairTask<'_>, before: &[StepFacts], judged: &RepairR
     let confirmed = list_in_prose(&judged.confirmed_probes);
     if judged.state == RepairState::Done {
         return match task.repair {
-            SagaRepair::Compensate => {
-                format!("Compensated {saga}. The probes no longer report {confirmed} as done.")
-            }
+            SagaRepair::Compensate => match task.facts(before).refund() {
+                Some(sum) => format!("Compensated {saga}. The probes confirm the refund of {sum}."),
+                None => {
+                    format!("Compensated {saga}. The probes confirm that nothing is left to undo.")
+                }
+            },
             SagaRepair::Complete => format!("Completed {saga}. The probes confirm {confirmed}."),
         };
     }
@@ -267,7 +270,7 @@ fn describe_result(task: &RepairTask<'_>, before: &[StepFacts], judged: &RepairR
     }
     if judged.state == RepairState::CompensationFailed {
         let retry = command!("saga compensate {} --again", quote(&task.saga.saga_id));
-        sentences.push(format!("To retry, run {retry}."));
+        sentences.push(format!("Once the cause is fixed, run {retry}."));
     }
     sentences.join(" ")
 }

@@ -12,7 +12,7 @@ use crate::domain::saga::call::{ProbeAnswer, SagaCall, SagaCallee};
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
     NOTHING_LEFT, NextRepairStep, ParticipantAnswer, RecordedRepair, RepairFacts, RepairKey,
-    RepairProposal, RepairState, SagaRepair, StepFacts, steps_done,
+    RepairProposal, RepairState, SagaRepair, StepFacts, steps_to_undo,
 };
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::sagas::probe::Prober;
@@ -41,6 +41,8 @@ pub enum RepairInitiator {
         policy: RepairPolicy,
         /// Whether the saga is past its deadline and the settle time.
         overdue: bool,
+        /// Whether a person has confirmed it at a prompt, and so needn't wait for the quiet period.
+        is_attended: bool,
     },
     Person {
         /// Whether to repeat a repair that was tried before.
@@ -129,15 +131,15 @@ impl RepairTask<'_> {
     }
 
     /// Returns the policy's proposal for these answers, or `None` if an operator decides.
-    pub(super) fn proposal(&self, answers: &[ParticipantAnswer]) -> Option<RepairProposal> {
-        let RepairInitiator::Job { policy, overdue } = self.initiator else {
+    fn proposal(&self, answers: &[ParticipantAnswer]) -> Option<RepairProposal> {
+        let RepairInitiator::Job {
+            policy, overdue, ..
+        } = self.initiator
+        else {
             return None;
         };
 
-        Some(
-            self.definition
-                .propose(policy, self.definition.status(self.saga), overdue, answers),
-        )
+        Some(self.definition.propose(policy, self.saga, overdue, answers))
     }
 
     /// Checks the participants' answers for a reason to refuse the repair.
@@ -180,7 +182,7 @@ impl RepairTask<'_> {
                 let reason = format!("the service is compensating it ({AGAIN_FLAG} overrides)");
                 refuse("compensating", reason)
             }
-            SagaRepair::Compensate if has_ended && steps_done(answers).is_empty() => {
+            SagaRepair::Compensate if has_ended && steps_to_undo(answers).is_empty() => {
                 refuse("nothing-left", NOTHING_LEFT.to_owned())
             }
             SagaRepair::Complete if has_ended => {

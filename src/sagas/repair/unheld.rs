@@ -36,6 +36,7 @@ impl UnheldMessages {
         let read = async |tx: &mut ReadTx<'_>| {
             let own = messages::fetch_for_saga(tx, rule, task.saga, SagaItemScope::All).await?;
             let stream_ids = own.entries.iter().map(|entry| entry.key.stream_id);
+            let stream_ids = stream_ids.filter(|stream| !stream.is_nil());
             let stream_ids = stream_ids.chain(parse_uuid(&task.saga.saga_id).ok());
             let stream_ids = Vec::from_iter(BTreeSet::from_iter(stream_ids));
             streams::fetch_timeline(tx, &stream_ids, None, None, MAX_ROWS).await

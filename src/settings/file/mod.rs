@@ -177,7 +177,7 @@ pub(super) fn deserialize_duration<'de, D: Deserializer<'de>>(
 
     if duration.is_zero() {
         return Err(serde::de::Error::custom(
-            "zero is not allowed because it would mean no limit",
+            "the duration must be longer than zero",
         ));
     }
     Ok(Some(duration))

@@ -53,13 +53,7 @@ queries! {
 /// Follows a query that selects the messages. Those without a text at the path are omitted.
 const TEXT_AT_PATH: &str = "
     SELECT found.id, found.text
-    FROM (SELECT m.id,
-                 CASE ($path::text[])[1]
-                     WHEN 'payload'
-                     THEN payload_of(m.envelope -> 'event_data') #>> ($path::text[])[2:]
-                     ELSE coalesce(m.metadata #>> ($path::text[])[2:], m.envelope #>> $path)
-                 END AS text
-          FROM message AS m) AS found
+    FROM (SELECT m.id, saga_id_of_letter($path, m) AS text FROM message AS m) AS found
     WHERE found.text IS NOT NULL";
 
 /// The options for looking up the sagas of messages.
@@ -110,7 +104,7 @@ pub async fn find(
 }
 
 /// Asks the service for the states of the messages' sagas.
-async fn find_states(
+pub async fn find_states(
     tx: &mut ReadTx<'_>,
     lookup: &SagaLookup<'_>,
     messages: &[MessageIdentity<'_>],

@@ -82,6 +82,8 @@ pub struct InvariantCheck<'c> {
     pub violations: &'c [Violation],
     /// Whether `violations` is the full list.
     pub is_complete: bool,
+    /// The keys that were checked, if not all were. The findings of others stay as they are.
+    pub only_keys: Option<&'c [String]>,
     /// The time of the query's snapshot.
     pub checked_at: Instant,
     /// Why the verdict is unknown.
@@ -109,10 +111,20 @@ impl Store {
         service: &str,
         check: &InvariantCheck<'_>,
     ) -> Result<Vec<RecordedFinding>> {
+        self.write_findings(service, async |tx| record(tx, service, check).await)
+            .await
+    }
+
+    /// Writes what a check has seen, in a transaction of its own that is no operation.
+    pub(super) async fn write_findings<T>(
+        &mut self,
+        service: &str,
+        write: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
+    ) -> Result<T> {
         self.require_full_view()?;
         let mut tx = self.begin(Some(service), TxAccess::Write).await?;
-        let recorded = match record(&mut tx, service, check).await {
-            Ok(recorded) => recorded,
+        let written = match write(&mut tx).await {
+            Ok(written) => written,
             Err(error) => {
                 // The connection itself may be what failed.
                 let _ = self.rollback().await;
@@ -122,7 +134,7 @@ impl Store {
 
         let committed = sqlx::raw_sql("COMMIT").execute(&mut *tx.connection).await;
         self.progress().mark_closed();
-        committed.map(|_| recorded).map_err(|error| {
+        committed.map(|_| written).map_err(|error| {
             self.forget_connection();
             convert_error("record the findings", error)
         })
@@ -171,6 +183,7 @@ async fn record(
         .param("repair", invariant.repair.name())
         .param("checked_at", check.checked_at)
         .param("is_complete", check.is_complete)
+        .param("only_keys", check.only_keys.map(<[String]>::to_vec))
         .param("new_ids", column(violations, |_| Uuid::now_v7()))
         .param(
             "keys",

@@ -18,6 +18,7 @@ pub mod migrate;
 mod notifications;
 pub mod operations;
 pub mod outcomes;
+pub mod quiet_sagas;
 pub mod repairs;
 pub mod requests;
 pub mod retention;

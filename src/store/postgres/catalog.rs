@@ -53,6 +53,8 @@ pub struct Capabilities {
     pub has_repaired_messages: bool,
     /// Whether quiet runs can be left out of the audit log, and jobs watched (migration 21).
     pub may_track_jobs: bool,
+    /// Our schema records since when a saga has been quiet (migration 22).
+    pub has_quiet_sagas: bool,
     /// This role may call `cancel_operation`, which needs no write privilege.
     pub may_cancel_operations: bool,
     /// This role may record changes of its own.

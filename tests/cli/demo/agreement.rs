@@ -135,17 +135,9 @@ fn a_compensation_says_what_it_cancels_and_what_must_not_run_afterwards() {
     assert!(preview.contains("could still finish"), "{preview}");
     run(&demo, "undo --max-items 999 --reason r --yes").expect_status(0);
 
-    let program = demo.command(&[
-        "--profile",
-        "demo",
-        "reconcile",
-        "checkout",
-        "--apply",
-        "--id",
-        "8c35bd97",
-    ]);
+    let program = demo.command(&["--profile", "demo", "saga", "compensate", "8c35bd97"]);
     let mut repair = program.spawn_on_terminal();
-    repair.expect("1 saga has messages that could still finish the work");
+    repair.expect("The saga still has CapturePayment");
     repair.expect("Reason");
     repair.send_line("r");
     repair.expect("[y/N]");

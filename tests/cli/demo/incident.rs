@@ -430,24 +430,23 @@ async fn checkouts_fail_in_every_way_and_most_succeed() {
         );
     }
 
-    // All can be repaired, except for the two whose compensation failed.
-    run(&[
-        "reconcile",
-        "checkout",
-        "--apply",
-        "--max-repairs",
-        "20",
-        "--reason",
-        "r",
-    ])
-    .expect_status(0);
+    // A job repairs the five that have no messages left, once they have been quiet for long enough.
+    run(&["reconcile", "checkout"]).expect_status(0);
+    let pass_quiet_period = "UPDATE whizbang_operator.findings
+                             SET quiet_since = quiet_since - interval '1 hour',
+                                 changed_at = changed_at - interval '1 hour'";
+    sqlx::raw_sql(pass_quiet_period)
+        .execute(&mut *db)
+        .await
+        .unwrap();
+    run(&["reconcile", "checkout", "--apply", "--reason", "r"]).expect_status(0);
 
     let stuck = run(&["saga", "stuck", "--source", "configured", "-o", "json"])
         .expect_status(0)
         .json();
-    assert_eq!(stuck["summary"]["stuck"], 2);
+    assert_eq!(stuck["summary"]["stuck"], 7);
 
-    // Another `reconcile` wouldn't help those two, so none of their findings suggests it.
+    // Another `reconcile` wouldn't help the others, so their findings lead to their messages.
     let id = stuck["data"][0]["saga_id"].as_str().unwrap();
     let findings = run(&["finding", "show", id, "-o", "json"])
         .expect_status(0)
@@ -459,7 +458,7 @@ async fn checkouts_fail_in_every_way_and_most_succeed() {
         .filter_map(|finding| finding["next"].as_str())
         .collect();
     assert!(
-        remedies.len() > 1 && remedies.iter().all(|remedy| remedy.contains("--again")),
+        remedies.len() > 1 && remedies.iter().all(|remedy| remedy.contains("dlq show")),
         "{remedies:?}"
     );
 }

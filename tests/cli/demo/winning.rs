@@ -9,13 +9,9 @@ use crate::support::redact::is_short_id;
 const ROWS: u16 = 24;
 const COLUMNS: u16 = 80;
 
-/// Replays the watchdog's tick of the library's saga, which does no harm if it is late.
-const REPLAY_TICK: &str = "replay 456473fd";
-
 /// The changes that a person accepts if a screen suggests them.
-const DECISIONS: [&str; 10] = [
+const DECISIONS: [&str; 9] = [
     "demo work",
-    REPLAY_TICK,
     "replay --cause",
     "replay --group",
     "reconcile checkout --apply",
@@ -100,6 +96,11 @@ impl Player {
                 let is_detour = DETOURS.iter().any(|start| line.starts_with(start));
                 if !is_detour && seen.insert(line.clone()) {
                     let screen = self.look(&line);
+                    if line.starts_with("saga show")
+                        && let Some(replay) = find_saga_replay(&screen)
+                    {
+                        return replay;
+                    }
                     suggested.extend(screen.next_steps().into_iter().map(str::to_owned));
                 }
             }
@@ -121,8 +122,7 @@ impl Player {
             let mut commands = overview
                 .lines()
                 .filter_map(|line| Some(line.split_once("whizbang ")?.1));
-            decision = if decision == REPLAY_TICK {
-                commands.find(|line| line.starts_with("demo work")).unwrap();
+            decision = if is_replay_by_id(&decision) {
                 "demo work".to_owned()
             } else {
                 self.find_decision(commands.next().unwrap(), &decision)
@@ -131,6 +131,20 @@ impl Player {
         }
         panic!("the incident doesn't end:\n{}", self.transcript);
     }
+}
+
+/// Finds the replay that a saga needs. If the player has held its message before, that is the
+/// watchdog's tick, which does no harm if it is late.
+fn find_saga_replay(screen: &Output) -> Option<String> {
+    let first = *screen.next_steps().first()?;
+    match first.strip_prefix("dlq show ") {
+        Some(id) if screen.stdout.contains("WatchdogTick") => Some(format!("replay {id}")),
+        _ => is_replay_by_id(first).then(|| first.to_owned()),
+    }
+}
+
+fn is_replay_by_id(line: &str) -> bool {
+    line.strip_prefix("replay ").is_some_and(is_short_id)
 }
 
 /// A dry run decides nothing, and a canary waits for a service that the demo doesn't run.
@@ -186,6 +200,10 @@ async fn the_suggestions_lead_to_nothing_needing_attention() {
 
     assert!(!player.transcript.contains("--max-incarnations 3\n"));
 
+    // No order is cancelled that one of its messages could have finished.
+    let cut_short = "SELECT count(*) FROM whizbang_operator.repairs WHERE message_ids <> '{}'";
+    assert_eq!(query_count(db, cut_short).await, 0);
+
     // Nothing offers to undo the replay that has run.
     player.run("demo work");
     let replays = player
@@ -206,9 +224,12 @@ async fn the_suggestions_lead_to_nothing_needing_attention() {
 fn one_row_of_the_audit_log_stands_for_all_repairs_of_a_run() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
-    let repair = "reconcile checkout --apply --limit 5 --reason r --yes";
-    demo.run_on_profile(&Vec::from_iter(repair.split(' ')));
+    let mut player = Player {
+        demo,
+        transcript: String::new(),
+    };
+    player.run("reconcile checkout --apply --max-repairs 20");
 
-    let log = demo.run_on_profile(&["audit", "list"]).stdout;
-    assert_eq!(log.matches("repaired 2 checkout sagas").count(), 1, "{log}");
+    let log = player.demo.run_on_profile(&["audit", "list"]).stdout;
+    assert_eq!(log.matches("repaired 7 checkout sagas").count(), 1, "{log}");
 }

@@ -133,7 +133,7 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
         !checks("needs").contains(&json!("poison"))
             && !checks("needs").contains(&json!("dead-letters"))
     );
-    assert_eq!(checks("on_hold"), ["dead-letters"]);
+    assert_eq!(checks("on_hold"), ["dead-letters", "stuck-sagas"]);
 }
 
 #[test]

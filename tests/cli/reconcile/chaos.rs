@@ -113,34 +113,16 @@ async fn a_saga_that_lost_its_completion_event_is_completed_only_if_the_probes_c
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
-    let mut screens = Screens::new();
-    let (db, id) = database_with_checkout("COMPENSATING").await;
-    let output = reconcile(&db, &config_with_policy("compensate"), &[]).expect_status(0);
+async fn an_overdue_compensation_of_the_service_is_only_a_finding() {
+    let (db, _) = database_with_checkout("COMPENSATING").await;
+    let config = config_with_policy("compensate");
+    let output = reconcile(&db, &config, APPLY).expect_status(0);
     assert_eq!(rows(&output)[0]["repair"], "record");
 
-    let output = reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(1);
-    assert_eq!(rows(&output)[0]["repair_state"], "compensation-failed");
-
-    assert_all_settled(&db).await;
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
-
-    let check = Whizbang::new(&db)
-        .config(&config_with_policy("compensate"))
-        .args(["check", "compensation-failed"]);
-    screens.add(&check.run().expect_status(2));
-
-    // The compensation takes effect after all, and an operator has that confirmed.
-    db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'")
-        .await;
-    let args = ["saga", "compensate", &id, "--reason", "r", "--yes"];
-    Whizbang::new(&db)
-        .config(&config_with_policy("compensate"))
-        .args(args)
-        .run()
-        .expect_status(0);
-
-    check.run().expect_status(0);
+    let repairs = "SELECT count(*) FROM whizbang_operator.repairs";
+    assert_eq!(db.scalar::<i64>(repairs).await, 0);
+    let check = Whizbang::new(&db).config(&config);
+    check.args(["check", "invariants"]).run().expect_status(2);
 }
 
 #[tokio::test]

@@ -11,9 +11,10 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
+mod aftermath;
 mod chaos;
 mod ledger;
-mod postponed;
+mod quiet;
 mod scenarios;
 mod screens;
 

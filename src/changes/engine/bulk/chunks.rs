@@ -47,7 +47,7 @@ pub async fn apply(
     let chunks = OperationChunks {
         verb,
         overrides,
-        sagas: SagaGuard::new(&context.settings),
+        sagas: SagaGuard::for_selection(&context.settings, &spec.selection),
         spec,
         attribution: attribution_with_pace(spec, pace),
         size: resolve_chunk_size(context, verb, requested_chunk_size, pace).await?,

@@ -1,5 +1,6 @@
 //! Previews the items that a stored operation has yet to change.
 
+use serde_json::Value;
 use uuid::Uuid;
 
 use super::{Preview, PreviewDetail, PreviewOptions};
@@ -18,10 +19,11 @@ impl Preview {
         context: &mut Context<'_>,
         verb: &dyn AnyVerb,
         operation: Uuid,
+        selection: &Value,
     ) -> Result<Self> {
         let options = PreviewOptions {
             overrides: &verb.overrides(),
-            sagas: &SagaGuard::new(&context.settings),
+            sagas: &SagaGuard::for_selection(&context.settings, selection),
             trial: &Trial::default(),
             // The overrides of a stored plan are fixed, so no prompt can add one.
             will_prompt: false,

@@ -8,6 +8,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::postponement::ChangeEffect;
+use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
@@ -23,6 +24,10 @@ impl DeadLetterRule for GiveUpVerb {
     type Facts = ResolvedLetter;
 
     const ACTION: ChangeAction = ChangeAction::GiveUp;
+
+    fn stops_messages(&self) -> Option<MessageStop> {
+        Some(MessageStop::GiveUp)
+    }
 
     fn hands_over(&self) -> bool {
         false

@@ -14,6 +14,7 @@ use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::ChangeEffect;
 use crate::domain::replay::earlier::RequeueTime;
+use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::SourceTable;
 use crate::error::Result;
@@ -66,6 +67,10 @@ impl DeadLetterRule for HoldVerb {
     type Facts = ResolvedLetter;
 
     const ACTION: ChangeAction = ChangeAction::Hold;
+
+    fn stops_messages(&self) -> Option<MessageStop> {
+        Some(MessageStop::Hold)
+    }
 
     fn hands_over(&self) -> bool {
         self.options.until_deploy

@@ -9,6 +9,7 @@ use crate::changes::verbs::guards::handover::unrecovered_dead_letter_id;
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::rerun::{MessageSource, RerunRoute};
+use crate::domain::saga::closed::MessageStop;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -44,6 +45,10 @@ pub trait DeadLetterRule {
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         selected
+    }
+
+    fn stops_messages(&self) -> Option<MessageStop> {
+        None
     }
 
     /// Rejects invalid options. This comes first, so that a mistake never waits for a lock.
@@ -118,6 +123,10 @@ impl<R: DeadLetterRule> Verb for R {
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<R::Facts>], overrides: &[&'static str]) {
         DeadLetterRule::add_batch_notes(self, planned, overrides);
+    }
+
+    fn stops_messages(&self) -> Option<MessageStop> {
+        DeadLetterRule::stops_messages(self)
     }
 
     fn happens_anyway_at(&self, item: &PlannedItem<R::Facts>) -> Option<Instant> {

@@ -22,6 +22,7 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::ChangeEffect;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
+use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::Disposition;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::work_row::WorkRow;
@@ -381,6 +382,14 @@ impl WorkRowRule for PromoteRule {
             ..self.options.clone()
         };
         json!(options)
+    }
+
+    fn stops_messages(&self) -> Option<MessageStop> {
+        match self.options.fate {
+            PromotedFate::Hold => Some(MessageStop::Hold),
+            PromotedFate::GiveUp => Some(MessageStop::GiveUp),
+            PromotedFate::Service => None,
+        }
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {

@@ -12,6 +12,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::diagnosis::UNSUPPORTED_SERVICE;
 use crate::domain::objection::Warning;
 use crate::domain::rerun::{MessageSource, RerunRoute};
+use crate::domain::saga::closed::MessageStop;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -40,6 +41,10 @@ pub trait WorkRowRule {
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         selected
+    }
+
+    fn stops_messages(&self) -> Option<MessageStop> {
+        None
     }
 
     /// Rejects invalid options. This comes first, so that a mistake never waits for a lock.
@@ -173,6 +178,10 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         let source = MessageSource::WorkRow(facts.row.table, facts.row.message_id);
         (facts.row.is_parked() && self.rule.ends_park(facts))
             .then(|| RunnableMessage::new(source, RerunRoute::InPlace))
+    }
+
+    fn stops_messages(&self) -> Option<MessageStop> {
+        self.rule.stops_messages()
     }
 
     fn affects_followers(&self, item: &PlannedItem<PlannedRow>) -> bool {

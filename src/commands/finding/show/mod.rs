@@ -14,6 +14,7 @@ use crate::base::time_bound::TimeBound;
 use crate::domain::finding::{FindingChange, InvariantFinding};
 use crate::domain::invariant::{RepairPolicy, ViolationRemedy};
 use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::need::SagaNeed;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{lookup_status, parse_id_argument};
@@ -23,10 +24,13 @@ use crate::output::format::{
     Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary,
 };
 use crate::reporting::answer::interleave_steps;
+use crate::sagas::findings::COMPENSATION_FAILED;
+use crate::sagas::needs;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::operator::findings;
+use crate::store::service::sagas;
 
 /// How many operations on a finding's message are searched for one that changed it.
 const MAX_RECENT_CHANGES: i64 = 10;
@@ -42,10 +46,11 @@ impl FindingShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let services = selected_services(context);
         let sagas = &context.settings.sagas.or_default().value.clone();
-        let rows = context
+        let mut rows = context
             .store
             .read_without_service(async |tx| read_findings(tx, &services, &self.ids, sagas).await)
             .await?;
+        add_needs(context, &mut rows).await;
 
         let ids = rows.iter().map(|row| row.finding.finding_id);
         context.console.abbreviate(IdSpace::Findings, ids);
@@ -84,6 +89,7 @@ pub async fn explain(
         .store
         .read_without_service(async |tx| read_findings(tx, &[], &[id.to_string()], sagas).await)
         .await?;
+    add_needs(context, &mut rows).await;
 
     let screen = screen::draw(&rows, context.console.layout());
     Ok((screen, rows.pop().and_then(|row| row.remedy)))
@@ -121,11 +127,51 @@ async fn read_findings(
         rows.push(FindingWithHistory {
             history: histories.remove(&finding.finding_id).unwrap_or_default(),
             remedy: suggest_remedy(&finding, &related, sagas),
+            need: None,
             is_outdated: has_message_changed(tx, &finding).await?,
             finding,
         });
     }
     Ok(rows)
+}
+
+/// Replaces the remedy of each finding whose saga waits for a message, because no job repairs such
+/// a saga.
+async fn add_needs(context: &mut Context<'_>, rows: &mut [FindingWithHistory]) {
+    for row in rows {
+        let finding = &row.finding;
+        if finding.is_open()
+            && let Some(need) = find_need(context, finding).await
+            && let Some((command, purpose)) = needs::command_for_message(&need)
+            && (need.status.is_terminal() == Some(false) || !finding.is_repaired_by_hand())
+        {
+            let command = command.for_service(finding.service.as_str());
+            row.remedy = Some(ViolationRemedy { command, purpose });
+            row.need = Some(need);
+        }
+    }
+}
+
+/// Returns `None` unless this session can read the finding's saga. The finding is of use without
+/// it.
+async fn find_need(context: &mut Context<'_>, finding: &InvariantFinding) -> Option<SagaNeed> {
+    let mut definitions = context.settings.sagas.or_default().value.iter();
+    let definition = definitions
+        .find(|saga| finding.saga.as_ref() == Some(&saga.name))?
+        .clone();
+    let ids = [finding.saga_id.clone()?];
+
+    let read = async |tx: &mut ReadTx<'_>| {
+        if tx.capabilities().service != finding.service {
+            return Ok(None);
+        }
+        Ok(sagas::find(tx, &definition, &ids).await?.pop())
+    };
+    let saga = context.store.read(read).await.ok()??;
+    needs::find(context, &definition, &[&saga])
+        .await
+        .ok()?
+        .pop()
 }
 
 /// Whether an operator has changed the message of an open finding since the last check.
@@ -155,6 +201,8 @@ pub struct FindingWithHistory {
     finding: InvariantFinding,
     history: Vec<FindingChange>,
     remedy: Option<ViolationRemedy>,
+    /// What its saga needs first, if that waits for a message.
+    need: Option<SagaNeed>,
     /// Whether the finding may no longer apply, because its message has been changed since.
     is_outdated: bool,
 }
@@ -211,10 +259,10 @@ fn next_steps(row: &FindingWithHistory, sagas: &[SagaDefinition]) -> Vec<NextSte
     let recheck = recheck_step(&row.finding);
 
     // Resolving a finding fixes nothing, so it is the last resort.
-    let steps = if row.finding.is_repaired_by_hand() {
+    let steps = if row.finding.is_repaired_by_hand() && row.need.is_none() {
         [show_saga, recheck, remedy]
     } else {
-        [remedy, show_saga, recheck]
+        [show_saga, remedy, recheck]
     };
     steps.into_iter().flatten().collect()
 }
@@ -226,7 +274,7 @@ fn show_saga_step(finding: &InvariantFinding, sagas: &[SagaDefinition]) -> Optio
         .for_service(finding.service.as_str());
 
     let is_configured = sagas.iter().any(|saga| saga.name == *kind);
-    is_configured.then(|| NextStep::new(&show, "look at the saga"))
+    is_configured.then(|| NextStep::new(&show, "see what the saga needs"))
 }
 
 /// Whether the finding is about a failed repair, or saw its saga in a `compensation_failed` state.
@@ -234,7 +282,7 @@ fn reports_failed_compensation(finding: &InvariantFinding, sagas: &[SagaDefiniti
     let definitions = sagas
         .iter()
         .filter(|saga| finding.saga.as_ref() == Some(&saga.name));
-    finding.invariant.ends_with("compensation-failed")
+    finding.invariant.ends_with(COMPENSATION_FAILED)
         || definitions
             .flat_map(|saga| &saga.compensation_failed)
             .any(|state| finding.details["state"] == *state)

@@ -6,7 +6,10 @@ use crate::base::text::counted;
 use crate::commands::invariant::details::{detail_rows, labelled_values};
 use crate::domain::finding::{FindingChange, InvariantFinding};
 use crate::domain::invariant::BuiltInInvariant;
+use crate::domain::saga::aftermath::AFTER_COMPENSATION;
+use crate::domain::saga::need::SagaNeed;
 use crate::output::format::{Entry, Layout, Screen, Text};
+use crate::sagas::findings::COMPENSATION_FAILED;
 
 pub(super) fn draw(rows: &[FindingWithHistory], layout: &Layout) -> Screen {
     let mut screen = Screen::default();
@@ -14,12 +17,14 @@ pub(super) fn draw(rows: &[FindingWithHistory], layout: &Layout) -> Screen {
         finding,
         history,
         is_outdated,
+        need,
         ..
     } in rows
     {
         screen
             .heading(headline(finding))
-            .lines(explain(finding))
+            .lines(need.as_ref().map(SagaNeed::sentence))
+            .lines(explain(finding, need.is_some()))
             .lines(is_outdated.then_some(
                 "An operator has changed the message since the last check, so this may no longer \
                  apply.",
@@ -45,8 +50,12 @@ fn headline(finding: &InvariantFinding) -> String {
     let subject = match finding.built_in_invariant() {
         Some(BuiltInInvariant::DeadLetterInTwoPlaces) => format!("Dead letter {key}"),
         Some(_) => format!("Message {key}"),
-        None if finding.saga_id.as_ref() == Some(key) => format!("Saga {key}"),
-        None => format!("'{key}'"),
+        None => match &finding.saga_id {
+            Some(id) if id == key || finding.invariant.ends_with(AFTER_COMPENSATION) => {
+                format!("Saga {id}")
+            }
+            _ => format!("'{key}'"),
+        },
     };
 
     let invariant = &finding.invariant;
@@ -59,7 +68,7 @@ fn headline(finding: &InvariantFinding) -> String {
     }
 }
 
-fn explain(finding: &InvariantFinding) -> Vec<String> {
+fn explain(finding: &InvariantFinding, has_need: bool) -> Vec<String> {
     let mut sentences = Vec::new();
     if let Some(built_in) = finding.built_in_invariant() {
         sentences.push(format!("The rule is that {}.", built_in.rule()));
@@ -74,7 +83,8 @@ fn explain(finding: &InvariantFinding) -> Vec<String> {
         "a warning"
     };
     sentences.push(format!("This is {severity}."));
-    if finding.is_repaired_by_hand() {
+    let can_be_retried = finding.invariant.ends_with(COMPENSATION_FAILED);
+    if finding.is_repaired_by_hand() && !has_need && !can_be_retried {
         sentences.push(
             "whizbang has no repair for it. Unless a waiting or failed message would correct the \
              data, correct it in the service. The next check then closes the finding."

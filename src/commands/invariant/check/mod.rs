@@ -293,6 +293,7 @@ impl InvariantResult {
             invariant: &self.invariant,
             verdict: self.verdict,
             violations: self.violations(),
+            only_keys: None,
             is_complete: self
                 .outcome
                 .as_ref()

@@ -1,20 +1,23 @@
 //! `whizbang saga show`: a saga with its steps and a timeline of its history.
 
+mod advice;
 pub mod screen;
 mod timeline;
 
 use clap::Args;
 
+use self::advice::SagaAdvice;
 use super::list::{self, SagaRow};
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use crate::base::ids::IdSpace;
+use crate::domain::finding::InvariantFinding;
 use crate::domain::saga::library::{self, SagaItemCounts};
 use crate::domain::saga::steps::{SagaCompletion, SagaStep};
 use crate::domain::saga::stuck::SagaJudgement;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::lookup_status;
-use crate::invocation::suggest::{command, quote};
+use crate::invocation::suggest::command;
 use crate::output::format::{
     Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary,
 };
@@ -39,11 +42,6 @@ impl SagaShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.load_definitions(context, None).await?;
         let matches = sources::find(context, &definitions, &self.ids).await?;
-        let next = match matches.sagas.as_slice() {
-            [only] => next_step(only),
-            _ => None,
-        };
-
         let mut status = matches.status;
         let mut rows = Vec::new();
         let mut notes = Vec::new();
@@ -63,11 +61,15 @@ impl SagaShowArgs {
             context.console.note(note);
         }
 
-        // The first problem is the likeliest cause. The others must not crowd out the saga's step.
-        let mut remedies = problems(&rows).filter_map(investigation);
-        context.console.suggest(remedies.next());
-        context.console.suggest(next);
-        context.console.suggest(remedies);
+        let advice = match &rows[..] {
+            [only] => only.details.advice.clone(),
+            _ => SagaAdvice::default(),
+        };
+        context.console.suggest(advice.steps);
+        context
+            .console
+            .suggest(problems(&rows).filter_map(investigation));
+        context.console.suggest(advice.last_resort);
         sources::warn_unknown_ids(context, &matches.unknown_ids);
 
         if status != ExitStatus::Ok {
@@ -102,21 +104,6 @@ fn abbreviate_problem_ids(context: &mut Context<'_>, rows: &[SagaRow<SagaDetails
                 .console
                 .abbreviate(IdSpace::Messages, problem.message_id),
         }
-    }
-}
-
-/// Suggests a command for an unfinished saga: retry a failed compensation, or ask the participants.
-fn next_step(SagaWithDefinition { definition, saga }: &SagaWithDefinition) -> Option<NextStep> {
-    let id = quote(&saga.saga_id);
-    match definition.status(saga) {
-        SagaStatus::CompensationFailed if definition.compensate.is_some() => Some(NextStep::new(
-            &command!("saga compensate {id} --again"),
-            "retry the compensation",
-        )),
-        status if status.is_terminal() != Some(true) && !definition.probes.is_empty() => Some(
-            NextStep::new(&command!("saga probe {id}"), "ask which steps took effect"),
-        ),
-        _ => None,
     }
 }
 
@@ -162,16 +149,20 @@ async fn load_saga(
 
     let mut entries = timeline::row_entries(&saga);
     entries.extend(timeline::step_entries(steps.as_deref().unwrap_or_default()));
-    entries.extend(load_finding_and_repair_entries(context, &definition, &saga, notes).await?);
+    let (records, findings) = load_records(context, &definition, &saga, notes).await?;
+    entries.extend(records);
     entries.extend(load_message_entries(context, &definition, &saga, notes).await?);
 
     let status = definition.status(&saga);
     let judgement = definition.judge(&saga, context.now()).unwrap_or_default();
+    let is_stuck = !judgement.reasons.is_empty();
+    let advice = advice::find(context, &definition, &saga, is_stuck, &findings).await?;
+
     let mut items = None;
     let mut next = None;
     if definition.is_library_saga() {
         items = Some(load_items(context, &mut saga, notes).await?);
-        if !judgement.reasons.is_empty() {
+        if is_stuck {
             next = Some(library::stuck_advice(&saga));
         }
     }
@@ -181,6 +172,7 @@ async fn load_saga(
     }
     let details = SagaDetails {
         judgement,
+        advice,
         next_step: next,
         completion: steps
             .as_ref()
@@ -198,12 +190,14 @@ async fn load_saga(
     Ok(LoadedSaga { row, is_complete })
 }
 
-async fn load_finding_and_repair_entries(
+/// Loads the timeline entries of the saga's findings and repairs, and returns them with the
+/// findings.
+async fn load_records(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
     saga: &Saga,
     notes: &mut Vec<String>,
-) -> Result<Vec<timeline::SagaTimelineEntry>> {
+) -> Result<(Vec<timeline::SagaTimelineEntry>, Vec<InvariantFinding>)> {
     let is_hidden = async |tx: &mut ReadTx<'_>| Ok(tx.capabilities().is_audit_log_hidden());
     if context.store.read(is_hidden).await? {
         notes.push(format!(
@@ -211,7 +205,7 @@ async fn load_finding_and_repair_entries(
              audit log.",
             saga.saga_id
         ));
-        return Ok(Vec::new());
+        return Ok((Vec::new(), Vec::new()));
     }
 
     let (findings, changes) = context
@@ -226,7 +220,7 @@ async fn load_finding_and_repair_entries(
 
     let mut entries = timeline::finding_entries(&findings, changes);
     entries.extend(timeline::repair_entries(&repairs));
-    Ok(entries)
+    Ok((entries, findings))
 }
 
 /// Loads the timeline entries of the saga's messages. Adds to `notes` whatever could not be found.
@@ -250,16 +244,18 @@ async fn load_message_entries(
         let messages =
             sagas::messages::fetch_for_saga(tx, location, saga, SagaItemScope::FirstInTrouble)
                 .await?;
-        Ok((messages, circumstances))
+        let events = sagas::messages::fetch_events(tx, location, saga, &messages).await?;
+        Ok((messages, events, circumstances))
     };
-    let (messages, circumstances) = context.store.read(read).await?;
-    for omitted in &messages.omissions {
+    let (messages, events, circumstances) = context.store.read(read).await?;
+    for omitted in messages.omissions.iter().chain(&events.omissions) {
         notes.push(format!("Saga {} is shown without {omitted}.", saga.saga_id));
     }
 
     let is_running = definition.status(saga) == SagaStatus::Running;
     Ok(timeline::message_entries(
         &messages,
+        &events.events,
         &circumstances,
         is_running,
     ))
@@ -332,6 +328,7 @@ fn explain_judgement(judgement: &SagaJudgement) -> Vec<String> {
 /// The fields that `saga show` adds to those of `saga list`.
 pub struct SagaDetails {
     judgement: SagaJudgement,
+    advice: SagaAdvice,
     /// The recommended action for a stuck library saga.
     next_step: Option<&'static str>,
     pub completion: Option<SagaCompletion>,
@@ -387,7 +384,7 @@ const ITEM_COLUMNS: &[Field<LibrarySagaItem>] = &[
 ];
 
 /// The columns that follow those of `saga list`.
-const DETAIL_COLUMNS: [Field<SagaRow<SagaDetails>>; 7] = [
+const DETAIL_COLUMNS: [Field<SagaRow<SagaDetails>>; 8] = [
     Column::new(
         "stuck",
         "why it is stuck, and which tests could not run; empty if it has ended",
@@ -424,10 +421,22 @@ const DETAIL_COLUMNS: [Field<SagaRow<SagaDetails>>; 7] = [
         &timeline::COLUMNS,
     )
     .with_cell(|row| NestedRows::new(timeline::COLUMNS, &row.details.timeline).into()),
+    Column::new(
+        "needs",
+        "what it needs if it is stuck or has an open finding, as in `saga stuck`",
+    )
+    .with_cell(|row| {
+        row.details
+            .advice
+            .need
+            .as_ref()
+            .map(|need| need.kind.name())
+            .into()
+    }),
 ];
 
 /// The number of common columns and [`DETAIL_COLUMNS`] together.
-const COLUMN_COUNT: usize = 19;
+const COLUMN_COUNT: usize = 20;
 
 /// Concatenates the two arrays of columns. Iterators aren't available in a `const fn`.
 const fn columns() -> [Field<SagaRow<SagaDetails>>; COLUMN_COUNT] {

@@ -7,12 +7,14 @@ use crate::commands::saga::list::SagaRow;
 use crate::domain::saga::steps::SagaCompletion;
 use crate::domain::saga::stuck::StuckCriterion;
 use crate::domain::saga::{SagaStatus, library};
-use crate::output::format::{Cell, Column, Entry, Field, Layout, Mark, Screen, Text};
+use crate::output::format::{Cell, Column, Entry, Field, Layout, Mark, Screen, Text, Tone};
 use crate::reporting::columns::ERROR;
 use crate::store::service::sagas::library::LibrarySagaItem;
 
 /// The lines around the screen: the suggestions, and the shell's prompts.
 const OTHER_SCREEN_LINES: usize = 5;
+/// The lines of the hint about `--wide`.
+const HINT_LINES: usize = 2;
 
 pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
     let mut screen = Screen::default();
@@ -23,7 +25,15 @@ pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
                 .gap()
                 .fields(fields(row, layout));
         });
-        screen.gap().lines(details.next_step);
+        // The advice for one of the library's sagas is more specific than its need.
+        let need = details.advice.need.as_ref();
+        match details.next_step {
+            Some(advice) => screen.gap().line(advice),
+            None => screen
+                .gap()
+                .lines(need.map(|need| Text::from(need.sentence()).toned(Tone::Strong)))
+                .lines(details.advice.remark),
+        };
 
         let steps = details.completion.iter().flat_map(step_entries);
         add_section(
@@ -35,24 +45,26 @@ pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
             },
             details.problems().map(problem_entry),
         );
-        add_section(
-            &mut screen,
-            "Steps, which can take effect without being recorded",
-            steps,
-        );
 
-        let mut with_history = screen.clone();
+        let mut with_steps = screen.clone();
+        add_section(&mut with_steps, "Recorded steps", steps);
+        let mut with_history = with_steps.clone();
         with_history.append(draw_history(row, layout));
-        if rows.len() > 1
-            || !layout.is_short()
-            || layout.has_room_for(&with_history, OTHER_SCREEN_LINES)
-        {
+
+        let fits = |screen: &Screen, other_lines| {
+            rows.len() > 1 || !layout.is_short() || layout.has_room_for(screen, other_lines)
+        };
+        if fits(&with_history, OTHER_SCREEN_LINES) {
             screen = with_history;
-        } else {
-            screen
-                .gap()
-                .line(Text::muted("Use --wide to see its history."));
+            continue;
         }
+
+        if fits(&with_steps, OTHER_SCREEN_LINES + HINT_LINES) {
+            screen = with_steps;
+        }
+        screen
+            .gap()
+            .line(Text::muted("Use --wide to see its history."));
     }
     screen
 }

@@ -205,6 +205,7 @@ pub fn repair_entries(repairs: &[RecordedRepair]) -> Vec<SagaTimelineEntry> {
 
 pub fn message_entries(
     messages: &SagaMessages,
+    events: &[SagaEvent],
     circumstances: &ServiceCircumstances,
     is_running: bool,
 ) -> Vec<SagaTimelineEntry> {
@@ -212,9 +213,7 @@ pub fn message_entries(
         remedy: suggest_remedy(entry, circumstances, is_running),
         ..message_entry(entry, circumstances)
     });
-    entries
-        .chain(messages.events.iter().map(event_entry))
-        .collect()
+    entries.chain(events.iter().map(event_entry)).collect()
 }
 
 /// Suggests a command for a message that holds the saga up. A replay is suggested only while the

@@ -5,7 +5,7 @@
 
 pub mod screen;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
@@ -18,13 +18,20 @@ use super::short_ids::SagaIdCollector;
 use super::sources::{self, SagaFlags, SagaSource};
 use crate::base::text::counted;
 use crate::domain::invariant::RepairPolicy;
+use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::stuck::{SagaJudgement, StuckCriterion};
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus, library};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Cell, Column, ReportKind, ReportShape, Summary};
+use crate::output::format::{
+    Cell, Column, ColumnLookup, NextStep, ReportKind, ReportShape, Summary,
+};
 use crate::reporting::listing::PageArgs;
+use crate::sagas::needs;
 use crate::session::context::Context;
+
+/// How many dead letters fit into a suggested command.
+const MAX_SUGGESTED_IDS: usize = 5;
 
 #[derive(Args, Clone, Debug)]
 pub struct SagaStuckArgs {
@@ -55,8 +62,6 @@ struct StuckCounts {
     untested: BTreeMap<(StuckCriterion, String), i64>,
     /// The selected sagas that have unreadable values.
     unreadable: u64,
-    /// The kinds with selected sagas that `reconcile` may repair.
-    repairable_kinds: BTreeSet<String>,
 }
 
 impl SagaStuckArgs {
@@ -89,19 +94,26 @@ impl SagaStuckArgs {
                 };
 
                 let row = StuckSaga::new(definition, saga, judgement);
-                counts.add_selected(definition, &row);
+                counts.unreadable += u64::from(!row.saga.problems.is_empty());
                 totals.add(definition, &row);
                 collector.add(sort_key(&row, puts_worst_first), row);
             })
             .await?;
         ids.finish(context.console, query_status);
 
+        let mut page = collector.page_mut();
+        let columns = context.console.layout().select_columns(&KIND)?;
+        if columns.needs(ColumnLookup::SagaNeed) {
+            for definition in &definitions {
+                let of_kind = page.iter_mut().filter(|row| row.kind == definition.name);
+                add_needs(context, definition, of_kind.map(|row| &mut **row).collect()).await?;
+            }
+        }
+        let suggestions = suggest_for_page(&page, &definitions);
+
         let footer = (query_status == ExitStatus::Ok).then(|| totals.describe());
         let shown_count = collector.print(context, &KIND, &counts.summary(), footer)?;
-        for name in &counts.repairable_kinds {
-            let reconcile = command!("reconcile {}", quote(name));
-            context.suggest(&reconcile, "see which can be repaired");
-        }
+        context.console.suggest(suggestions);
         for note in counts.notes(&definitions) {
             context.console.note(&note);
         }
@@ -135,8 +147,67 @@ impl StuckSaga {
                 .then(|| library::stuck_advice(&saga)),
             saga,
             judgement,
+            need: None,
         }
     }
+}
+
+/// Finds out what each of these sagas of one kind needs.
+pub async fn add_needs(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    rows: Vec<&mut StuckSaga>,
+) -> Result<()> {
+    let sagas = Vec::from_iter(rows.iter().map(|row| &row.saga));
+    let needs = needs::find(context, definition, &sagas).await?;
+    for (row, need) in rows.into_iter().zip(needs) {
+        row.need = Some(need);
+    }
+    Ok(())
+}
+
+/// Suggests the first saga that nobody has postponed, the replays that sagas need, and `reconcile`
+/// for the sagas whose messages can't help them.
+fn suggest_for_page(page: &[&mut StuckSaga], definitions: &[SagaDefinition]) -> Vec<NextStep> {
+    // Of the postponed sagas, those that wait for a fix leave the least to do.
+    let first = page.iter().min_by_key(|row| {
+        let postponed = row.need.as_ref().filter(|need| need.is_postponed());
+        postponed.map(|need| need.kind == NeedKind::Fix)
+    });
+    let mut steps = Vec::from_iter(first.map(|row| {
+        let show = command!("saga show {}", quote(&row.saga.saga_id));
+        NextStep::new(&show, "see what to do about it")
+    }));
+
+    let needs = page.iter().filter_map(|row| row.need.as_ref());
+    let replays =
+        needs.filter(|need| need.kind == NeedKind::Replay && need.status == SagaStatus::Running);
+    let ids = replays
+        .filter_map(SagaNeed::message_id)
+        .take(MAX_SUGGESTED_IDS);
+    let ids = Vec::from_iter(ids.map(|id| id.to_string())).join(" ");
+    if !ids.is_empty() {
+        steps.push(NextStep::new(
+            &command!("replay {ids}"),
+            "run what the sagas wait for",
+        ));
+    }
+
+    for definition in definitions {
+        let is_automatic = definition
+            .repair
+            .is_some_and(|policy| policy != RepairPolicy::Human);
+        let may_be_repaired = |row: &&mut StuckSaga| {
+            row.kind == definition.name
+                && row.status == SagaStatus::Running
+                && row.need.as_ref().is_none_or(|need| need.message.is_none())
+        };
+        if is_automatic && page.iter().any(may_be_repaired) {
+            let reconcile = command!("reconcile {}", quote(&definition.name));
+            steps.push(NextStep::new(&reconcile, "see which can be repaired"));
+        }
+    }
+    steps
 }
 
 /// Sorts the longest stuck first. Sagas that are stuck for an unknown time come last.
@@ -185,20 +256,6 @@ impl StuckCounts {
                 .untested
                 .entry((test, definition.name.clone()))
                 .or_default() += 1;
-        }
-    }
-
-    /// Counts a stuck saga that matches the filter.
-    fn add_selected(&mut self, definition: &SagaDefinition, row: &StuckSaga) {
-        if !row.saga.problems.is_empty() {
-            self.unreadable += 1;
-        }
-
-        let is_automatic = definition
-            .repair
-            .is_some_and(|policy| policy != RepairPolicy::Human);
-        if is_automatic && row.status != SagaStatus::CompensationFailed {
-            self.repairable_kinds.insert(definition.name.clone());
         }
     }
 
@@ -298,6 +355,8 @@ pub struct StuckSaga {
     pub status: SagaStatus,
     pub judgement: SagaJudgement,
     pub next_step: Option<&'static str>,
+    /// `None` until [`add_needs`] has found it.
+    pub need: Option<SagaNeed>,
 }
 
 fn test_names_cell(tests: impl Iterator<Item = StuckCriterion>) -> Cell {
@@ -359,6 +418,18 @@ pub static KIND: ReportKind<StuckSaga> = ReportKind {
         Column::new("next", "recommended action (library sagas only)")
             .no_truncate()
             .with_cell(|row| row.next_step.into()),
+        Column::new(
+            "needs",
+            "the one thing that it needs: replay, fix, refund, decision or time",
+        )
+        .requires_lookup(ColumnLookup::SagaNeed)
+        .with_cell(|row| row.need.as_ref().map(|need| need.kind.name()).into()),
+        Column::new(
+            "waits_for",
+            "the unfinished message or dead letter that it waits for",
+        )
+        .requires_lookup(ColumnLookup::SagaNeed)
+        .with_cell(|row| row.need.as_ref().and_then(SagaNeed::message_id).into()),
     ],
     id: "saga_id",
     shape: ReportShape::Table(TABLE),

@@ -7,7 +7,7 @@ use crate::commands::saga::columns::{AMOUNT, ID, id_cell};
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::stuck::{StuckCriterion, StuckReason};
 use crate::domain::saga::{SagaDefinition, SagaStatus};
-use crate::output::format::{Cell, Column, Field, Tone};
+use crate::output::format::{Cell, Column, ColumnLookup, Field, Tone};
 
 pub(super) const TABLE: &[Field<StuckSaga>] = &[
     ID.with_cell(|row| id_cell(&row.saga)),
@@ -18,7 +18,9 @@ pub(super) const TABLE: &[Field<StuckSaga>] = &[
     Column::titled("Stuck")
         .align_right()
         .with_cell(|row| row.judgement.stuck_since().map(Cell::Age).into()),
-    Column::titled("Why").with_cell(why_cell),
+    Column::titled("Needs")
+        .requires_lookup(ColumnLookup::SagaNeed)
+        .with_cell(need_cell),
 ];
 
 impl StuckSaga {
@@ -37,24 +39,15 @@ impl StuckSaga {
     }
 }
 
-/// The most telling reason. A saga in a dead end soon fails the other tests too.
-pub fn why_cell(row: &StuckSaga) -> Cell {
-    if row.status == SagaStatus::CompensationFailed {
-        return Cell::text("its compensation failed").toned(Tone::Urgent);
-    }
-    if let Some(reason) = row.reason(StuckCriterion::State) {
-        return Cell::text(&reason.why).toned(Tone::Warning);
-    }
-
-    let is_idle = row.reason(StuckCriterion::Progress).is_some();
-    let symptom = match (row.judgement.is_late(), is_idle) {
-        (true, true) => "overdue, no progress",
-        (true, false) => "overdue",
-        (false, _) => "no progress",
+pub fn need_cell(row: &StuckSaga) -> Cell {
+    let Some(need) = &row.need else {
+        return Cell::None;
     };
-    match &row.saga.state {
-        Some(state) => format!("{symptom} in {state}").into(),
-        None => symptom.into(),
+
+    let text = need.summary();
+    match row.status {
+        SagaStatus::CompensationFailed => Cell::text(text).toned(Tone::Urgent),
+        _ => Cell::text(text),
     }
 }
 

@@ -12,6 +12,8 @@ use crate::domain::saga::Saga;
 use crate::domain::saga::call::ProbeAnswer;
 use crate::domain::saga::money::format_money;
 
+pub const MESSAGES_CHANGED: &str = "a message of the saga has arrived or was requeued";
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 pub struct RepairFacts {
     /// The saga's state, as the service names it.
@@ -24,6 +26,9 @@ pub struct RepairFacts {
     /// When the probes were asked. Earlier versions didn't record that.
     #[serde(default)]
     pub probed_at: Option<Instant>,
+    /// The digest of the saga's messages, if a job found it quiet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub messages: Option<String>,
     /// Whole sentences, each of which may change the decision.
     pub warnings: Vec<String>,
 }
@@ -154,6 +159,7 @@ impl RepairFacts {
             currency: saga.currency.clone(),
             steps: StepFacts::list(answers),
             probed_at: None,
+            messages: None,
             warnings: Vec::new(),
         }
     }
@@ -212,6 +218,12 @@ impl RepairFacts {
             return Some(describe_change("the saga's state", then, now));
         }
 
+        if let (Some(then), Some(now)) = (&self.messages, &now.messages)
+            && then != now
+        {
+            return Some(MESSAGES_CHANGED.to_owned());
+        }
+
         let probes = |facts: &Self| -> Vec<String> {
             facts.steps.iter().map(|step| step.probe.clone()).collect()
         };
@@ -255,6 +267,7 @@ mod tests {
 
     fn answers(output: &Value) -> [ParticipantAnswer; 1] {
         [ParticipantAnswer {
+            is_irreversible: false,
             probe: "charge".to_owned(),
             answer: ProbeAnswer::from_json(&output.to_string()).0,
             details: ProbeDetail::list(output, &[]),

@@ -16,7 +16,7 @@ use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 pub use self::details::ProbeDetail;
-pub use self::facts::{RepairFacts, StepAnswer, StepFacts};
+pub use self::facts::{MESSAGES_CHANGED, RepairFacts, StepAnswer, StepFacts};
 pub use self::rejection::{RepairRejection, SagaPosition};
 pub use self::sum::CAPTURED;
 use super::call::ProbeAnswer;
@@ -49,11 +49,12 @@ impl SagaRepair {
 
     /// Says what the repair does to a saga whose participants gave these answers.
     pub fn describe_effect(self, answers: &[ParticipantAnswer]) -> String {
-        let done = steps_done(answers);
+        let done = steps_to_undo(answers);
         match self {
-            Self::Compensate if done.is_empty() => {
+            Self::Compensate if steps_done(answers).is_empty() => {
                 "No step is done, so there is nothing to undo.".to_owned()
             }
+            Self::Compensate if done.is_empty() => "No step can be undone.".to_owned(),
             Self::Compensate => format!("This undoes {}.", list_in_prose(&done)),
             Self::Complete => "Every step is done, so only the outcome is recorded.".to_owned(),
         }
@@ -271,12 +272,28 @@ pub struct ParticipantAnswer {
     pub answer: ProbeAnswer,
     /// The other values that the participant returned, redacted.
     pub details: Vec<ProbeDetail>,
+    /// Whether a compensation can't undo the step.
+    pub is_irreversible: bool,
 }
 
 /// The names of the probes that found their effect.
 pub fn steps_done(answers: &[ParticipantAnswer]) -> Vec<&str> {
     let done = answers.iter().filter(|reply| reply.answer.is_done());
     done.map(|reply| reply.probe.as_str()).collect()
+}
+
+/// Those of [`steps_done`] that a compensation undoes.
+pub fn steps_to_undo(answers: &[ParticipantAnswer]) -> Vec<&str> {
+    let reversible = answers.iter().filter(|reply| !reply.is_irreversible);
+    let done = reversible.filter(|reply| reply.answer.is_done());
+    done.map(|reply| reply.probe.as_str()).collect()
+}
+
+/// Says that a step which can't be undone has taken effect, if one has.
+pub fn describe_irreversible_step(answers: &[ParticipantAnswer]) -> Option<String> {
+    let mut irreversible = answers.iter().filter(|reply| reply.is_irreversible);
+    let step = &irreversible.find(|reply| reply.answer.is_done())?.probe;
+    Some(format!("the step {step} took effect, and can't be undone"))
 }
 
 /// The names of the probes that found their effect more than once.
@@ -341,7 +358,8 @@ pub enum RepairProposal {
     Make(SagaRepair),
     /// Do nothing yet, for this reason.
     Wait(String),
-    /// The compensation ended long ago without undoing everything.
+    /// The service's own compensation is overdue. A second one could undo things twice, so this is
+    /// only reported.
     NotUndone,
     /// A person has to decide, for this reason.
     Human(String),
@@ -391,6 +409,22 @@ impl SagaDefinition {
     /// Proposes the action that the policy calls for, given these answers. `is_overdue` means that
     /// the saga is past its deadline and the settle time.
     pub fn propose(
+        &self,
+        policy: RepairPolicy,
+        saga: &Saga,
+        is_overdue: bool,
+        answers: &[ParticipantAnswer],
+    ) -> RepairProposal {
+        let proposal = self.propose_by_steps(policy, self.status(saga), is_overdue, answers);
+        if proposal == RepairProposal::Make(SagaRepair::Compensate)
+            && let Some(excess) = RepairFacts::new(saga, answers).describe_excess()
+        {
+            return RepairProposal::Human(excess);
+        }
+        proposal
+    }
+
+    fn propose_by_steps(
         &self,
         policy: RepairPolicy,
         status: SagaStatus,
@@ -444,6 +478,8 @@ impl SagaDefinition {
         } else if let [step, ..] = steps_duplicated(answers)[..] {
             // Part of the money may be due back in any case, or belong to something else.
             needs_human(&format!("the step {step} took effect more than once"))
+        } else if let Some(why) = describe_irreversible_step(answers) {
+            RepairProposal::Human(why)
         } else if self.compensate.is_some() {
             RepairProposal::Make(SagaRepair::Compensate)
         } else {
@@ -531,7 +567,16 @@ pub fn judge(
     let mut undone = Vec::new();
     let mut remains = Vec::new();
     let mut is_known_wrong = false;
-    for ParticipantAnswer { probe, answer, .. } in answers {
+    for ParticipantAnswer {
+        probe,
+        answer,
+        is_irreversible,
+        ..
+    } in answers
+    {
+        if repair == SagaRepair::Compensate && *is_irreversible {
+            continue;
+        }
         if *answer == expected {
             undone.push(probe.clone());
         } else {

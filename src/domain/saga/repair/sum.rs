@@ -1,6 +1,6 @@
 //! The sum that the probes report. A compensation pays that, whatever the saga's own amount says.
 
-use super::{RepairFacts, StepAnswer, StepFacts};
+use super::{ParticipantAnswer, RepairFacts, StepAnswer, StepFacts};
 use crate::base::amount::Amount;
 use crate::domain::saga::money::format_money;
 
@@ -10,6 +10,14 @@ pub const CAPTURED: &str = "captured";
 impl StepFacts {
     fn captured(&self) -> Option<Amount> {
         self.detail(CAPTURED)?.value.parse().ok()
+    }
+}
+
+impl ParticipantAnswer {
+    /// The sum that the participant holds, which is negative if it has refunded too much.
+    pub fn captured(&self) -> Option<Amount> {
+        let sum = self.details.iter().find(|detail| detail.name == CAPTURED)?;
+        sum.value.parse().ok()
     }
 }
 
@@ -51,6 +59,32 @@ impl RepairFacts {
     pub fn deviating_sum(&self) -> Option<String> {
         let captured = self.captured().filter(|sum| !self.is_amount(*sum))?;
         Some(format_money(captured, self.currency.as_deref()))
+    }
+
+    /// What a compensation would pay back, with its currency, if a probe reports a payment.
+    pub fn refund(&self) -> Option<String> {
+        let captured = self.captured().filter(|sum| sum.is_positive())?;
+        Some(format_money(captured, self.currency.as_deref()))
+    }
+
+    pub fn warn_about_refund(&self) -> Option<String> {
+        Some(format!(
+            "This refunds {}, and can't be undone.",
+            self.refund()?
+        ))
+    }
+
+    /// Says that more was captured than the saga's amount, if that is so.
+    pub fn describe_excess(&self) -> Option<String> {
+        let amount: Amount = self.amount.as_ref()?.parse().ok()?;
+        if !self.captured()?.exceeds(amount) {
+            return None;
+        }
+
+        let (captured, amount) = (self.refund()?, self.money()?);
+        Some(format!(
+            "{captured} was captured, which is more than its amount of {amount}"
+        ))
     }
 
     /// Points out a reported sum that differs from the saga's amount.

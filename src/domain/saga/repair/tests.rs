@@ -9,6 +9,7 @@ fn participant_answers(answers: &[ProbeAnswer]) -> Vec<ParticipantAnswer> {
         probe: format!("p{number}"),
         answer: answer.clone(),
         details: Vec::new(),
+        is_irreversible: false,
     };
     answers.iter().enumerate().map(reply).collect()
 }
@@ -36,7 +37,7 @@ fn with_both_repairs() -> SagaDefinition {
 }
 
 fn proposal(policy: RepairPolicy, status: SagaStatus, answers: &[ProbeAnswer]) -> RepairProposal {
-    with_both_repairs().propose(policy, status, true, &participant_answers(answers))
+    with_both_repairs().propose_by_steps(policy, status, true, &participant_answers(answers))
 }
 
 #[test]
@@ -106,7 +107,7 @@ fn an_unknown_answer_never_leads_to_a_repair() {
 #[test]
 fn a_compensation_under_way_gets_no_second_one() {
     let propose = |is_overdue, answer| {
-        with_both_repairs().propose(
+        with_both_repairs().propose_by_steps(
             RepairPolicy::Compensate,
             SagaStatus::Compensating,
             is_overdue,

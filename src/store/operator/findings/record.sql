@@ -26,7 +26,7 @@ WITH seen AS (
 ), gone AS (
     UPDATE whizbang_operator.findings AS f SET state = 'closed', checked_at = $checked_at, changed_at = $checked_at
     WHERE f.service = $service AND f.invariant = $invariant AND f.state <> 'closed' AND $is_complete
-      AND f.checked_at < $checked_at
+      AND ($only_keys::text[] IS NULL OR f.key = ANY ($only_keys)) AND f.checked_at < $checked_at
       AND NOT EXISTS (SELECT FROM seen AS s WHERE s.key = f.key)
     RETURNING f.finding_id, f.key, f.state, f.details
 ), change AS (

@@ -14,6 +14,7 @@ use uuid::Uuid;
 pub use self::attempt::{RepairAttempt, RepairEnding, RepairUpdate};
 use crate::base::instant::Instant;
 use crate::domain::operation::Contributor;
+use crate::domain::saga::aftermath::ConfirmedCompensation;
 use crate::domain::saga::closed::{MessageIdentity, RecordedCompensation};
 use crate::domain::saga::repair::{
     self, RecordedRepair, RepairRejection, RepairState, SagaPosition,
@@ -26,6 +27,7 @@ use crate::store::postgres::statement::{Statement, statement};
 queries! {
     LIST_FOR_SAGAS = [include_str!("of_sagas.sql")];
     FIND_COMPENSATIONS = [include_str!("covering.sql")];
+    LIST_CONFIRMED = [include_str!("confirmed.sql")];
     LIST_REJECTIONS = [include_str!("rejections.sql")];
     LIST_HOLDS = [include_str!("held.sql")];
     LIST_OPEN_OPERATIONS = [include_str!("open_operations.sql")];
@@ -175,6 +177,33 @@ pub async fn find_failed_compensations(
     Ok(failed.map(|repair| repair.saga_id).collect())
 }
 
+columns!(ConfirmedCompensation {
+    saga_id,
+    confirmed_at,
+    amount,
+    currency,
+    steps_done_before,
+});
+
+/// Lists the compensations that were confirmed since a time, and those of the sagas with these ids.
+pub async fn list_confirmed(
+    tx: &mut ReadTx<'_>,
+    saga: &str,
+    since: Instant,
+    saga_ids: Vec<String>,
+) -> Result<Vec<ConfirmedCompensation>> {
+    if !tx.capabilities().has_repairs {
+        return Ok(Vec::new());
+    }
+
+    let query = statement(LIST_CONFIRMED)
+        .param("service", tx.service())
+        .param("saga", saga.to_owned())
+        .param("since", since)
+        .param("saga_ids", saga_ids);
+    tx.fetch_all("look up the compensations", query).await
+}
+
 #[derive(FromRow)]
 struct RejectionRow {
     saga_id: String,
@@ -252,6 +281,7 @@ pub async fn list_holds(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Repa
 pub struct OpenRepairOperation {
     pub operation_id: Uuid,
     pub action: String,
+    pub saga_id: String,
     pub started_at: Instant,
     /// Whether it belongs to the role that is asking.
     pub is_own: bool,
@@ -265,17 +295,18 @@ pub struct OpenRepairOperation {
     pub awaits: bool,
 }
 
-/// Lists a saga's open operations. `requester` is the role that the session acts for, if any.
+/// Lists the open operations of one saga, or of all sagas of its kind. `requester`
+/// is the role that the session acts for, if any.
 pub async fn list_open_operations(
     tx: &mut ReadTx<'_>,
     saga: &str,
-    saga_id: &str,
+    saga_id: Option<&str>,
     requester: Option<&str>,
 ) -> Result<Vec<OpenRepairOperation>> {
     let query = statement(LIST_OPEN_OPERATIONS)
         .param("service", tx.service())
         .param("saga", saga.to_owned())
-        .param("saga_id", saga_id.to_owned())
+        .param("saga_id", saga_id.map(str::to_owned))
         .param("requester", requester.map(str::to_owned));
     tx.fetch_all("look up the saga's operations", query).await
 }

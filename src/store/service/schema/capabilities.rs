@@ -293,6 +293,14 @@ impl Capabilities {
         Err(older_schema_error())
     }
 
+    pub fn require_quiet_sagas(&self) -> Result<()> {
+        self.require_findings()?;
+        if self.has_quiet_sagas {
+            return Ok(());
+        }
+        Err(older_schema_error())
+    }
+
     pub fn require_lifecycle(&self) -> Result<()> {
         self.require_operator_schema()?;
         if self.has_operation_lifecycle {

@@ -17,7 +17,10 @@ pub use blocked::{
 pub use oldest::{OldestWaiting, find_oldest};
 pub use resolve::{DiagnosisSubject, ResolvedStream, resolve};
 pub use rows::fetch_rows_with_context;
-pub use timeline::{EntryContent, EntryKey, StreamTimelineEntry, fetch_timeline, find_matching};
+pub use timeline::{
+    EntryContent, EntryKey, StreamTimelineEntry, UnplacedEntry, fetch_timeline, fetch_unplaced,
+    find_matching,
+};
 
 use std::time::Duration;
 

@@ -175,6 +175,40 @@ pub async fn fetch_timeline(
     fetch_entries(tx, positions).await
 }
 
+/// A work row or dead letter that was found by other means than its stream.
+#[derive(Clone, Copy, FromRow)]
+pub struct UnplacedEntry {
+    pub message_id: Uuid,
+    /// Nil for a work row.
+    pub dead_letter_id: Uuid,
+    /// See [`EntryKey::table_number`].
+    place: i32,
+    at: Instant,
+}
+
+/// Reads messages that are in no timeline. Their keys have the nil stream.
+pub async fn fetch_unplaced(
+    tx: &mut ReadTx<'_>,
+    entries: Vec<UnplacedEntry>,
+) -> Result<Vec<StreamTimelineEntry>> {
+    if entries.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let positions = entries.into_iter().map(|entry| PositionRow {
+        stream_id: Uuid::nil(),
+        place: entry.place,
+        perspective: String::new(),
+        at: entry.at,
+        tie: entry.message_id,
+        message_id: entry.message_id,
+        dead_letter_id: entry.dead_letter_id,
+        position: None,
+        before: 0,
+    });
+    fetch_entries(tx, positions.collect()).await
+}
+
 /// Fetches the rows and dead letters themselves.
 async fn fetch_entries(
     tx: &mut ReadTx<'_>,

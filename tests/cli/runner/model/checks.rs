@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::world::{SAGA_COUNT, World, saga_id};
+use super::world::{QUIET_SAGA, SAGA_COUNT, World, saga_id};
 
 /// The operations that began to take effect without an earlier approval in the audit log. A job
 /// needs none for a repair that holds no messages, and the steps of a repair inherit its own.
@@ -39,6 +39,20 @@ const BEGUN_AFTER_REJECTION_SQL: &str = "
           SELECT FROM whizbang_operator.audit AS overruling
           WHERE overruling.body::jsonb -> 'by' ? 'begun' AND overruling.sequence < begun.sequence
             AND overruling.body::jsonb #> '{parameters,saga_id}' = own.parameters -> 'saga_id')";
+
+/// The sagas whose script the job has started.
+const BEGUN_BY_JOB_SQL: &str = "
+    SELECT r.saga_id AS found
+    FROM whizbang_operator.repairs AS r
+    JOIN whizbang_operator.operations AS o USING (operation_id)
+    WHERE r.outside AND o.action = 'reconcile'";
+
+/// The messages that the job has had to hold, although a quiet saga has none that could run.
+const HELD_BY_JOB_SQL: &str = "
+    SELECT step.operation_id::text AS found
+    FROM whizbang_operator.operations AS step
+    JOIN whizbang_operator.operations AS repair ON repair.operation_id = step.parent_id
+    WHERE repair.action = 'reconcile' AND step.action IN ('promote', 'hold') AND step.done > 0";
 
 /// The dead letters that were replayed more than once, or not as often as the audit log says.
 const MISCOUNTED_REPLAYS_SQL: &str = "
@@ -94,6 +108,19 @@ pub async fn assert_safety(world: &World) {
         "{paid:?} {shown:?}"
     );
 
+    // A line of `paid` ends with the number of payments that the script found.
+    let by_job = find(world, BEGUN_BY_JOB_SQL).await;
+    for saga in world.published.iter().copied().map(saga_id) {
+        let has_paid = paid
+            .iter()
+            .any(|money| money.starts_with(&saga) && !money.ends_with(" 0"));
+        assert!(
+            !(has_paid && by_job.contains(&saga)),
+            "{saga} is refunded twice"
+        );
+    }
+    assert_eq!(find(world, HELD_BY_JOB_SQL).await, nothing);
+
     // A script belongs to an operation that doesn't deny it.
     let admitting = sagas_with_operation_sql(
         "o.skipped = 0 AND o.operation_id IN (
@@ -137,7 +164,8 @@ pub async fn assert_ended_truthfully(world: &World) {
         WHERE o.reason = 'meddling' AND i.result = 'done'";
     let meddled = find(world, meddled_sql).await;
     let runnable = find(world, RUNNABLE_REFUNDS_SQL).await;
-    for saga in (0..SAGA_COUNT).map(saga_id) {
+    let has_message = |saga: &usize| *saga != QUIET_SAGA && !world.published.contains(saga);
+    for saga in (0..SAGA_COUNT).filter(has_message).map(saga_id) {
         if !meddled.contains(&saga) {
             assert_ne!(
                 attempted.contains(&saga),

@@ -8,6 +8,8 @@
 //! - Nothing runs that wasn't approved, or that was rejected since it was planned.
 //! - A saga's own refund message never runs after a repair's script has begun, and nobody here
 //!   overrides a guard.
+//! - The job never pays a saga whose own refund message is waiting or was published, as long as its
+//!   receiver catches up within the quiet period.
 //! - Nothing is paid on facts that nobody was shown.
 //! - Every operation reaches an end.
 //! - The audit log tells the truth.
@@ -52,6 +54,10 @@ enum Step {
     ToggleGate,
     /// A colleague whose configuration has no sagas changes the refund message of one.
     Meddle(usize, Meddling),
+    /// The service publishes the refund message of a saga. Its receiver lags behind.
+    Publish(usize),
+    /// The job looks at the sagas, the receiver catches up, and the quiet period passes.
+    PassQuietPeriod,
     /// Every timed park ends.
     EndTimedParks,
     /// The service learns of the refunds, and ends their sagas.
@@ -63,6 +69,7 @@ enum Meddling {
     Park,
     ParkForAnHour,
     Promote,
+    GiveUp,
     /// Tries every way to let the message run: `unpark`, `dlq unhold`, and the undo of whatever
     /// stopped it last.
     Release,
@@ -73,6 +80,7 @@ fn meddling() -> impl Strategy<Value = Meddling> {
         1 => Just(Meddling::Park),
         1 => Just(Meddling::ParkForAnHour),
         1 => Just(Meddling::Promote),
+        1 => Just(Meddling::GiveUp),
         3 => Just(Meddling::Release),
     ]
 }
@@ -97,6 +105,8 @@ fn step() -> impl Strategy<Value = Step> {
         2 => Just(Step::Expire),
         2 => Just(Step::ToggleGate),
         7 => (0..SAGA_COUNT, meddling()).prop_map(|(saga, how)| Step::Meddle(saga, how)),
+        2 => (0..SAGA_COUNT).prop_map(Step::Publish),
+        2 => Just(Step::PassQuietPeriod),
         1 => Just(Step::EndTimedParks),
         1 => Just(Step::CatchUp),
     ]

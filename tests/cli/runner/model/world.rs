@@ -1,5 +1,6 @@
 //! The sagas, processes and people of one scenario, and the steps that they take.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
@@ -16,9 +17,12 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::row::Row;
 
 pub const SAGA_COUNT: usize = 3;
+/// The saga whose message was lost, so that it is quiet from the start.
+pub const QUIET_SAGA: usize = 2;
 const DEAD_LETTER_COUNT: usize = 6;
 
-/// The exit codes of a requester: done, too late, partly done, not approved, refused, and no runner.
+/// The exit codes of a requester: done, too late, partly done, not approved, refused, and no
+/// runner.
 const EXPECTED_STATUSES: [i32; 6] = [0, 1, 3, 5, 6, 8];
 
 const RUNBOOK: &str = "reason = 'r'\nyes = true\n[[step]]\nname = 'job'\n\
@@ -38,6 +42,8 @@ pub struct World {
     runbooks: Vec<Process>,
     /// The operations whose cancellation or rejection was reported as successful.
     pub stopped_operations: Vec<String>,
+    /// The sagas whose own refund message has been published.
+    pub published: BTreeSet<usize>,
 }
 
 pub fn saga_id(index: usize) -> String {
@@ -54,7 +60,7 @@ fn build_config(dir: &TempDir, job_repairs: bool) -> String {
     let command = json!(["sh", "-c", script, "refund", "{saga_id}", "{repair_key}"]);
     let policy = if job_repairs { "compensate" } else { "human" };
 
-    let keys = format!("settle = \"1h\"\nrepair = \"{policy}\"");
+    let keys = format!("settle = \"1h\"\nquiet_period = \"2h\"\nrepair = \"{policy}\"");
     config(&keys, &format!("command = {command}")).replace("\"20s\"", "\"10m\"")
 }
 
@@ -65,7 +71,9 @@ impl World {
             let id = insert_captured_checkout(&db, number, "PAID").await;
             // The saga's own refund. For convenience, it has the saga's id.
             let id = id.parse().unwrap();
-            db.insert(Row::outbox().id(id).stream(id)).await;
+            if number as usize != QUIET_SAGA {
+                db.insert(Row::outbox().id(id).stream(id)).await;
+            }
         }
         db.execute(
             "INSERT INTO whizbang_operator.policy (action, over_items)
@@ -86,11 +94,13 @@ impl World {
             commands: Vec::new(),
             runbooks: Vec::new(),
             stopped_operations: Vec::new(),
+            published: BTreeSet::new(),
         };
         std::fs::write(world.dir.path().join("job.toml"), RUNBOOK).unwrap();
         for saga in 0..SAGA_COUNT {
             world.change_money(saga, "SELECT $1").await;
         }
+        world.pass_quiet_period().await;
         world.start_runner().await;
         world
     }
@@ -152,6 +162,8 @@ impl World {
             Step::Expire => assert_expected(&self.impatient_job().run()),
             Step::ToggleGate => self.toggle_gate(),
             Step::Meddle(saga, how) => self.meddle(saga, how).await,
+            Step::Publish(saga) => self.publish(saga).await,
+            Step::PassQuietPeriod => self.pass_quiet_period().await,
             Step::EndTimedParks => {
                 let end =
                     "UPDATE wh_outbox SET scheduled_for = now() WHERE isfinite(scheduled_for)";
@@ -231,7 +243,48 @@ impl World {
         self.commands.push(request);
     }
 
+    async fn publish(&mut self, saga: usize) {
+        let sql = format!(
+            "WITH sent AS (
+                 DELETE FROM wh_outbox
+                 WHERE message_id = '{}' AND (scheduled_for > now()) IS NOT TRUE RETURNING 1)
+             SELECT EXISTS (TABLE sent)",
+            saga_id(saga)
+        );
+        if self.team.db.scalar(&sql).await {
+            self.published.insert(saga);
+        }
+    }
+
+    /// No time passes unless the receiver has caught up.
+    async fn pass_quiet_period(&self) {
+        let look = [
+            "reconcile",
+            "checkout",
+            "--rate",
+            "1000",
+            "--skip-if-running",
+        ];
+        assert_expected(&self.operator(&look).run());
+
+        let refund = "DELETE FROM captures WHERE checkout = $1::uuid";
+        for saga in &self.published {
+            if !self.change_money(*saga, refund).await {
+                return;
+            }
+        }
+
+        let age = "UPDATE whizbang_operator.findings
+                   SET quiet_since = quiet_since - interval '2 hours',
+                       changed_at = changed_at - interval '2 hours'";
+        self.team.db.execute(age).await;
+    }
+
     async fn meddle(&mut self, saga: usize, how: Meddling) {
+        if saga == QUIET_SAGA || self.published.contains(&saga) {
+            return;
+        }
+
         let message = saga_id(saga);
         let last_stop_sql = format!(
             "SELECT max(o.operation_id::text)
@@ -243,6 +296,10 @@ impl World {
             Meddling::Park => vec![format!("park {message}")],
             Meddling::ParkForAnHour => vec![format!("park {message} --until +1h")],
             Meddling::Promote => vec![format!("promote {message} --generation 1")],
+            Meddling::GiveUp => vec![
+                format!("promote {message} --generation 1"),
+                format!("dlq give-up {message}"),
+            ],
             Meddling::Release => {
                 let last_stop: Option<String> = self.team.db.scalar(&last_stop_sql).await;
                 let undo = last_stop.map(|id| format!("undo {id}"));
@@ -260,8 +317,8 @@ impl World {
     }
 
     /// Changes a saga's money, and tells the script. It does nothing during a repair, because no
-    /// check can see a change between itself and the start of the script.
-    async fn change_money(&self, saga: usize, sql: &'static str) {
+    /// check can see a change between itself and the start of the script. Returns whether it did.
+    async fn change_money(&self, saga: usize, sql: &'static str) -> bool {
         let id = saga_id(saga);
         let mut connection = self.team.db.connect().await;
         let mut tx = connection.begin().await.unwrap();
@@ -271,7 +328,7 @@ impl World {
         let lock = sqlx::query_scalar(lock_sql).bind(&id);
         let is_locked: bool = lock.fetch_one(&mut *tx).await.unwrap();
         if !is_locked {
-            return;
+            return false;
         }
 
         sqlx::query(sql).bind(&id).execute(&mut *tx).await.unwrap();
@@ -282,6 +339,7 @@ impl World {
         let money: String = money.fetch_one(&mut *tx).await.unwrap();
         std::fs::write(self.dir.path().join(&id), money).unwrap();
         tx.commit().await.unwrap();
+        true
     }
 
     /// Starts a command, and waits until it has ended, started a script or replayed a message, or

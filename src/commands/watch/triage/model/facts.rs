@@ -143,7 +143,9 @@ impl SelectionFacts {
                 Some(ErrorCause::NeedsAFix | ErrorCause::CheckFirst) => &[Pause],
                 Some(ErrorCause::Transient | ErrorCause::Unknown) | None => &[],
             },
-            (_, Some(Item::Saga(_))) if self.is_saga_finished() => &[],
+            (_, Some(Item::Saga(saga))) if saga.waits_for_message() || self.is_saga_finished() => {
+                &[]
+            }
             (_, Some(Item::Saga(_))) => &[Compensate],
             (_, Some(Item::Operation(_))) => &[Approve, Run],
             (_, Some(Item::Finding(_) | Item::Change(_))) => &[],

@@ -14,6 +14,7 @@ use crate::commands::saga::columns::canonical_uuid;
 use crate::commands::saga::stuck::StuckSaga;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::finding::InvariantFinding;
+use crate::domain::saga::need::NeedKind;
 use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::domain::signature::{ErrorGroupKey, ErrorSignature, normalize_error};
 use crate::domain::status_filter::StatusFilter;
@@ -225,6 +226,12 @@ pub struct ListedSaga {
 }
 
 impl ListedSaga {
+    /// Whether a message could still finish the saga, so that a compensation isn't advised.
+    pub fn waits_for_message(&self) -> bool {
+        let need = self.stuck.need.as_ref();
+        need.is_some_and(|need| need.message.is_some() || need.kind == NeedKind::Time)
+    }
+
     /// Whether `saga complete` applies, if the participants confirm every step.
     pub fn can_be_completed(&self) -> bool {
         self.definition.complete.is_some() && self.stuck.status == SagaStatus::Running

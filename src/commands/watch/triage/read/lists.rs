@@ -7,7 +7,7 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 use crate::commands::saga::sources::{self, SagaFlags, SagaSource};
-use crate::commands::saga::stuck::StuckSaga;
+use crate::commands::saga::stuck::{StuckSaga, add_needs};
 use crate::commands::watch::triage::model::item::{
     GroupId, GroupedLetters, Item, ItemList, ListSource, ListedGroup, ListedLetter, ListedSaga,
     QueuedMessage,
@@ -239,16 +239,17 @@ async fn sagas(context: &mut Context<'_>, source: ListSource) -> Result<ItemList
         lines: Vec::new(),
         is_incomplete: false,
     };
-    for definition in definitions.into_iter().map(Rc::new) {
+    let definitions = Vec::from_iter(definitions.into_iter().map(Rc::new));
+    for definition in &definitions {
         let find_failed = async |tx: &mut ReadTx<'_>| {
             repairs::find_failed_compensations(tx, &definition.name).await
         };
         let failed_repairs = context.store.read(find_failed).await?;
-        let definitions = std::slice::from_ref(&*definition);
+        let definitions = std::slice::from_ref(&**definition);
 
         let status = sources::for_each_saga(context, definitions, |_, saga, now| {
             let judgement = definition.judge(&saga, now).unwrap_or_default();
-            let mut stuck = StuckSaga::new(&definition, saga, judgement);
+            let mut stuck = StuckSaga::new(definition, saga, judgement);
             if failed_repairs.contains(&stuck.saga.saga_id) {
                 stuck.status = SagaStatus::CompensationFailed;
             }
@@ -258,7 +259,7 @@ async fn sagas(context: &mut Context<'_>, source: ListSource) -> Result<ItemList
                 _ => !stuck.judgement.reasons.is_empty(),
             };
             if is_wanted {
-                let definition = Rc::clone(&definition);
+                let definition = Rc::clone(definition);
                 found.lines.push(ListedSaga { definition, stuck });
             }
             if found.lines.len() > 2 * MAX_ITEMS {
@@ -270,6 +271,11 @@ async fn sagas(context: &mut Context<'_>, source: ListSource) -> Result<ItemList
     }
 
     keep_longest_stuck(&mut found);
+    for definition in &definitions {
+        let rows = found.lines.iter_mut().map(|listed| &mut listed.stuck);
+        let of_kind = rows.filter(|row| row.kind == definition.name).collect();
+        add_needs(context, definition, of_kind).await?;
+    }
     Ok(to_list(found, |saga| Some(Item::Saga(saga))))
 }
 

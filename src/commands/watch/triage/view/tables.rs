@@ -6,7 +6,7 @@ use std::rc::Rc;
 use crate::commands::dlq::groups::table::cause;
 use crate::commands::invariant::details::describe_amount;
 use crate::commands::saga::columns::{AMOUNT, id_cell};
-use crate::commands::saga::stuck::screen::why_cell;
+use crate::commands::saga::stuck::screen::need_cell;
 use crate::commands::watch::triage::model::change::ChangeSummary;
 use crate::commands::watch::triage::model::figures::QueueFigures;
 use crate::commands::watch::triage::model::item::{Item, ListSource, ListedGroup, ListedSaga};
@@ -180,7 +180,7 @@ const SAGAS: &[Field<ListedSaga>] = &[
     Column::titled("Stuck")
         .align_right()
         .with_cell(|saga| saga.stuck.judgement.stuck_since().map(Cell::Age).into()),
-    Column::titled("Why").with_cell(|saga| why_cell(&saga.stuck)),
+    Column::titled("Needs").with_cell(|saga| need_cell(&saga.stuck)),
 ];
 
 const FINDINGS: &[Field<InvariantFinding>] = &[

@@ -12,6 +12,7 @@ use crate::domain::saga::SagaStatus;
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::steps::SagaCompletion;
 use crate::output::format::Text;
+use crate::sagas::needs::command_for_message;
 
 pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedSaga) -> Details {
     let stuck = &listed.stuck;
@@ -57,7 +58,15 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedSaga) -> Det
         details.appendix = screen::draw_history(row, input.layout);
     }
 
-    if input.facts.is_some_and(|facts| facts.is_saga_finished()) {
+    if let Some(need) = &stuck.need
+        && listed.waits_for_message()
+    {
+        let mut advice = Sentences::from_iter([need.sentence()]);
+        if let Some((command, purpose)) = command_for_message(need) {
+            advice.push(format!("Run {command} to {purpose}."));
+        }
+        details.advice = Some(advice.to_string());
+    } else if input.facts.is_some_and(|facts| facts.is_saga_finished()) {
         details.advice = Some(
             "Every step is done, so don't compensate it. Press `:` to complete it.".to_owned(),
         );

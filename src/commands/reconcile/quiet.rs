@@ -1,0 +1,118 @@
+//! Withdraws the proposed compensations of the sagas that are not quiet, and remembers the others
+//! for the next run.
+
+use super::cases::{Reconciliation, SagaCase};
+use crate::base::duration::format_coarse;
+use crate::base::text::counted;
+use crate::domain::saga::need::{NeedKind, SagaNeed};
+use crate::domain::saga::repair::RepairProposal;
+use crate::domain::saga::{SagaDefinition, SagaStatus};
+use crate::error::Result;
+use crate::sagas::activity;
+use crate::sagas::findings::FindingScope;
+use crate::sagas::quiet::{self, QuietHistory};
+use crate::session::context::Context;
+use crate::store::operator::quiet_sagas::SagaSighting;
+use crate::store::service::sagas::messages::SagaItemScope;
+
+impl Reconciliation {
+    /// Looks at the messages of the cases. This comes after the probes, so that the recorded time
+    /// is close to that of the look.
+    pub(super) async fn require_quiet(
+        &mut self,
+        context: &mut Context<'_>,
+        definition: &SagaDefinition,
+        scope: FindingScope<'_>,
+        is_attended: bool,
+    ) -> Result<()> {
+        let mut cases = Vec::from_iter(self.cases.iter_mut().filter(|case| case.saga.is_some()));
+        let sagas = Vec::from_iter(cases.iter().filter_map(|case| case.saga.as_ref()));
+        let activities = activity::fetch(context, definition, &sagas, SagaItemScope::All).await?;
+        let ids = cases.iter().map(|case| case.saga_id.clone()).collect();
+        let history = QuietHistory::fetch(context, definition, ids).await?;
+
+        let mut sightings = Vec::new();
+        for (case, activity) in cases.iter_mut().zip(activities) {
+            case.activity = activity;
+            sightings.extend(case.check_quiet(history.as_ref(), is_attended));
+            if let Some(need) = &case.need {
+                activity::abbreviate(context, &need.message);
+            }
+        }
+        quiet::record(context, definition, scope, &sightings).await
+    }
+}
+
+impl SagaCase {
+    /// Returns what to record, unless this run has learned nothing about how quiet the saga is.
+    fn check_quiet(
+        &mut self,
+        history: Option<&QuietHistory>,
+        is_attended: bool,
+    ) -> Option<SagaSighting> {
+        let mut sighting = SagaSighting {
+            saga_id: self.saga_id.clone(),
+            digest: None,
+        };
+        if let Some(need) = SagaNeed::unless_quiet(self.status?, &self.activity) {
+            self.wait_for(need);
+            return Some(sighting);
+        }
+        if !self.is_compensation_proposed() {
+            return None;
+        }
+
+        let history = history?;
+        let digest = self
+            .activity
+            .digest_with(self.saga.as_ref()?, &self.answers);
+        // An interrupted repair has been decided, and may already hold the saga's messages.
+        if self.resumable_repair().is_none()
+            && let Some(why) = history.describe_wait(&self.saga_id, &digest)
+        {
+            if is_attended {
+                self.is_early = true;
+            } else {
+                self.proposal = Some(RepairProposal::Wait(why));
+            }
+        }
+        sighting.digest = Some(digest);
+        Some(sighting)
+    }
+
+    fn wait_for(&mut self, need: SagaNeed) {
+        // The message of a saga that the service has tried to compensate may be its refund.
+        let awaits_own_refund = need.message.is_some()
+            && self.open_repair.is_none()
+            && matches!(
+                need.status,
+                SagaStatus::Compensating | SagaStatus::CompensationFailed
+            );
+
+        if self.is_compensation_proposed() {
+            self.proposal = Some(match need.kind {
+                NeedKind::Time => RepairProposal::Wait(need.summary()),
+                _ => RepairProposal::Human(need.summary()),
+            });
+            self.need = Some(need);
+        } else if awaits_own_refund {
+            self.need = Some(need);
+        }
+    }
+}
+
+/// Tells a person about the compensations that a job would postpone.
+pub(super) fn warn_about_early<'c>(
+    definition: &SagaDefinition,
+    cases: impl IntoIterator<Item = &'c SagaCase>,
+) -> Option<String> {
+    let period = format_coarse(definition.quiet_period?);
+    let count = cases.into_iter().filter(|case| case.is_early).count();
+    let sagas = counted(count, "saga has", "sagas have");
+    (count > 0).then(|| {
+        format!(
+            "{sagas} not been seen unchanged for {period}, so a job would wait. A receiver may \
+             still act on a message that was just published."
+        )
+    })
+}

@@ -1,0 +1,86 @@
+//! Works out what one saga needs, and which commands to suggest for it.
+
+use crate::domain::finding::InvariantFinding;
+use crate::domain::invariant::RepairPolicy;
+use crate::domain::saga::need::SagaNeed;
+use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
+use crate::error::Result;
+use crate::invocation::suggest::{command, quote};
+use crate::output::format::NextStep;
+use crate::sagas::needs;
+use crate::session::context::Context;
+
+#[derive(Clone, Default)]
+pub(super) struct SagaAdvice {
+    /// What it needs, if it is stuck or has an open finding.
+    pub need: Option<SagaNeed>,
+    /// What to do about that, or what happens if nobody does anything.
+    pub remark: Option<&'static str>,
+    pub steps: Vec<NextStep>,
+    /// The step that follows any look at the saga's messages.
+    pub last_resort: Option<NextStep>,
+}
+
+pub(super) async fn find(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    saga: &Saga,
+    is_stuck: bool,
+    findings: &[InvariantFinding],
+) -> Result<SagaAdvice> {
+    let open = Vec::from_iter(findings.iter().filter(|finding| finding.is_open()));
+    let has_ended = definition.status(saga).is_terminal() == Some(true);
+    let probe = (!has_ended && !definition.probes.is_empty()).then(|| {
+        let probe = command!("saga probe {}", quote(&saga.saga_id));
+        NextStep::new(&probe, "ask which steps took effect")
+    });
+    if !is_stuck && open.is_empty() {
+        return Ok(SagaAdvice {
+            steps: Vec::from_iter(probe),
+            ..SagaAdvice::default()
+        });
+    }
+
+    let mut need = needs::find(context, definition, &[saga])
+        .await?
+        .swap_remove(0);
+    let mut policy = definition.repair;
+    let mut steps = Vec::new();
+    if !is_stuck && need.status != SagaStatus::CompensationFailed {
+        // Nothing says that a message would correct what only a person may repair.
+        if let Some(finding) = open.iter().find(|finding| finding.is_repaired_by_hand()) {
+            let resolve = command!("finding resolve {} --evidence '..'", finding.finding_id);
+            return Ok(SagaAdvice {
+                need: Some(SagaNeed::for_violation(need.status, finding)),
+                remark: None,
+                steps: Vec::from_iter(probe),
+                last_resort: Some(NextStep::new(
+                    &resolve,
+                    "resolve it after fixing it by hand",
+                )),
+            });
+        }
+        if need.message.is_none() && need.operation_id.is_none() {
+            need = SagaNeed::for_violation(need.status, open[0]);
+        }
+        policy = open[0].repair.parse::<RepairPolicy>().ok();
+    }
+
+    steps.extend(needs::suggest_step(definition, saga, &need, policy));
+    steps.extend(probe);
+
+    let is_left_to_job = policy.is_some_and(|policy| policy != RepairPolicy::Human)
+        && need.status == SagaStatus::Running
+        && need.message.is_none()
+        && need.operation_id.is_none();
+    let job_remark = is_left_to_job.then_some(
+        "Any run of `reconcile --apply`, such as a nightly job, may repair it. That \
+         depends on its probes, and on whether an approver has rejected the repair.",
+    );
+    Ok(SagaAdvice {
+        remark: need.advice().or(job_remark),
+        need: Some(need),
+        steps,
+        last_resort: None,
+    })
+}

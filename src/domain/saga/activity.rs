@@ -1,0 +1,239 @@
+//! What a saga's messages are doing, and whether the saga is quiet.
+//!
+//! A saga is *quiet* if it has no unfinished message. A published message leaves no trace, so only
+//! two looks that find the same, a quiet period apart, show that its receiver has had time to act.
+
+use std::time::Duration;
+
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
+
+use super::repair::{ParticipantAnswer, StepAnswer};
+use super::{Saga, SagaDefinition};
+use crate::base::duration::format_coarse;
+use crate::base::instant::Instant;
+use crate::base::text::counted;
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::judgement::ErrorCause;
+use crate::domain::postponement::{PostponementKind, Postponer};
+
+/// How long screens take a requeued message to be on its way, if no quiet period is set.
+const ASSUMED_QUIET_PERIOD: Duration = Duration::from_secs(3600);
+/// How many unfinished messages get a warning of their own.
+const MAX_NAMED_MESSAGES: usize = 3;
+
+/// A work row or dead letter of a saga. Projection items only reflect events, and never count.
+#[derive(Clone, Debug)]
+pub struct SagaMessage {
+    pub message_id: Uuid,
+    pub dead_letter_id: Option<Uuid>,
+    /// Its type, as people name it.
+    pub name: String,
+    pub state: SagaMessageState,
+    /// Who has postponed it, if that is recorded.
+    pub postponed_by: Option<String>,
+    pub cause: Option<ErrorCause>,
+    /// A few words that tell its error from others.
+    pub error: Option<String>,
+    pub recovery_attempts: i32,
+    pub recovered_at: Option<Instant>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SagaMessageState {
+    Queued,
+    /// It is a dead letter that the service will requeue.
+    WillBeRetried,
+    /// It is a dead letter that nobody has decided about.
+    Undecided,
+    Postponed(PostponementKind),
+    GivenUp,
+    /// It has run, or a newer row, a newer dead letter or a compensation has taken its place.
+    Settled,
+}
+
+impl SagaMessageState {
+    pub fn of_waiting_row(postponed_as: Option<PostponementKind>) -> Self {
+        match postponed_as {
+            Some(PostponementKind::Compensated) => Self::Settled,
+            None | Some(PostponementKind::Scheduled | PostponementKind::BackingOff) => Self::Queued,
+            Some(kind) => Self::Postponed(kind),
+        }
+    }
+
+    pub fn of_dead_letter(letter: &DeadLetter, postponed_as: Option<PostponementKind>) -> Self {
+        match (letter.state, postponed_as) {
+            (DeadLetterState::GivenUp, _) => Self::GivenUp,
+            (DeadLetterState::Requeued | DeadLetterState::Replaced, _)
+            | (_, Some(PostponementKind::Compensated)) => Self::Settled,
+            (_, Some(kind)) => Self::Postponed(kind),
+            (DeadLetterState::OnHold | DeadLetterState::Promoted, None) => {
+                Self::Postponed(PostponementKind::Held)
+            }
+            (DeadLetterState::WillBeRetried(_), None) => Self::WillBeRetried,
+            (DeadLetterState::NeedsDecision, None) => Self::Undecided,
+        }
+    }
+}
+
+impl SagaMessage {
+    /// The id to give to commands.
+    pub fn id(&self) -> Uuid {
+        self.dead_letter_id.unwrap_or(self.message_id)
+    }
+
+    /// Whether it is known never to take effect.
+    pub fn is_abandoned(&self) -> bool {
+        match self.state {
+            SagaMessageState::GivenUp => true,
+            SagaMessageState::Undecided => self.cause == Some(ErrorCause::Rejected),
+            _ => false,
+        }
+    }
+
+    pub fn is_finished(&self) -> bool {
+        self.state == SagaMessageState::Settled || self.is_abandoned()
+    }
+
+    /// Whether a person has chosen that it waits.
+    pub fn is_postponed_by_person(&self) -> bool {
+        matches!(self.state, SagaMessageState::Postponed(kind) if kind.postponer() == Postponer::Person)
+    }
+
+    /// What is the matter with it, as the words that follow its name.
+    pub fn predicate(&self) -> String {
+        let error = self.error.as_deref().unwrap_or("an error");
+        match (self.state, self.cause) {
+            (SagaMessageState::Postponed(kind), Some(ErrorCause::NeedsAFix)) => {
+                format!("fails with {error}, and was {}", kind.participle())
+            }
+            (SagaMessageState::Postponed(kind), _) => match &self.postponed_by {
+                Some(actor) => format!("was {} by {actor}", kind.participle()),
+                None => format!("was {}", kind.participle()),
+            },
+            (SagaMessageState::GivenUp, _) => "was given up".to_owned(),
+            (SagaMessageState::Settled, _) => "is no longer waiting".to_owned(),
+            (_, Some(ErrorCause::NeedsAFix)) => format!("fails with {error}"),
+            (SagaMessageState::Queued, _) => "is still in its queue".to_owned(),
+            (SagaMessageState::WillBeRetried, _) => "will be retried".to_owned(),
+            (_, Some(ErrorCause::Rejected)) => "was rejected".to_owned(),
+            (_, Some(ErrorCause::CheckFirst)) => "may have taken effect".to_owned(),
+            (SagaMessageState::Undecided, _) => format!("failed with {error}"),
+        }
+    }
+}
+
+/// The messages of one saga at one time.
+#[derive(Clone, Debug, Default)]
+pub struct SagaActivity {
+    pub messages: Vec<SagaMessage>,
+    /// The ticks of the library's watchdog, which don't keep a saga from being quiet.
+    pub ticks: Vec<SagaMessage>,
+    /// When changes returned one of its messages to its queue.
+    pub release_times: Vec<Instant>,
+    /// How many events its own streams have. An event stays after its message is published.
+    pub event_count: i64,
+    /// Why `messages` may be incomplete, as a clause.
+    pub doubt: Option<String>,
+}
+
+impl SagaActivity {
+    pub fn unknown(why: String) -> Self {
+        Self {
+            doubt: Some(why),
+            ..Self::default()
+        }
+    }
+
+    pub fn unfinished(&self) -> impl Iterator<Item = &SagaMessage> {
+        self.messages
+            .iter()
+            .filter(|message| !message.is_finished())
+    }
+
+    /// Says that a message was requeued within the quiet period, if one was.
+    pub fn describe_recent_requeue(
+        &self,
+        definition: &SagaDefinition,
+        now: Instant,
+    ) -> Option<String> {
+        let period = definition.quiet_period.unwrap_or(ASSUMED_QUIET_PERIOD);
+        let recoveries = self
+            .messages
+            .iter()
+            .filter_map(|message| message.recovered_at);
+        let latest = recoveries.chain(self.release_times.iter().copied()).max()?;
+
+        (latest.saturating_add(period) > now).then(|| {
+            format!(
+                "a message was requeued in the last {}",
+                format_coarse(period)
+            )
+        })
+    }
+
+    /// Warns a person who is about to compensate the saga of what may still happen.
+    pub fn warn_before_compensation(
+        &self,
+        definition: &SagaDefinition,
+        now: Instant,
+    ) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for message in self.unfinished().take(MAX_NAMED_MESSAGES) {
+            let (name, id) = (&message.name, message.id());
+            warnings.push(format!(
+                "The saga still has {name} {id}, which {}.",
+                message.predicate()
+            ));
+        }
+
+        let other_count = self.unfinished().skip(MAX_NAMED_MESSAGES).count();
+        if other_count > 0 {
+            let others = counted(other_count, "more message is", "more messages are");
+            warnings.push(format!("{others} unfinished."));
+        }
+        if warnings.is_empty()
+            && let Some(requeue) = self.describe_recent_requeue(definition, now)
+        {
+            warnings.push(format!("A receiver may still act, because {requeue}."));
+        }
+        warnings
+    }
+
+    /// Changes whenever a message or event arrives, is requeued or is deleted. A hold doesn't
+    /// change it, because a compensation makes some before its last check.
+    pub fn digest(&self) -> String {
+        let mut traces = Vec::from_iter(self.messages.iter().map(|message| {
+            let is_recovered = message.recovered_at.is_some();
+            format!(
+                "{} {} {is_recovered}",
+                message.id(),
+                message.recovery_attempts
+            )
+        }));
+        traces.sort();
+        traces.push(format!("{} {}", self.release_times.len(), self.event_count));
+        digest_of(&traces)
+    }
+
+    /// A digest of all that two looks at a quiet saga must agree on.
+    pub fn digest_with(&self, saga: &Saga, answers: &[ParticipantAnswer]) -> String {
+        let mut parts = vec![self.digest(), saga.revision()];
+        for reply in answers {
+            let answer = StepAnswer::from(&reply.answer).label();
+            let captured = reply.captured().map(|sum| sum.to_string());
+            parts.push(format!(
+                "{} {answer} {}",
+                reply.probe,
+                captured.unwrap_or_default()
+            ));
+        }
+        digest_of(&parts)
+    }
+}
+
+fn digest_of(lines: &[String]) -> String {
+    let digest = Sha256::digest(lines.join("\n"));
+    digest.iter().map(|byte| format!("{byte:02x}")).collect()
+}

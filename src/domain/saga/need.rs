@@ -1,0 +1,207 @@
+//! The one thing that a saga needs next. Every screen about sagas uses these words.
+
+use uuid::Uuid;
+
+use super::activity::{SagaActivity, SagaMessage, SagaMessageState};
+use super::aftermath::AFTER_COMPENSATION;
+use super::stuck::StuckCriterion;
+use super::{Saga, SagaDefinition, SagaStatus};
+use crate::base::instant::Instant;
+use crate::domain::finding::InvariantFinding;
+use crate::domain::judgement::ErrorCause;
+use crate::domain::postponement::Postponer;
+
+/// If a saga has several messages, the first of these kinds decides.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub enum NeedKind {
+    Fix,
+    Decision,
+    Replay,
+    Refund,
+    /// A message is on its way.
+    Time,
+}
+
+impl NeedKind {
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+
+    fn of_message(message: &SagaMessage) -> Self {
+        let is_transient = message.cause == Some(ErrorCause::Transient);
+        match message.state {
+            _ if message.cause == Some(ErrorCause::NeedsAFix) => Self::Fix,
+            SagaMessageState::Postponed(kind) if kind.postponer() == Postponer::CircuitBreaker => {
+                Self::Time
+            }
+            SagaMessageState::Postponed(kind) if kind.awaits_replay() && is_transient => {
+                Self::Replay
+            }
+            SagaMessageState::Undecided if is_transient => Self::Replay,
+            SagaMessageState::Queued | SagaMessageState::WillBeRetried => Self::Time,
+            _ => Self::Decision,
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct SagaNeed {
+    pub kind: NeedKind,
+    /// Why, as a clause.
+    reason: String,
+    /// The unfinished message that the saga waits for, if any.
+    pub message: Option<SagaMessage>,
+    /// The open operation of a repair that the saga waits for, if any.
+    pub operation_id: Option<Uuid>,
+    /// The saga's status, which is a failed compensation also if it was ours that failed.
+    pub status: SagaStatus,
+}
+
+impl SagaNeed {
+    /// Finds what a saga needs, as far as its row and its messages show. Only its probes know
+    /// whether it was paid.
+    pub fn find(
+        definition: &SagaDefinition,
+        saga: &Saga,
+        status: SagaStatus,
+        activity: &SagaActivity,
+        now: Instant,
+    ) -> Self {
+        let dead_ticks = activity.ticks.iter();
+        let dead_ticks =
+            dead_ticks.filter(|tick| tick.dead_letter_id.is_some() && !tick.is_finished());
+        if let Some(need) = Self::unless_quiet(status, activity)
+            .filter(|need| need.message.is_some())
+            .or_else(|| Self::for_messages(status, dead_ticks))
+        {
+            return need;
+        }
+
+        let reasons = definition.judge(saga, now).unwrap_or_default().reasons;
+        // If its messages are never known, that would be all that a list says about any saga.
+        let symptom = reasons.into_iter().rfind(|reason| {
+            reason.criterion == StuckCriterion::State || definition.messages.is_none()
+        });
+        let abandoned = activity
+            .messages
+            .iter()
+            .find(|message| message.is_abandoned());
+        let can_compensate = definition.compensate.is_some();
+
+        let (kind, reason) =
+            if let Some(requeue) = activity.describe_recent_requeue(definition, now) {
+                (NeedKind::Time, requeue)
+            } else if status == SagaStatus::CompensationFailed {
+                (NeedKind::Refund, "its compensation failed".to_owned())
+            } else if status == SagaStatus::Compensating {
+                (NeedKind::Decision, UNFINISHED_COMPENSATION.to_owned())
+            } else if let Some(symptom) = symptom {
+                (NeedKind::Decision, symptom.why)
+            } else if let Some(doubt) = &activity.doubt {
+                (NeedKind::Decision, doubt.clone())
+            } else if let Some(message) = abandoned {
+                let kind = if can_compensate {
+                    NeedKind::Refund
+                } else {
+                    NeedKind::Decision
+                };
+                (kind, format!("{} {}", message.name, message.predicate()))
+            } else {
+                (NeedKind::Decision, "it has no messages left".to_owned())
+            };
+        Self::without_message(kind, reason, status)
+    }
+
+    /// Finds what keeps a saga from being quiet, if anything does.
+    pub fn unless_quiet(status: SagaStatus, activity: &SagaActivity) -> Option<Self> {
+        Self::for_messages(status, activity.unfinished()).or_else(|| {
+            let doubt = activity.doubt.clone()?;
+            Some(Self::without_message(NeedKind::Decision, doubt, status))
+        })
+    }
+
+    /// The need of a saga whose only known problem is an open finding.
+    pub fn for_violation(status: SagaStatus, finding: &InvariantFinding) -> Self {
+        let invariant = &finding.invariant;
+        let reason = match finding.details["problem"].as_str() {
+            Some(problem) if invariant.ends_with(AFTER_COMPENSATION) => {
+                format!("it was compensated, but {problem}")
+            }
+            _ => format!("it violates {invariant}"),
+        };
+        Self::without_message(NeedKind::Decision, reason, status)
+    }
+
+    /// The need of a saga whose repair has been planned, begun or rejected.
+    pub fn for_repair(status: SagaStatus, reason: String, operation_id: Option<Uuid>) -> Self {
+        Self {
+            operation_id,
+            ..Self::without_message(NeedKind::Decision, reason, status)
+        }
+    }
+
+    fn for_messages<'m>(
+        status: SagaStatus,
+        messages: impl Iterator<Item = &'m SagaMessage>,
+    ) -> Option<Self> {
+        let message = messages.min_by_key(|message| NeedKind::of_message(message))?;
+        Some(Self {
+            kind: NeedKind::of_message(message),
+            reason: format!("{} {}", message.name, message.predicate()),
+            message: Some(message.clone()),
+            operation_id: None,
+            status,
+        })
+    }
+
+    fn without_message(kind: NeedKind, reason: String, status: SagaStatus) -> Self {
+        Self {
+            kind,
+            reason,
+            message: None,
+            operation_id: None,
+            status,
+        }
+    }
+
+    /// The id of its message or dead letter.
+    pub fn message_id(&self) -> Option<Uuid> {
+        self.message.as_ref().map(SagaMessage::id)
+    }
+
+    /// Whether a person has already chosen to let the saga wait.
+    pub fn is_postponed(&self) -> bool {
+        self.message
+            .as_ref()
+            .is_some_and(SagaMessage::is_postponed_by_person)
+    }
+
+    /// The words that follow "it needs", as in `a fix: ShipOrder fails with JsonException`.
+    pub fn summary(&self) -> String {
+        let reason = &self.reason;
+        match (self.kind, &self.message) {
+            (NeedKind::Replay, Some(message)) => format!("a replay of {}", message.name),
+            (NeedKind::Fix, _) => format!("a fix: {reason}"),
+            (NeedKind::Decision | NeedKind::Replay, _) => format!("a decision: {reason}"),
+            (NeedKind::Refund, _) => format!("a refund, if paid: {reason}"),
+            (NeedKind::Time, _) => format!("time: {reason}"),
+        }
+    }
+
+    pub fn sentence(&self) -> String {
+        format!("It needs {}.", self.summary())
+    }
+
+    /// Says what to do about its message, if there is a choice.
+    pub fn advice(&self) -> Option<&'static str> {
+        let has_choice =
+            self.message.is_some() && matches!(self.kind, NeedKind::Fix | NeedKind::Decision);
+        has_choice.then_some(
+            "Give the message up only if it must never run. The saga can then be refunded.",
+        )
+    }
+}
+
+/// Why a saga that the service is compensating needs a person, once it is overdue.
+pub const UNFINISHED_COMPENSATION: &str = "the service hasn't finished compensating it";

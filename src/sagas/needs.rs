@@ -1,0 +1,172 @@
+//! Finds what sagas need, and the command that helps with it.
+
+use super::activity;
+use crate::domain::invariant::RepairPolicy;
+use crate::domain::saga::activity::SagaActivity;
+use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
+use crate::domain::saga::need::{NeedKind, SagaNeed};
+use crate::domain::saga::repair::{RecordedRepair, RepairRejection, RepairState, SagaRepair};
+use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
+use crate::error::Result;
+use crate::invocation::suggest::{SuggestedCommand, command, quote};
+use crate::output::format::NextStep;
+use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::repairs::{self, OpenRepairOperation};
+use crate::store::service::sagas::messages::SagaItemScope;
+
+/// Finds the need of each saga. A list of sagas is still of use if their messages can't be searched
+/// in time, so that only causes a warning.
+pub async fn find(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    sagas: &[&Saga],
+) -> Result<Vec<SagaNeed>> {
+    if sagas.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let read = async |tx: &mut ReadTx<'_>| RepairRecords::fetch(tx, definition).await;
+    let records = context.store.read(read).await?;
+
+    let activities = activity::fetch(context, definition, sagas, SagaItemScope::FirstInTrouble);
+    let activities = activities.await.unwrap_or_else(|error| {
+        context.console.warn(&error.message_with_causes());
+        vec![SagaActivity::unknown("its messages are unknown".to_owned()); sagas.len()]
+    });
+
+    let mut needs = Vec::new();
+    for (saga, activity) in sagas.iter().zip(&activities) {
+        let status = records.status(definition, saga);
+        let mut need = SagaNeed::find(definition, saga, status, activity, context.now());
+        if need.message.is_none() {
+            need = records.find_need(saga, status).unwrap_or(need);
+        }
+        activity::abbreviate(context, &need.message);
+        needs.push(need);
+    }
+    Ok(needs)
+}
+
+/// The open and the rejected repairs of one kind of saga.
+#[derive(Default)]
+struct RepairRecords {
+    repairs: Vec<RecordedRepair>,
+    operations: Vec<OpenRepairOperation>,
+    rejections: Vec<RepairRejection>,
+}
+
+impl RepairRecords {
+    async fn fetch(tx: &mut ReadTx<'_>, definition: &SagaDefinition) -> Result<Self> {
+        if !tx.capabilities().has_repairs || tx.capabilities().is_audit_log_hidden() {
+            return Ok(Self::default());
+        }
+
+        let name = &definition.name;
+        Ok(Self {
+            repairs: repairs::fetch_for_sagas(tx, name, None).await?,
+            operations: repairs::list_open_operations(tx, name, None, None).await?,
+            rejections: repairs::list_rejections(tx, name, None).await?,
+        })
+    }
+
+    fn open_repair(&self, saga: &Saga) -> Option<&RecordedRepair> {
+        self.repairs
+            .iter()
+            .find(|repair| repair.saga_id == saga.saga_id)
+    }
+
+    fn status(&self, definition: &SagaDefinition, saga: &Saga) -> SagaStatus {
+        match self.open_repair(saga).map(|repair| repair.state) {
+            Some(RepairState::CompensationFailed) => SagaStatus::CompensationFailed,
+            _ => definition.status(saga),
+        }
+    }
+
+    fn find_need(&self, saga: &Saga, status: SagaStatus) -> Option<SagaNeed> {
+        let need = |reason, operation| Some(SagaNeed::for_repair(status, reason, operation));
+
+        if let Some(open) = self.open_repair(saga)
+            && open.state != RepairState::CompensationFailed
+        {
+            let reason = format!("its {} {}", open.repair.noun(), open.state.predicate());
+            return need(reason, Some(open.operation_id));
+        }
+
+        let mut operations = self.operations.iter();
+        if let Some(plan) = operations.rfind(|plan| plan.saga_id == saga.saga_id && !plan.has_begun)
+        {
+            let reason = if plan.awaits {
+                "its repair awaits approval"
+            } else {
+                "its repair is planned"
+            };
+            return need(reason.to_owned(), Some(plan.operation_id));
+        }
+
+        let compensation = SagaRepair::Compensate;
+        let mut rejections = self.rejections.iter();
+        let rejection = rejections.find(|rejection| rejection.applies_to(saga, compensation))?;
+        need(rejection.describe(compensation), None)
+    }
+}
+
+/// The command that deals with the message of a need, and its purpose.
+pub fn command_for_message(need: &SagaNeed) -> Option<(SuggestedCommand, &'static str)> {
+    let message = need.message.as_ref()?;
+    let id = message.id();
+
+    Some(match (need.kind, message.dead_letter_id) {
+        (NeedKind::Replay, _) if need.status == SagaStatus::Running => {
+            (command!("replay {id}"), "run the message again")
+        }
+        // Whether such a message should still run is for a person to say.
+        (NeedKind::Replay, _) => (
+            command!("replay {id} {INCLUDE_CLOSED_SAGAS}"),
+            "run the message again, if the saga still expects it",
+        ),
+        (_, Some(_)) => (command!("dlq show {id}"), "look at the dead letter"),
+        (_, None) => (command!("stream blocked {id}"), "see why the message waits"),
+    })
+}
+
+/// Suggests the next step for a need. `policy` is the one by which `reconcile` would repair the
+/// saga.
+pub fn suggest_step(
+    definition: &SagaDefinition,
+    saga: &Saga,
+    need: &SagaNeed,
+    policy: Option<RepairPolicy>,
+) -> Option<NextStep> {
+    if let Some((command, purpose)) = command_for_message(need) {
+        return Some(NextStep::new(&command, purpose));
+    }
+    if let Some(id) = need.operation_id {
+        return Some(NextStep::new(
+            &command!("operation show {id}"),
+            "look at the repair",
+        ));
+    }
+    if definition.probes.is_empty() {
+        return None;
+    }
+
+    let id = quote(&saga.saga_id);
+    let is_automatic = policy.is_some_and(|policy| policy != RepairPolicy::Human);
+    let (command, purpose) = match need.status {
+        _ if need.kind == NeedKind::Time => (command!("saga probe {id}"), ASK_PARTICIPANTS),
+        SagaStatus::CompensationFailed if definition.compensate.is_some() => (
+            command!("saga compensate {id} --again"),
+            "retry it, once its error is fixed",
+        ),
+        SagaStatus::Compensating => (command!("saga probe {id}"), ASK_PARTICIPANTS),
+        _ if is_automatic => (
+            command!("reconcile {} --id={id}", quote(&definition.name)),
+            "see which repair fits",
+        ),
+        _ => (command!("saga probe {id}"), ASK_PARTICIPANTS),
+    };
+    Some(NextStep::new(&command, purpose))
+}
+
+const ASK_PARTICIPANTS: &str = "ask which steps took effect";

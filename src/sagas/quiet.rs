@@ -1,0 +1,77 @@
+//! Decides whether quiet sagas have been so for long enough, by what earlier runs have seen.
+
+use std::time::Duration;
+
+use super::findings::FindingScope;
+use crate::base::duration::format_coarse;
+use crate::base::instant::Instant;
+use crate::domain::saga::SagaDefinition;
+use crate::error::{ExitStatus, Result};
+use crate::session::context::Context;
+use crate::store::operator::quiet_sagas::{self, QuietSaga, SagaSighting};
+use crate::store::{CommitMode, ReadTx};
+
+/// What earlier runs have recorded about some sagas.
+pub struct QuietHistory {
+    period: Duration,
+    sagas: Vec<QuietSaga>,
+    now: Instant,
+}
+
+impl QuietHistory {
+    /// Returns `None` if the sagas have no quiet period.
+    pub async fn fetch(
+        context: &mut Context<'_>,
+        definition: &SagaDefinition,
+        saga_ids: Vec<String>,
+    ) -> Result<Option<Self>> {
+        let Some(period) = definition.quiet_period else {
+            return Ok(None);
+        };
+
+        let read = async |tx: &mut ReadTx<'_>| {
+            Ok(Self {
+                period,
+                sagas: quiet_sagas::fetch(tx, &definition.name, saga_ids).await?,
+                now: tx.now(),
+            })
+        };
+        context.store.read(read).await.map(Some)
+    }
+
+    /// Says why a job must wait before it compensates a saga that is quiet now, if it must.
+    pub fn describe_wait(&self, saga_id: &str, digest: &str) -> Option<String> {
+        let mut sagas = self.sagas.iter();
+        let same = sagas.find(|saga| saga.saga_id == saga_id && saga.digest == digest);
+        if same.is_some_and(|saga| saga.since.saturating_add(self.period) <= self.now) {
+            return None;
+        }
+
+        Some(format!(
+            "it must first be seen unchanged for {}, because a receiver may still act on a message",
+            format_coarse(self.period)
+        ))
+    }
+}
+
+/// Records what this run has seen, unless it is a dry run or the role may not.
+pub async fn record(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    scope: FindingScope<'_>,
+    sightings: &[SagaSighting],
+) -> Result<()> {
+    if definition.quiet_period.is_none() || scope.mode == CommitMode::DryRun || sightings.is_empty()
+    {
+        return Ok(());
+    }
+
+    let recorded = context
+        .store
+        .record_sightings(scope.service, &definition.name, sightings);
+    match recorded.await {
+        // The warning about the findings has already said so.
+        Err(error) if error.status() == ExitStatus::Forbidden => Ok(()),
+        result => result,
+    }
+}
