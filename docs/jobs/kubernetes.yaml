@@ -4,8 +4,8 @@
 #   kubectl create secret generic whizbang-jobs --from-file=.
 #   kubectl apply -f kubernetes.yaml
 #
-# The image has no shell, so the configuration can't use commands. Have your monitoring alert if whizbang-check fails
-# or stops.
+# The image has no shell, so the configuration can't use commands. Have your monitoring alert if whizbang-check stops
+# or fails, which it does only if it couldn't check or post. If you have sagas, remove both `suspend` lines.
 apiVersion: v1
 kind: List
 items:
@@ -34,7 +34,7 @@ items:
                 volumes: [&files { name: files, secret: { secretName: whizbang-jobs } }]
               volumes: [*files, { name: state, persistentVolumeClaim: { claimName: whizbang-check } }]
               containers:
-                - args: [check, --profile, monitor, --timeout, 1m, --notify, team]
+                - args: [check, --profile, monitor, --timeout, 1m, --notify, team, --exit-zero]
                   <<: &container
                     name: whizbang
                     image: registry.example/whizbang:0.6.0
@@ -83,6 +83,7 @@ items:
     metadata: { name: whizbang-quiet-sagas }
     spec:
       schedule: "0 1 * * *"
+      suspend: true
       concurrencyPolicy: Forbid
       jobTemplate:
         spec:
@@ -97,9 +98,27 @@ items:
 
   - apiVersion: batch/v1
     kind: CronJob
-    metadata: { name: whizbang-nightly }
+    metadata: { name: whizbang-repair-sagas }
     spec:
       schedule: "30 2 * * *"
+      suspend: true
+      concurrencyPolicy: Forbid
+      jobTemplate:
+        spec:
+          backoffLimit: 0
+          activeDeadlineSeconds: 3600
+          template:
+            spec:
+              <<: *pod
+              containers:
+                - <<: *container
+                  args: [runbook, /etc/whizbang/repair-sagas.toml, --profile, jobs, --notify, team]
+
+  - apiVersion: batch/v1
+    kind: CronJob
+    metadata: { name: whizbang-nightly }
+    spec:
+      schedule: "0 3 * * *"
       concurrencyPolicy: Forbid
       jobTemplate:
         spec:

@@ -96,6 +96,7 @@ fn parse_and_run(
     };
 
     let failure_mode = FailureMode::for_command(&command);
+    let is_step = runbook::is_step(&env);
     // A `password_command` can't prompt on a terminal that the host is drawing on.
     let env = env.with_terminal(streams.stderr_is_terminal && streams.host.is_none());
     let clock = StartClock::from_env(&env);
@@ -123,7 +124,7 @@ fn parse_and_run(
         })
         .unwrap_or_else(|error| {
             let error = ArgumentPasswords::find(&to_lossy_strings(argv)).hide_in(error);
-            failure_mode.report(&mut console, &error).into()
+            failure_mode.report(&mut console, &error, is_step).into()
         });
     console.print_next_steps();
     conclusion
@@ -169,8 +170,8 @@ impl FailureMode {
     }
 
     /// Prints an error and returns its exit code.
-    fn report(self, console: &mut Console, error: &Error) -> ExitStatus {
-        match self {
+    fn report(self, console: &mut Console, error: &Error, is_step: bool) -> ExitStatus {
+        let status = match self {
             Self::Plugin { if_unreachable } => {
                 check::report_failure(console, error, if_unreachable)
             }
@@ -181,7 +182,11 @@ impl FailureMode {
                 }
                 error.status()
             }
+        };
+        if is_step {
+            runbook::report_to_parent(console, error);
         }
+        status
     }
 }
 
@@ -227,6 +232,8 @@ fn execute(
     let notification = notify_options(&command.args).map(|options| (options, launch.clone()));
     let failure_mode = FailureMode::for_command(&command);
     let passwords = ArgumentPasswords::find(&launch.argv);
+    let is_step = runbook::is_step(env);
+    let exits_zero = matches!(&command.args, TopLevelCommand::Check(check) if check.exit_zero);
 
     let result = if let Some(name) = launch.globals.connection.fleet.clone() {
         fleet::run(&name, command, launch, console)
@@ -238,12 +245,19 @@ fn execute(
     let result = result.map_err(|error| passwords.hide_in(error));
 
     // Print the result before posting it, which may take a while.
-    let conclusion = match &result {
+    let mut conclusion = match &result {
         Ok(conclusion) => conclusion.clone(),
-        Err(error) => failure_mode.report(console, error).into(),
+        Err(error) => failure_mode.report(console, error, is_step).into(),
     };
-    if let Some((options, launch)) = &notification {
-        notify::send(options, &result, launch, console);
+    let is_delivered = notification
+        .is_none_or(|(options, launch)| notify::send(&options, &result, &launch, console));
+    if exits_zero {
+        let alert = conclusion.alert.as_ref();
+        conclusion.status = if is_delivered && alert.is_some_and(|it| it.unchecked.is_empty()) {
+            ExitStatus::Ok
+        } else {
+            ExitStatus::CHECK_UNKNOWN
+        };
     }
 
     Ok(conclusion)

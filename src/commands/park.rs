@@ -27,8 +27,8 @@ pub struct ParkArgs {
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
     /// Pause the types of which at least N messages have just failed with an error that may pass,
-    /// as a circuit breaker; projections, inbox events that aren't stored yet, and messages that
-    /// someone has postponed are left alone
+    /// as a circuit breaker, and renew a pause whose messages fail again; projections, inbox events
+    /// that aren't stored yet, and messages that someone has postponed are left alone
     #[arg(
         long,
         value_name = "N",
@@ -71,7 +71,7 @@ impl ParkArgs {
                     max_rows: max_rows.filter(|limit| *limit >= min_failures),
                 });
                 self.selection
-                    .run_on_breaker_rows(context, &verb, &self.change, rows)
+                    .run_on_breaker_rows(context, &verb.renewing_pauses(), &self.change, rows)
                     .await
             }
             None => self.selection.run(context, &verb, &self.change).await,

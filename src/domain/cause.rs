@@ -5,6 +5,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use uuid::Uuid;
+
 use super::judgement::ErrorClass;
 use super::signature::ErrorGroupKey;
 use super::status_filter::StatusFilter;
@@ -61,6 +63,8 @@ pub struct FailureCause {
     pub newest: Instant,
     /// One of their error texts.
     pub example: Option<String>,
+    /// One dead letter of each type and tenant, if the details were read.
+    pub example_letters: Vec<Uuid>,
     pub message_types: CountsByValue<String>,
     pub tenants: CountsByValue<String>,
     pub classes: CountsByValue<ErrorClass>,

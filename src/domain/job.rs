@@ -15,7 +15,8 @@ const RUN_TIME: Duration = Duration::from_secs(300);
 pub struct JobRun {
     pub name: String,
     pub expected_every: Option<Duration>,
-    /// The step that failed and its exit code. It is the same for runs that fail in the same way.
+    /// The step that failed, its exit code and its error. It is the same for runs that fail in the
+    /// same way.
     pub failure: Option<String>,
     /// False if a step could not do its work, as opposed to finding a problem.
     pub has_worked: bool,
@@ -34,22 +35,28 @@ pub struct WatchedJob {
 }
 
 impl WatchedJob {
-    /// Says, as a clause, that the job has stopped or keeps failing. Returns `None` if it works.
-    pub fn find_problem(&self, now: Instant) -> Option<String> {
+    pub fn has_stopped(&self, now: Instant) -> bool {
+        self.overdue_age(self.finished_at, now).is_some()
+    }
+
+    fn overdue_age(&self, time: Instant, now: Instant) -> Option<Duration> {
         let every = self.expected_every;
         let patience = every.saturating_add(every.min(MAX_MISSED_TIME) + RUN_TIME);
-        let overdue = |time| now.since(time).filter(|age| *age > patience);
+        now.since(time).filter(|age| *age > patience)
+    }
 
+    /// Says, as a clause, that the job has stopped or keeps failing. Returns `None` if it works.
+    pub fn find_problem(&self, now: Instant) -> Option<String> {
         let name = &self.name;
-        if let Some(age) = overdue(self.finished_at) {
+        if let Some(age) = self.overdue_age(self.finished_at, now) {
             return Some(format!(
                 "the job `{name}` last ran {} ago, but should run every {}",
                 format_coarse(age),
-                format_coarse(every)
+                format_coarse(self.expected_every)
             ));
         }
 
-        let age = format_coarse(overdue(self.worked_at)?);
+        let age = format_coarse(self.overdue_age(self.worked_at, now)?);
         Some(match &self.failure {
             Some(failure) => format!("the job `{name}` has been failing for {age}: {failure}"),
             None => format!("the job `{name}` has been failing for {age}"),

@@ -210,6 +210,8 @@ impl Postponement {
         } else {
             PostponementKind::Rescheduled
         };
+        // A pause may have been renewed since it was recorded.
+        let recorded = recorded.map(|recorded| Self { until, ..recorded });
         Some(recorded.unwrap_or_else(|| Self::anonymous(kind, until)))
     }
 

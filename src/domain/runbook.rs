@@ -64,13 +64,17 @@ impl RunbookStep {
             || (self.allow_skipped && output.has_only_skipped_items())
     }
 
-    /// Whether a step that failed has still done its work, and merely reports what it found.
+    /// Whether a step that failed has still done its work, and merely reports what it found or
+    /// waits for an approver.
     pub fn has_found_problem(&self, output: &StepOutput) -> bool {
         let is_flagged = [ExitStatus::Found, ExitStatus::Empty].map(|status| status as u8);
         // `check` and `invariant check` exit with 3 if they can't tell.
         let is_check_result =
             self.access.is_check && output.row_count.is_some() && matches!(output.exit_code, 1 | 2);
-        is_flagged.contains(&output.exit_code) || is_check_result || output.has_only_skipped_items()
+        is_flagged.contains(&output.exit_code)
+            || is_check_result
+            || output.has_only_skipped_items()
+            || output.awaited_plan().is_some()
     }
 }
 
@@ -98,9 +102,17 @@ pub struct StepOutput {
     pub summary: Map<String, Value>,
     /// How many of the pending items the service finishes by itself.
     pub handed_over_count: i64,
+    /// The first line of the command's own error.
+    pub error: Option<String>,
 }
 
 impl StepOutput {
+    /// The id of the plan that the step has left waiting for an approver, if any.
+    pub fn awaited_plan(&self) -> Option<&str> {
+        let plan = self.summary.get("operation_id")?.as_str();
+        plan.filter(|_| self.exit_code == ExitStatus::Declined as u8)
+    }
+
     /// Whether the step's only problem is that it skipped items: all of them (exit code 6) or some
     /// (3).
     pub fn has_only_skipped_items(&self) -> bool {

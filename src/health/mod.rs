@@ -8,6 +8,7 @@ pub mod attention;
 pub mod cache;
 pub mod checks;
 pub mod evaluate;
+mod masking;
 pub mod pauses;
 pub mod run;
 pub mod saga_counts;

@@ -1,16 +1,14 @@
 //! Describes the types that a circuit breaker has paused, for checks and screens.
 
+use super::masking::mask_error;
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
-use crate::base::text::{counted, first_line, truncate_width};
+use crate::base::text::counted;
 use crate::domain::circuit_breaker::PausedType;
 use crate::domain::redact::Redactor;
-use crate::domain::signature::normalize_error;
 use crate::invocation::shell::quote_argument;
 use crate::invocation::suggest::{SuggestedCommand, command};
-use crate::output::format::{NextStep, short_error};
-
-const MAX_ERROR_WIDTH: usize = 160;
+use crate::output::format::NextStep;
 
 pub fn short_name(paused: &PausedType) -> String {
     MessageType::new(&paused.name).short()
@@ -28,20 +26,18 @@ pub fn describe_pause(paused: &PausedType, now: Instant) -> String {
     }
 }
 
-/// Says why, as a clause that can follow "because". The error is masked, since it may be posted.
+/// Says why, as a clause that can follow "because".
 pub fn describe_cause(paused: &PausedType, redactor: &Redactor) -> String {
     let Some((error, count)) = &paused.error else {
         return "its messages were failing".to_owned();
     };
 
-    let masked = normalize_error(&redactor.redact_text(error));
-    let error = truncate_width(short_error(first_line(&masked)), MAX_ERROR_WIDTH);
     let messages = counted(*count, "message", "messages");
-    format!("{messages} failed with {}", error.trim_end_matches('.'))
+    format!("{messages} failed with {}", mask_error(error, redactor))
 }
 
 /// The command that resumes a type without touching the messages that people have parked.
-pub fn resume_command(message_type: &str, service: &str) -> SuggestedCommand {
+fn resume_command(message_type: &str, service: &str) -> SuggestedCommand {
     let name = quote_argument(&MessageType::new(message_type).short());
     command!("unpark --paused --type {name}").for_service(service)
 }

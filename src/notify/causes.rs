@@ -1,9 +1,20 @@
-//! Describes the errors behind a problem, each with the command that deals with it.
+//! Describes the errors behind a problem, each with the command that says what to do.
+//!
+//! That command is never a change. A post may be read hours later, when another step is the right
+//! one, so it leads to the screen that advises on the state at that time.
 
-use crate::domain::alert::{AlertCause, CauseSearch};
+use std::collections::BTreeSet;
+
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
+use crate::changes::verbs::replay::{ReplayPreview, preview_replays};
+use crate::domain::alert::{AlertCause, CauseSearch, QUIET_TIME};
 use crate::domain::cause::{CountsByValue, FailedMessages, FailureCause};
-use crate::domain::judgement::ErrorCause;
+use crate::domain::judgement::{ErrorCause, ErrorClass};
 use crate::domain::redact::Redactor;
+use crate::domain::rerun::ALLOW_UNKNOWN_ORDER;
 use crate::domain::signature::normalize_error;
 use crate::error::Result;
 use crate::invocation::suggest::SuggestedCommand;
@@ -11,6 +22,9 @@ use crate::output::format::short_type;
 use crate::session::context::Context;
 use crate::store::service::causes::{self, CauseDetail};
 use crate::store::service::streams::{self, delays};
+
+/// For how many dead letters of one error a replay is previewed.
+const MAX_PREVIEWS: usize = 10;
 
 /// Why the causes are read.
 #[derive(Clone, Copy)]
@@ -33,18 +47,12 @@ pub(super) async fn fetch(
         CausePurpose::Post => CauseDetail::Full(context.settings.judge.or_default()),
     };
 
-    context
+    let (causes, now) = context
         .store
         .read_service(&search.service, async |tx| {
-            let describer = CauseDescriber {
-                search,
-                redactor: &redactor,
-                has_dead_letters: tx.capabilities().has_dead_letters(),
-            };
             let mut causes = causes::find(tx, search.messages, detail).await?;
 
-            // Messages without an error may only be waiting for the broker. The command for their
-            // group would promote them.
+            // Messages without an error may only be waiting for the broker.
             if matches!(search.messages, FailedMessages::PoisonCandidates { .. })
                 && causes.iter().any(|cause| cause.example.is_none())
             {
@@ -54,102 +62,110 @@ pub(super) async fn fetch(
                     causes.retain(|cause| cause.example.is_some());
                 }
             }
-            Ok(causes
-                .iter()
-                .map(|cause| describer.describe(cause))
-                .collect())
+            Ok((causes, tx.now()))
         })
-        .await
+        .await?;
+
+    let describer = CauseDescriber {
+        search,
+        redactor: &redactor,
+        of_unknown_order: find_unknown_order(context, &search.service, &causes).await,
+        now,
+    };
+    Ok(causes
+        .iter()
+        .map(|cause| describer.describe(cause))
+        .collect())
+}
+
+/// Finds the examples of transient errors that a job wouldn't replay, because newer messages of
+/// their streams may have run.
+async fn find_unknown_order(
+    context: &mut Context<'_>,
+    service: &str,
+    causes: &[FailureCause],
+) -> BTreeSet<Uuid> {
+    let transient = causes
+        .iter()
+        .filter(|cause| main_class(cause).is_some_and(|it| it.cause == ErrorCause::Transient));
+    let examples = transient.flat_map(|cause| cause.example_letters.iter().take(MAX_PREVIEWS));
+    let examples = Vec::from_iter(examples.map(|id| (service.to_owned(), *id)));
+
+    // The post is still of use without this.
+    let previews = preview_replays(context, &examples).await;
+    let needs_decision = |preview: &ReplayPreview| {
+        let mut flags = preview.flags_in_bulk.iter().flat_map(|flags| flags.iter());
+        flags.any(|flag| flag.name == ALLOW_UNKNOWN_ORDER)
+    };
+    let previews = previews.unwrap_or_default().into_iter();
+    previews
+        .filter_map(|(id, preview)| needs_decision(&preview).then_some(id))
+        .collect()
+}
+
+fn main_class(cause: &FailureCause) -> Option<ErrorClass> {
+    Some(cause.classes.most_frequent_first().first()?.0)
 }
 
 struct CauseDescriber<'d> {
     search: &'d CauseSearch,
     redactor: &'d Redactor,
-    /// Whether the service keeps dead letters.
-    has_dead_letters: bool,
+    of_unknown_order: BTreeSet<Uuid>,
+    now: Instant,
 }
 
 impl CauseDescriber<'_> {
     fn describe(&self, cause: &FailureCause) -> AlertCause {
-        let classes = cause.classes.most_frequent_first();
-        let main_class = classes.first().map(|(class, _)| *class);
-        let main_cause = main_class.map(|class| class.cause);
-        let (advice, verb) = self.choose_remedy(main_cause);
-
-        let mut advice = advice.to_owned();
-        let mut selection = format!(
-            "{} --group {}",
-            self.search.messages.filter_flags(),
-            cause.key
-        );
-        let (alike, others): (Vec<_>, Vec<_>) = classes
-            .into_iter()
-            .partition(|(class, _)| Some(class.cause) == main_cause);
-        if let Some(main_cause) = main_cause
-            && !others.is_empty()
-        {
-            let count: i64 = alike.iter().map(|(_, count)| count).sum();
-            let total = cause.count;
-            advice = format!("The causes are mixed, so this is for {count} of {total}. {advice}");
-            selection += &format!(" --cause {main_cause}");
-        }
-
         let mut message_types = CountsByValue::default();
         for (name, count) in cause.message_types.most_frequent_first() {
             message_types.add(Some(short_type(&name)), count);
         }
 
+        let screen = match self.search.messages {
+            FailedMessages::DeadLetters { .. } => "dlq groups",
+            FailedMessages::PoisonCandidates { .. } => "poison list",
+        };
+        let flags = self.search.messages.filter_flags();
         let example = cause.example.as_deref().unwrap_or_default();
         AlertCause {
             key: cause.key,
             is_new: false,
+            is_recent: cause.newest.saturating_add(QUIET_TIME) > self.now,
             count: cause.count,
             error: normalize_error(&self.redactor.redact_text(example)),
-            verdict: main_class.map(|class| class.verdict),
+            verdict: main_class(cause).map(|class| class.verdict),
             message_types: message_types.most_frequent_first(),
             tenants: cause.tenants.most_frequent_first(),
-            advice,
-            command: SuggestedCommand::new(format!("{verb} {selection}"))
+            advice: self.advise(cause),
+            command: SuggestedCommand::new(format!("{screen} {flags} --group {}", cause.key))
                 .for_service(self.search.service.as_str())
                 .in_profile(self.search.profile.as_deref())
                 .line(),
         }
     }
 
-    /// Returns what to do about a cause, and the command that does it.
-    fn choose_remedy(&self, cause: Option<ErrorCause>) -> (&'static str, &'static str) {
-        match (self.search.messages, cause) {
-            (FailedMessages::DeadLetters { .. }, cause) => remedy_for_dead_letters(cause),
-            (FailedMessages::PoisonCandidates { .. }, _) if self.has_dead_letters => (
-                "Moving them to the dead letters unblocks their streams. They wait there until you \
-                 replay them:",
-                "promote",
-            ),
-            (FailedMessages::PoisonCandidates { .. }, Some(ErrorCause::Transient)) => (
-                "The error is transient. Once it has passed, retry them:",
-                "retry",
-            ),
-            (FailedMessages::PoisonCandidates { .. }, _) => (
-                "To stop their retries until the cause is fixed, park them:",
-                "park",
-            ),
-        }
-    }
-}
+    fn advise(&self, cause: &FailureCause) -> String {
+        let main_cause = main_class(cause).map(|class| class.cause);
+        let mut advice = Sentences::default();
+        advice.push(match main_cause {
+            Some(ErrorCause::Transient) => "The error is transient.",
+            Some(ErrorCause::NeedsAFix) => "The code or the data needs a fix.",
+            Some(ErrorCause::CheckFirst) => "They may have taken effect.",
+            Some(ErrorCause::Rejected) => "The other side rejected them.",
+            Some(ErrorCause::Unknown) | None => "The cause is unknown.",
+        });
 
-fn remedy_for_dead_letters(cause: Option<ErrorCause>) -> (&'static str, &'static str) {
-    let advice = match cause {
-        Some(ErrorCause::Transient) => "The error is transient. Once it has passed, replay them:",
-        Some(ErrorCause::NeedsAFix) => "The code or the data needs a fix. After that, replay them:",
-        Some(ErrorCause::CheckFirst) => "They may have taken effect. If they haven't, replay them:",
-        Some(ErrorCause::Unknown) | None => {
-            let advice = "The cause is unknown. Read the error, and then try a few first:";
-            return (advice, "replay --canary 5");
+        let classes = cause.classes.most_frequent_first();
+        if classes.iter().any(|(it, _)| Some(it.cause) != main_cause) {
+            advice.push("Some have another cause.");
         }
-        Some(ErrorCause::Rejected) => {
-            let advice = "The other side rejected them. If that is final, give them up:";
-            return (advice, "dlq give-up");
+        let mut examples = cause.example_letters.iter();
+        if examples.any(|id| self.of_unknown_order.contains(id)) {
+            advice.push(
+                "A person must decide, because no job replays a message if newer ones of its \
+                 stream may have run.",
+            );
         }
-    };
-    (advice, "replay")
+        format!("{advice} See what to do:")
+    }
 }

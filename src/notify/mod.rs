@@ -1,7 +1,7 @@
 //! Posts a command's result to a webhook, for `--notify`.
 //!
 //! This runs after the command has printed its result and disconnected. Whatever goes wrong here is
-//! only a warning, so it never changes that result or the exit code.
+//! only a warning, so it never changes that result.
 
 mod causes;
 mod details;
@@ -13,7 +13,9 @@ use std::time::Duration;
 
 use self::causes::CausePurpose;
 use self::post::PostFailure;
-use crate::domain::alert::{Alert, AlertEvent, AlertHistory, AlertProblem, PostDecision, decide};
+use crate::domain::alert::{
+    Alert, AlertEvent, AlertHistory, AlertProblem, COMMAND_FAILED, Patience, PostDecision, decide,
+};
 use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
@@ -36,15 +38,16 @@ pub struct NotifyOptions {
     pub job: Option<String>,
 }
 
-/// Posts the result of a command, unless the job has already posted the same problems.
+/// Posts the result of a command, unless the job has already posted the same problems. Returns
+/// false if a post failed, or if the webhook's configuration would make it fail.
 pub fn send(
     options: &NotifyOptions,
     result: &Result<Conclusion>,
     launch: &Launch,
     console: &mut Console,
-) {
+) -> bool {
     let Some(alert) = alert_for(options, result, launch, console) else {
-        return;
+        return true;
     };
     let mut notifier = Notifier {
         webhook: &options.webhook,
@@ -61,7 +64,7 @@ pub fn send(
                 alert,
                 &format!("{} {job}", options.source),
                 is_database_down,
-            );
+            )
         }
     }
 }
@@ -99,7 +102,11 @@ fn failure_alert(options: &NotifyOptions, error: &Error, launch: &Launch) -> Ale
 
     let command = command!("doctor").in_profile(profile).line();
     let problem = AlertProblem {
-        key: Some("error".to_owned()),
+        key: Some(COMMAND_FAILED.to_owned()),
+        patience: match error.status() {
+            ExitStatus::Timeout if options.source == "check" => Patience::SecondRun,
+            _ => Patience::None,
+        },
         ..AlertProblem::new(
             CheckState::Unknown,
             error.message_with_causes(),
@@ -122,15 +129,14 @@ struct Notifier<'n> {
 }
 
 impl Notifier<'_> {
-    fn post_report(&mut self, mut alert: Alert) {
+    fn post_report(&mut self, mut alert: Alert) -> bool {
         self.add_details(&mut alert);
         self.redact(&mut alert);
-        // The failure has been reported, and no later run repeats a report.
-        let _ = self.post(&alert, AlertEvent::Report, None);
+        self.post(&alert, AlertEvent::Report, None).is_ok()
     }
 
     /// Posts what the job's history says is news, and saves the new history.
-    fn post_news(&mut self, mut alert: Alert, job: &str, is_database_down: bool) {
+    fn post_news(&mut self, mut alert: Alert, job: &str, is_database_down: bool) -> bool {
         self.read_causes(&mut alert, CausePurpose::Compare);
         let (history, copies) = match self.load_history(job, is_database_down) {
             Ok((history, copies)) => (history, Some(copies)),
@@ -148,7 +154,7 @@ impl Notifier<'_> {
             decision = self.decide(&history, alert);
         }
 
-        let next = self.carry_out(decision);
+        let (next, is_delivered) = self.carry_out(decision);
         if let Some(copies) = copies
             && let Err(error) = self.save_history(copies, &next)
         {
@@ -157,6 +163,7 @@ impl Notifier<'_> {
                 error.message_with_causes()
             ));
         }
+        is_delivered
     }
 
     fn explain_missing_history(&mut self, alert: &mut Alert, error: &Error) {
@@ -183,33 +190,35 @@ impl Notifier<'_> {
         alert.redact(&load_redactor(&self.launch.env).unwrap_or_default());
     }
 
-    /// Posts the alert if there is an event, and returns the history to save.
-    fn carry_out(&mut self, decision: PostDecision) -> AlertHistory {
+    /// Posts the alert if there is an event, and returns the history to save, and whether
+    /// the webhook works.
+    fn carry_out(&mut self, decision: PostDecision) -> (AlertHistory, bool) {
         let Some(event) = decision.event else {
-            self.validate_webhook();
-            return decision.history;
+            return (decision.history, self.validate_webhook());
         };
 
         let mut history_if_unsent = decision.history_if_unsent;
         match self.post(&decision.alert, event, history_if_unsent.not_before) {
-            Ok(()) => decision.history,
+            Ok(()) => (decision.history, true),
             Err(failure) => {
                 history_if_unsent.not_before = failure.not_before;
-                history_if_unsent
+                (history_if_unsent, false)
             }
         }
     }
 
     /// Checks the configuration even if there is nothing to post, so that a typo shows up before an
     /// outage does.
-    fn validate_webhook(&mut self) {
-        if let Err(error) = Webhook::load(self.webhook, &self.launch.env) {
+    fn validate_webhook(&mut self) -> bool {
+        let loaded = Webhook::load(self.webhook, &self.launch.env);
+        if let Err(error) = &loaded {
             self.console.warn(&format!(
                 "problems could not be posted to {}: {}",
                 self.webhook,
                 error.message_with_causes()
             ));
         }
+        loaded.is_ok()
     }
 
     /// Posts the alert, and says on the console whether that worked.

@@ -25,7 +25,7 @@ const MAY_USE: [(&str, &[&str]); 16] = [
     ("changes", &["domain", "flags", "input", "output", "session", "settings", "store"]),
     ("sagas", &["changes", "domain", "flags", "session", "settings", "store"]),
     ("health", &["domain", "output", "session", "store"]),
-    ("notify", &["domain", "input", "output", "session", "settings", "store"]),
+    ("notify", &["changes", "domain", "input", "output", "session", "settings", "store"]),
     ("demo", &["domain", "settings", "store"]),
     ("commands", &[
         "changes", "demo", "domain", "flags", "health", "input", "output", "reporting", "sagas",

@@ -97,7 +97,7 @@ pub async fn probe_capabilities(db: &TestDatabase) -> Capabilities {
 async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'static str>)> {
     let mut available = list_objects(db).await;
     // These shapes stand in for a table, and every era has them.
-    available.extend(["outbox_queue", "projection_queue"].map(str::to_owned));
+    available.extend(["outbox_queue", "projection_queue", "inbox_states"].map(str::to_owned));
     let schema = probe_capabilities(db).await;
     let unmigrated = Capabilities {
         has_operator_schema: false,

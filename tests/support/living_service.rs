@@ -48,6 +48,8 @@ pub struct LivingService<'d> {
     pub broker: Broker,
     /// The outbox messages that the transport rejects, while it sends the others of their batch.
     pub rejected: BTreeSet<Uuid>,
+    /// The outbox messages whose receiver doesn't answer, which fails their whole batch.
+    pub timing_out: BTreeSet<Uuid>,
     /// The messages and projection items that have run, in order.
     pub ran: Vec<Uuid>,
 }
@@ -75,6 +77,7 @@ impl<'d> LivingService<'d> {
             functions,
             broker: Broker::Up,
             rejected: BTreeSet::new(),
+            timing_out: BTreeSet::new(),
             ran: Vec::new(),
         }
     }
@@ -96,6 +99,11 @@ impl<'d> LivingService<'d> {
         for worker in &mut self.instances {
             worker.send_heartbeat().await;
         }
+    }
+
+    /// Lets an instance requeue up to `limit` dead letters.
+    pub async fn scan(&mut self, limit: i32) {
+        self.instances[0].scan(limit).await.unwrap();
     }
 
     /// Lets the service work for at least this many minutes.
@@ -201,6 +209,9 @@ impl<'d> LivingService<'d> {
     async fn publish_stream(&mut self, worker: &mut Worker, batch: &[FetchedMessage]) {
         let mut sent = Vec::new();
         let mut failures = Vec::new();
+        let times_out = batch
+            .iter()
+            .any(|message| self.timing_out.contains(&message.message_id));
         for &FetchedMessage {
             message_id: id,
             attempts,
@@ -211,6 +222,8 @@ impl<'d> LivingService<'d> {
                 worker.give_up(WorkTable::Outbox, id).await;
             } else if self.broker != Broker::Up {
                 failures.push((id, UNREACHABLE));
+            } else if times_out {
+                failures.push((id, "System.TimeoutException: no answer"));
             } else if self.rejected.contains(&id) {
                 failures.push((id, TOO_LARGE));
             } else {

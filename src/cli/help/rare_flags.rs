@@ -77,6 +77,7 @@ const OTHERS: &[&str] = &[
     "max-items",
     "new-within",
     "notify",
+    "exit-zero",
     "skip-if-running",
     "unreachable",
     // Variants of a command

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::report::{describe_result, origin_prefix, whole_number};
-use crate::domain::alert::{Alert, AlertProblem, CauseSearch, QuietFailures};
+use crate::domain::alert::{Alert, AlertProblem, CauseSearch, Patience, QuietFailures};
 use crate::domain::check::{CheckState, MeasurementUnit};
 use crate::health::evaluate::CheckResult;
 use crate::invocation::suggest::SuggestedCommand;
@@ -106,7 +106,10 @@ fn to_problem(result: &CheckResult, scope: &CheckedScope<'_>) -> AlertProblem {
         .in_profile(profile)
         .line();
 
-    let problem = AlertProblem::new(result.state, text, Some(command));
+    let problem = AlertProblem {
+        patience: choose_patience(result),
+        ..AlertProblem::new(result.state, text, Some(command))
+    };
     let key = key(result, scope);
     if result.state == CheckState::Unknown {
         // This is a problem of its own, so that it can't hide what the check finds later.
@@ -119,7 +122,7 @@ fn to_problem(result: &CheckResult, scope: &CheckedScope<'_>) -> AlertProblem {
     AlertProblem {
         key: Some(key),
         count,
-        may_pass: result.may_pass(),
+        closing_note: result.advice.as_ref().and_then(|it| it.closing_note),
         names: result.names().to_vec(),
         cause_search: result.failed_messages.map(|messages| CauseSearch {
             profile: profile.map(str::to_owned),
@@ -127,5 +130,17 @@ fn to_problem(result: &CheckResult, scope: &CheckedScope<'_>) -> AlertProblem {
             messages,
         }),
         ..problem
+    }
+}
+
+fn choose_patience(result: &CheckResult) -> Patience {
+    if result.state == CheckState::Unknown && !result.is_failed_profile() {
+        Patience::SecondRun
+    } else if result.may_pass() {
+        Patience::GracePeriod
+    } else if result.name == "jobs" {
+        Patience::AfterOutage
+    } else {
+        Patience::None
     }
 }

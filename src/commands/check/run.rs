@@ -60,6 +60,9 @@ pub struct CheckArgs {
     /// Post to the webhook configured as `[notify.NAME]` when problems appear, get worse or clear
     #[arg(long, value_name = "NAME", conflicts_with = "acknowledgement")]
     pub notify: Option<String>,
+    /// Exit with 0 even if there are problems, and with 3 if a check or the post fails
+    #[arg(long, conflicts_with = "acknowledgement")]
+    pub exit_zero: bool,
     #[command(flatten)]
     acknowledge: acknowledge::AckArgs,
 }

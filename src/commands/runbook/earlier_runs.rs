@@ -3,7 +3,6 @@
 //! The current run has the runbook's lock, so they have ended.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use uuid::Uuid;
 
@@ -14,10 +13,6 @@ use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::runbooks::{self, ApprovalRequest, RunbookLeftover};
-
-/// How long a request for approval stands in for its step. After that, its messages and times are
-/// out of date, and the step asks again.
-const REQUEST_LIFETIME: Duration = Duration::from_mins(15);
 
 /// The plans that wait for an approver, by the name of the step that would only ask again.
 pub(super) type WaitingSteps = BTreeMap<String, Uuid>;
@@ -30,12 +25,12 @@ pub(super) async fn settle(
     spec: &OperationSpec,
 ) -> Result<WaitingSteps> {
     let name = &runbook.name;
-    let (mut outdated, requests, now) = context
+    let (mut outdated, requests) = context
         .store
         .read(async |tx| {
             let leftovers = runbooks::list_leftovers(tx, name, None).await?;
             let requests = runbooks::list_approval_requests(tx, name).await?;
-            Ok((leftovers, requests, tx.now()))
+            Ok((leftovers, requests))
         })
         .await?;
 
@@ -53,11 +48,10 @@ pub(super) async fn settle(
             continue;
         };
 
-        let is_current =
-            request.needs_approval && request.started_at > now.saturating_sub(REQUEST_LIFETIME);
+        let is_current = request.needs_approval && !request.has_lapsed;
         if is_current && !waiting.contains_key(&step.name) {
             waiting.insert(step.name.clone(), request.plan.operation_id);
-        } else if !request.is_approved {
+        } else if !request.is_approved || request.has_lapsed {
             outdated.push(request.plan);
         }
     }

@@ -1,5 +1,6 @@
 //! `whizbang runbook`: runs the commands of a file, one after the other.
 
+mod alert;
 mod args;
 mod earlier_runs;
 mod file;
@@ -10,4 +11,4 @@ mod screen;
 mod steps;
 
 pub use args::RunbookArgs;
-pub use process::{inherited_flags, stop_with_parent};
+pub use process::{inherited_flags, is_step, report_to_parent, stop_with_parent};

@@ -12,11 +12,13 @@ use tokio::io::AsyncReadExt;
 use tokio::process::{Child, Command};
 
 use crate::base::duration;
+use crate::base::text::{first_chars, first_line};
 use crate::changes::HANDED_OVER;
 use crate::domain::runbook::{RunbookStep, StepOutput};
 use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{ConnectionFlags, program_name};
+use crate::output::terminal::Console;
 use crate::platform;
 use crate::platform::process::{ask_to_stop, own_command};
 use crate::session::child_process::{ChildGuard, GRACE_PERIOD};
@@ -26,6 +28,11 @@ use crate::store::ConnectionProgress;
 
 /// The maximum amount of a step's output that is kept. No report should come near this.
 const MAX_OUTPUT_BYTES: u64 = 16 * 1024 * 1024;
+
+/// Starts the last line of a step's output if the step has failed. Its standard error can't be read
+/// instead, because that has to remain the user's terminal.
+const ERROR_PREFIX: &str = "whizbang-step-error: ";
+const MAX_ERROR_CHARS: usize = 300;
 
 /// The result of a step's process.
 pub struct FinishedStep {
@@ -159,14 +166,20 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
         .code()
         .and_then(|code| u8::try_from(code).ok())
         .unwrap_or(ExitStatus::Failed as u8);
+    let text = String::from_utf8_lossy(stdout);
+    let (stdout, error) = match text.trim_end().rsplit_once(ERROR_PREFIX) {
+        Some((rest, error)) if exit != 0 && !error.contains('\n') => (rest, Some(error.to_owned())),
+        _ => (&*text, None),
+    };
     let mut output = StepOutput {
         exit_code: exit,
+        error,
         was_killed: status.code().is_none(),
         ..StepOutput::default()
     };
 
     if step.has_json_report
-        && let Ok(report) = serde_json::from_slice::<Value>(stdout)
+        && let Ok(report) = serde_json::from_str::<Value>(stdout)
     {
         output.row_count = report["data"]
             .as_array()
@@ -179,7 +192,7 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
         };
     }
 
-    let text = String::from_utf8_lossy(stdout).trim().to_owned();
+    let text = stdout.trim().to_owned();
     FinishedStep {
         output,
         message: Some(text).filter(|text| !text.is_empty()),
@@ -198,6 +211,23 @@ fn count_handed_over(report: &Value) -> i64 {
 /// that the user's shell doesn't have, so the commands that it suggests need these flags.
 pub fn inherited_flags(env: &Env) -> Option<ConnectionFlags> {
     serde_json::from_str(env.var(PARENT_FLAGS)?).ok()
+}
+
+/// Whether this process is a step of a runbook.
+pub fn is_step(env: &Env) -> bool {
+    env.var(PARENT_FLAGS).is_some()
+}
+
+/// Tells the runbook why this step has failed.
+pub fn report_to_parent(console: &mut Console, error: &Error) {
+    // Other errors may be caused by a user's command, and quote its output.
+    let message = match error.status() {
+        ExitStatus::Forbidden | ExitStatus::Schema => error.message_with_causes(),
+        _ => error.to_string(),
+    };
+    let line = first_chars(first_line(&message), MAX_ERROR_CHARS);
+    // The exit code still says that it has failed.
+    let _ = console.print(&format!("{ERROR_PREFIX}{line}\n"));
 }
 
 /// Makes this process stop when its parent exits, if it is a step of a runbook that makes changes.

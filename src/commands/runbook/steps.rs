@@ -9,12 +9,10 @@ use super::args::create_launcher;
 use super::earlier_runs::{self, WaitingSteps};
 use super::process::{FinishedStep, StepLauncher};
 use super::report::{KIND, StepReport};
-use super::screen;
+use super::{alert, screen};
 use crate::base::ids::IdSpace;
-use crate::base::text::{abbreviate, counted};
-use crate::domain::alert::{Alert, AlertProblem};
+use crate::base::text::abbreviate;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
-use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::job::JobRun;
 use crate::domain::redact::Redactor;
@@ -22,19 +20,19 @@ use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::{
     Runbook, RunbookStep, StepOutput, StepResult, step_exit_status, worst_exit_status,
 };
+use crate::domain::signature::normalize_error;
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::shell::quote_argument;
-use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::invocation::suggest::command;
 use crate::invocation::{Flag, TypedCommand};
 use crate::output::format::{NextStep, Summary};
 use crate::session::context::Context;
 use crate::store::{OperationSpec, UnfinishedWork};
 
-const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped messages, and \
+pub(super) const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped messages, and \
                                --dry-run says why. To continue anyway, set this in the step: \
                                allow_skipped = true";
 
-const FOUND_MESSAGE: &str =
+pub(super) const FOUND_MESSAGE: &str =
     "The step failed because --fail-if-found or --fail-if-new found a match";
 
 /// One execution of a runbook.
@@ -105,7 +103,7 @@ impl RunbookRun<'_> {
         match stop {
             Some(ExitStatus::Timeout) => Err(Error::new(status, "the runbook timed out")),
             Some(_) => Err(Error::new(status, "the runbook was interrupted")),
-            None => Ok(Conclusion::from(status).with_alert(self.build_alert(context, &reports))),
+            None => Ok(Conclusion::from(status).with_alert(alert::build(context, self, &reports))),
         }
     }
 
@@ -120,10 +118,14 @@ impl RunbookRun<'_> {
             .is_some_and(|(step, output)| step.has_found_problem(output));
         let describe = |report: &StepReport| {
             let name = abbreviate(&report.name);
-            match output {
-                Some(output) => format!("step `{name}` exits with {}", output.exit_code),
-                None => format!("step `{name}` can't run"),
-            }
+            let Some(output) = output else {
+                return format!("step `{name}` can't run");
+            };
+            // Masking the values keeps the text the same for runs that fail in the same way.
+            let error = output.error.as_ref();
+            let error = error.map(|error| normalize_error(&self.redactor.redact_text(error)));
+            let why = error.map(|error| format!(" ({error})")).unwrap_or_default();
+            format!("step `{name}` exits with {}{why}", output.exit_code)
         };
 
         JobRun {
@@ -192,79 +194,6 @@ impl RunbookRun<'_> {
             statuses.push(status);
         }
         (reports, worst_exit_status(statuses))
-    }
-
-    /// Builds the alert for `--notify`, which names the failed step and its command.
-    fn build_alert(&self, context: &Context<'_>, reports: &[StepReport]) -> Alert {
-        let database = &context.settings.target.database.value;
-        let mut alert = Alert::new("runbook", format!("{} on {database}", self.runbook.name));
-        for (step, report) in self.runbook.steps.iter().zip(reports) {
-            if report.result == StepResult::Failed {
-                alert
-                    .problems
-                    .push(self.build_problem(context, step, report));
-            } else if report.result == StepResult::NotRun {
-                alert.unchecked.push(report.name.clone());
-            } else if has_acknowledged_checks(report) {
-                let name = &report.name;
-                alert.acknowledged.push(name.clone());
-                alert.notes.push(format!(
-                    "Step `{name}` passed, but has checks that are only acknowledged."
-                ));
-            }
-        }
-        alert
-    }
-
-    fn build_problem(
-        &self,
-        context: &Context<'_>,
-        step: &RunbookStep,
-        report: &StepReport,
-    ) -> AlertProblem {
-        let name = &report.name;
-        let output = report.output.as_ref();
-        let count = output
-            .and_then(|output| output.row_count)
-            .unwrap_or_default();
-
-        // Use only whizbang's own messages. Any other message is the step's output, which may
-        // contain a payload.
-        let why = report
-            .message
-            .as_deref()
-            .filter(|why| output.is_none() || [SKIPPED_MESSAGE, FOUND_MESSAGE].contains(why));
-        let found_matches = why == Some(FOUND_MESSAGE);
-        let why = why.unwrap_or("Run its command to see why:");
-        let text = if found_matches {
-            format!(
-                "Step `{name}` found {}.",
-                counted(count, "match", "matches")
-            )
-        } else if let Some(output) = output {
-            format!(
-                "Step `{name}` failed with exit code {}. {why}",
-                output.exit_code
-            )
-        } else {
-            format!("Step `{name}` failed. {why}")
-        };
-
-        // Pasting `--fail-if-new` would write its file, or find nothing new.
-        let repeatable = without_fail_if_new(step);
-        let args: Vec<String> = redact_argv(&repeatable.args, &self.redactor)
-            .iter()
-            .map(|arg| quote_argument(arg))
-            .collect();
-
-        // New matches are reported only once, so their problem gets no key to track it by.
-        let is_only_new = found_matches && repeatable.args != step.args;
-        let command = SuggestedCommand::new(args.join(" ")).in_profile(context.profile_name());
-        AlertProblem {
-            key: (!is_only_new).then(|| name.clone()),
-            count,
-            ..AlertProblem::new(CheckState::Critical, text, Some(command.line()))
-        }
     }
 
     fn operation_spec(&self, context: &Context<'_>) -> Result<OperationSpec> {
@@ -504,7 +433,7 @@ fn explain_failure(output: &StepOutput) -> Option<&'static str> {
 }
 
 /// Replaces `--fail-if-new` with `--fail-if-found`, which doesn't record its matches as reported.
-fn without_fail_if_new(step: &RunbookStep) -> RunbookStep {
+pub(super) fn without_fail_if_new(step: &RunbookStep) -> RunbookStep {
     let mut command = TypedCommand::new(&step.args);
     command.replace(Flag::FailIfNew, Flag::FailIfFound);
 
@@ -535,11 +464,4 @@ fn to_item_outcome(report: &StepReport) -> ItemOutcome {
         warnings: Vec::new(),
         after: report.to_audit_json(),
     }
-}
-
-/// Whether the step ran `check`, and an acknowledgement silenced part of its result.
-fn has_acknowledged_checks(report: &StepReport) -> bool {
-    let summary = report.output.as_ref().map(|output| &output.summary);
-    let count = summary.and_then(|summary| summary.get("acknowledged")?.as_i64());
-    count > Some(0)
 }

@@ -22,7 +22,7 @@ use crate::store::service::work_rows::claim_window;
 #[derive(Args, Clone, Debug)]
 pub struct StreamSetAsideArgs {
     /// The stream, or a message in it [default: every blocked stream, but projections only if they
-    /// would otherwise stop]
+    /// have stopped or, on a terminal, are about to]
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Option<Uuid>,
     #[command(flatten)]
@@ -39,8 +39,9 @@ impl StreamSetAsideArgs {
         };
 
         // Setting projection items aside costs their order, so it needs a reason (facts §18.4).
-        let includes_projections =
-            stream.is_some() || context.store.read(are_projections_crowded).await?;
+        let is_attended = context.console.is_interactive();
+        let look = async |tx: &mut ReadTx<'_>| are_projections_crowded(tx, is_attended).await;
+        let includes_projections = stream.is_some() || context.store.read(look).await?;
 
         let items = SelectedItems::new(
             MemberSelection::Crowding {
@@ -60,11 +61,12 @@ impl StreamSetAsideArgs {
     }
 }
 
-/// Whether blocked items have stopped the projections, or are about to.
-async fn are_projections_crowded(tx: &mut ReadTx<'_>) -> Result<bool> {
+/// Whether blocked items have stopped the projections, or are about to. Only a person may weigh
+/// that risk against their order.
+async fn are_projections_crowded(tx: &mut ReadTx<'_>, is_attended: bool) -> Result<bool> {
     let circumstances = streams::fetch_circumstances(tx).await?;
     let crowded = claim_window::find_crowded(tx, &circumstances).await?.queues;
     Ok(crowded
         .iter()
-        .any(|queue| queue.table == WorkTable::Perspective))
+        .any(|queue| queue.table == WorkTable::Perspective && (queue.has_stopped || is_attended)))
 }

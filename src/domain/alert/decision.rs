@@ -6,10 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use sha2::{Digest, Sha256};
+
 use super::history::{PostStatus, Severity, TrackedProblem, UnixTime, UnsentProblem};
-use super::{Alert, AlertCause, AlertEvent, AlertHistory, AlertProblem};
+use super::{Alert, AlertCause, AlertEvent, AlertHistory, AlertProblem, COMMAND_FAILED, Patience};
 use crate::base::instant::Instant;
 use crate::base::text::first_chars;
+use crate::domain::check::CheckState;
 
 /// How long a problem that may pass has to last. One pause of a circuit breaker is shorter.
 const GRACE_PERIOD: Duration = Duration::from_mins(30);
@@ -22,11 +25,18 @@ const UPDATE_INTERVAL: Duration = Duration::from_hours(3);
 /// How long a peak or an error is remembered after it was last seen. A requeued dead letter takes
 /// about 45 minutes to return.
 const MEMORY: Duration = Duration::from_hours(1);
+/// After how long without a failure an error is news again. The service's own retries of a dead
+/// letter come sooner.
+pub const QUIET_TIME: Duration = Duration::from_hours(6);
+const REMINDER_INTERVAL: Duration = Duration::from_hours(12);
 
 // These limits keep the history within its size.
 const MAX_TRACKED_CAUSES: usize = 1_000;
 const MAX_UNSENT_PROBLEMS: usize = 14;
 const STORED_DIGITS: usize = 8;
+
+/// Tells the stored causes that stand for a recently failed type from the errors and names.
+const TYPE_MARK: char = '+';
 
 pub struct PostDecision {
     /// Why to post, or `None` if there is no reason.
@@ -50,7 +60,8 @@ pub fn decide(history: &AlertHistory, findings: &Alert, time: Instant) -> PostDe
     history.revision += 1;
 
     let cleared = find_cleared(&history, &alert, now);
-    let event = choose_event(&history, &alert, &sightings, &cleared);
+    let event = choose_event(&history, &alert, &sightings, &cleared)
+        .or_else(|| is_reminder_due(&history, &sightings, now).then_some(AlertEvent::Reminder));
 
     let mut history_if_unsent = history.clone();
     history_if_unsent.unsent = alert
@@ -62,10 +73,10 @@ pub fn decide(history: &AlertHistory, findings: &Alert, time: Instant) -> PostDe
         .collect();
 
     if event.is_some() {
-        alert.cleared = cleared
-            .iter()
-            .filter_map(|key| Some(history.tracked.remove(key)?.headline))
-            .collect();
+        for problem in cleared.iter().filter_map(|key| history.tracked.remove(key)) {
+            alert.cleared.push(problem.headline);
+            alert.notes.extend(problem.closing_note);
+        }
         record_post(&mut history, &alert, &sightings, now);
     }
     PostDecision {
@@ -79,9 +90,10 @@ pub fn decide(history: &AlertHistory, findings: &Alert, time: Instant) -> PostDe
 /// What a run found under one key.
 struct Sighting {
     severity: Severity,
-    may_pass: bool,
+    patience: Patience,
     headline: String,
-    /// The errors and names. `None` if some could not be read.
+    closing_note: Option<&'static str>,
+    /// The errors, their recently failed types, and the names. `None` if some could not be read.
     causes: Option<BTreeSet<String>>,
 }
 
@@ -92,7 +104,8 @@ impl Sighting {
             let Some(key) = &problem.key else { continue };
             let sighting = sightings.entry(key.clone()).or_insert_with(|| Self {
                 severity: Severity::default(),
-                may_pass: true,
+                patience: problem.patience,
+                closing_note: problem.closing_note,
                 headline: problem.headline().into_owned(),
                 causes: Some(BTreeSet::new()),
             });
@@ -104,10 +117,13 @@ impl Sighting {
     fn add(&mut self, problem: &AlertProblem) {
         self.severity.state = self.severity.state.max(problem.state);
         self.severity.count = self.severity.count.saturating_add(problem.count);
-        self.may_pass &= problem.may_pass;
+        self.patience = self.patience.min(problem.patience);
 
-        let errors = problem.causes.iter().flatten().map(stored_signature);
-        let found = Vec::from_iter(errors.chain(problem.names.iter().cloned()));
+        let mut found = problem.names.clone();
+        for cause in problem.causes.iter().flatten() {
+            found.push(stored_signature(cause));
+            found.extend(stored_types(cause));
+        }
         match &mut self.causes {
             Some(causes) if !found.is_empty() => causes.extend(found),
             _ => self.causes = None,
@@ -117,6 +133,18 @@ impl Sighting {
 
 fn stored_signature(cause: &AlertCause) -> String {
     first_chars(&cause.key.to_string(), STORED_DIGITS).to_owned()
+}
+
+/// Identifies each type of a recent error. They are forgotten during a quiet time like any cause
+/// that stays away, so one rule finds both a new type and new failures of an old one.
+fn stored_types(cause: &AlertCause) -> impl Iterator<Item = String> {
+    let types = cause.message_types.iter().filter(|_| cause.is_recent);
+    types.map(|(name, _)| {
+        let digest = Sha256::digest(format!("{} {name}", cause.key));
+        let digits = digest.iter().take(STORED_DIGITS / 2);
+        let digits = String::from_iter(digits.map(|byte| format!("{byte:02x}")));
+        format!("{TYPE_MARK}{digits}")
+    })
 }
 
 /// Makes the problems of failed posts news again, and adds those that this run didn't find.
@@ -159,10 +187,14 @@ fn mark_news(
         let tracked = history.tracked.get(key);
         problem.is_news |= is_new_or_worse(history, tracked, sighting, now);
 
-        if let Some(known) = tracked.and_then(|tracked| tracked.causes.as_ref()) {
+        if let Some(tracked) = tracked
+            && let Some(known) = &tracked.causes
+        {
             if let Some(causes) = &mut problem.causes {
                 for cause in causes.iter_mut() {
-                    cause.is_new = !known.contains_key(&stored_signature(cause));
+                    let has_new_type = stored_types(cause).any(|name| !known.contains_key(&name));
+                    cause.is_new = !known.contains_key(&stored_signature(cause))
+                        || tracked.tracks_types && has_new_type;
                 }
                 causes.sort_by_key(|cause| !cause.is_new);
             }
@@ -192,15 +224,37 @@ fn is_new_or_worse(
             let Severity { state, count } = sighting.severity;
             state > peak.state || is_update_due && count / 2 >= peak.count.max(1)
         }
-        Some((PostStatus::NotPosted, tracked)) => {
-            let has_lasted = tracked.first_seen.is_older_than(GRACE_PERIOD, now);
-            // Without a cause of its own, it is probably a symptom of what was posted.
-            let has_cause = sighting.causes.is_some();
-            !sighting.may_pass || has_lasted && (has_cause || is_update_due)
-        }
         // A job that can't keep its history has only first runs, and could wait forever.
-        None => !sighting.may_pass || history.revision == 0,
+        None if history.revision == 0 => true,
+        Some((PostStatus::NotPosted, _)) | None => match sighting.patience {
+            Patience::None => true,
+            Patience::AfterOutage => {
+                let failure = history.tracked.get(COMMAND_FAILED);
+                failure.is_none_or(|failure| failure.last_seen.is_older_than(CLEAR_PERIOD, now))
+            }
+            Patience::SecondRun => tracked.is_some(),
+            Patience::GracePeriod => {
+                // Without a cause of its own, it is probably a symptom of what was posted.
+                let has_cause = sighting.causes.is_some();
+                tracked.is_some_and(|tracked| tracked.first_seen.is_older_than(GRACE_PERIOD, now))
+                    && (has_cause || is_update_due)
+            }
+        },
     }
+}
+
+/// Whether a problem that is critical, or that prevents a check, has not been posted for long.
+fn is_reminder_due(
+    history: &AlertHistory,
+    sightings: &BTreeMap<String, Sighting>,
+    now: UnixTime,
+) -> bool {
+    let is_serious = |(key, sighting): (&String, &Sighting)| {
+        sighting.severity.state > CheckState::Warning && history.has_posted(key)
+    };
+    let last_post = history.last_post;
+    last_post.is_some_and(|time| time.is_older_than(REMINDER_INTERVAL, now))
+        && sightings.iter().any(is_serious)
 }
 
 fn has_open_problem(history: &AlertHistory) -> bool {
@@ -227,6 +281,8 @@ fn observe(
         match sightings.get(key) {
             Some(sighting) => {
                 tracked.last_seen = now;
+                tracked.closing_note = sighting.closing_note.map(str::to_owned);
+                start_tracking_types(tracked, sighting, now);
                 update_peak(tracked, sighting.severity, now);
                 update_causes(tracked, sighting.causes.as_ref(), now);
             }
@@ -246,6 +302,17 @@ fn observe(
         tracked.status != PostStatus::NotPosted || !tracked.last_seen.is_older_than(MAX_GAP, now)
     });
     limit_causes(history);
+}
+
+/// Takes the present types as posted, if an earlier version has posted the problem.
+fn start_tracking_types(tracked: &mut TrackedProblem, sighting: &Sighting, now: UnixTime) {
+    if !std::mem::replace(&mut tracked.tracks_types, true)
+        && let Some(known) = &mut tracked.causes
+    {
+        let found = sighting.causes.iter().flatten();
+        let types = found.filter(|cause| cause.starts_with(TYPE_MARK));
+        known.extend(types.map(|name| (name.clone(), now)));
+    }
 }
 
 fn update_peak(tracked: &mut TrackedProblem, current: Severity, now: UnixTime) {

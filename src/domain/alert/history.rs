@@ -48,6 +48,11 @@ pub(super) struct TrackedProblem {
     /// The errors and names that were posted, each with when it was last seen. `None` until they
     /// have been read, and if there are too many.
     pub causes: Option<BTreeMap<String, UnixTime>>,
+    /// Whether `causes` also has the types that have failed recently. Before version 0.6 it didn't.
+    #[serde(default)]
+    pub tracks_types: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub closing_note: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, Serialize)]
@@ -95,6 +100,7 @@ impl AlertHistory {
             let problem = TrackedProblem {
                 status,
                 peak,
+                tracks_types: false,
                 causes: causes.map(|causes| causes.into_iter().map(|cause| (cause, now)).collect()),
                 ..TrackedProblem::new(&key, now)
             };
@@ -120,6 +126,8 @@ impl TrackedProblem {
             peak: Severity::default(),
             last_near_peak: now,
             causes: None,
+            tracks_types: true,
+            closing_note: None,
         }
     }
 }

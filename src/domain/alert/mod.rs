@@ -7,7 +7,7 @@ mod tests;
 
 use std::borrow::Cow;
 
-pub use self::decision::{PostDecision, decide};
+pub use self::decision::{PostDecision, QUIET_TIME, decide};
 pub use self::history::AlertHistory;
 use super::cause::FailedMessages;
 use super::check::CheckState;
@@ -17,6 +17,8 @@ use super::signature::ErrorGroupKey;
 use crate::base::instant::Instant;
 use crate::base::text::truncate_width;
 
+/// The key of the problem that the command itself has failed.
+pub const COMMAND_FAILED: &str = "error";
 const MAX_HEADLINE_WIDTH: usize = 120;
 
 /// The problems that one run of a command found.
@@ -68,8 +70,7 @@ pub struct AlertProblem {
     /// that it has cleared.
     pub key: Option<String>,
     pub state: CheckState,
-    /// Whether it often passes without an operator, so that it is only posted if it lasts.
-    pub may_pass: bool,
+    pub patience: Patience,
     /// Whether it is a reason for the post.
     pub is_news: bool,
     /// When an earlier run found it, if that run's post failed and this run didn't find it.
@@ -85,6 +86,21 @@ pub struct AlertProblem {
     pub cause_search: Option<CauseSearch>,
     /// The causes, new ones first and then the most frequent. `None` if they have not been read.
     pub causes: Option<Vec<AlertCause>>,
+    /// What its all-clear has to say.
+    pub closing_note: Option<&'static str>,
+}
+
+/// How long a problem has to last before it is posted, from the shortest time to the longest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Patience {
+    None,
+    /// It is expected for a while after the database was unreachable, and is otherwise posted at
+    /// once.
+    AfterOutage,
+    /// One query can fail by accident.
+    SecondRun,
+    /// It often passes without an operator.
+    GracePeriod,
 }
 
 #[derive(Clone, Debug)]
@@ -98,8 +114,11 @@ pub struct CauseSearch {
 #[derive(Clone, Debug)]
 pub struct AlertCause {
     pub key: ErrorGroupKey,
-    /// Whether the job has posted the problem without this error.
+    /// Whether the job has posted the problem without this error, without one of its types, or
+    /// only before a quiet time.
     pub is_new: bool,
+    /// Whether a message has failed with it within [`QUIET_TIME`].
+    pub is_recent: bool,
     pub count: i64,
     /// The error, with everything masked that doesn't identify the cause.
     pub error: String,
@@ -120,7 +139,7 @@ impl AlertProblem {
         Self {
             key: None,
             state,
-            may_pass: false,
+            patience: Patience::None,
             is_news: false,
             unsent_since: None,
             count: 0,
@@ -129,6 +148,7 @@ impl AlertProblem {
             command,
             cause_search: None,
             causes: None,
+            closing_note: None,
         }
     }
 
@@ -149,6 +169,8 @@ impl AlertProblem {
 pub enum AlertEvent {
     Problem,
     Worse,
+    /// A serious problem has not been posted for a long time.
+    Reminder,
     Acknowledged,
     /// Some problems have cleared, but others remain.
     Cleared,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use super::AlertEvent::{Acknowledged, Cleared, Problem, Resolved, Worse};
+use super::AlertEvent::{Acknowledged, Cleared, Problem, Reminder, Resolved, Worse};
 use super::*;
 use crate::domain::check::CheckState::{Critical, Unknown, Warning};
 use crate::domain::signature::SignatureCache;
@@ -83,7 +83,7 @@ fn problem(key: &str, state: CheckState, count: i64) -> AlertProblem {
 
 fn pause(name: &str) -> AlertProblem {
     AlertProblem {
-        may_pass: true,
+        patience: Patience::GracePeriod,
         names: vec![name.to_owned()],
         ..problem("paused", Warning, 1)
     }
@@ -93,6 +93,7 @@ fn failed(count: i64, errors: &[&str]) -> AlertProblem {
     let cause = |error: &&str| AlertCause {
         key: ErrorGroupKey(SignatureCache::default().get(Some(error))),
         is_new: false,
+        is_recent: true,
         count: 1,
         error: (*error).to_owned(),
         verdict: None,
@@ -146,7 +147,7 @@ fn a_problem_that_may_pass_is_posted_if_it_lasts_or_turns_critical() {
 fn an_open_problem_delays_a_symptom_but_not_a_pause() {
     let letter = || failed(1, &["invalid"]);
     let symptom = || AlertProblem {
-        may_pass: true,
+        patience: Patience::GracePeriod,
         ..problem("backlog", Warning, 1)
     };
 
@@ -192,6 +193,71 @@ fn one_undecided_dead_letter_hides_no_later_outage() {
     assert_eq!(job.run(&one_more), Some(Worse), "the error is new again");
     assert!(job.last_post.problems[0].has_new_cause());
     assert_eq!(job.run(&outage), Some(Worse));
+}
+
+/// Dead letters of these types, which all have the same error.
+fn failed_types(names: &[&str], is_recent: bool) -> Alert {
+    let mut problem = failed(27, &["timeout"]);
+    for cause in problem.causes.iter_mut().flatten() {
+        cause.message_types = names.iter().map(|name| ((*name).to_owned(), 1)).collect();
+        cause.is_recent = is_recent;
+    }
+    found([problem])
+}
+
+#[test]
+fn old_dead_letters_hide_neither_another_type_nor_failures_after_a_quiet_time() {
+    let mut job = Job::new();
+    assert_eq!(job.run_for(60, &failed_types(&["A"], true)), [Problem]);
+    assert_eq!(job.run_for(60, &failed_types(&["A", "B"], true)), [Worse]);
+    assert_eq!(job.run_for(120, &failed_types(&["A", "B"], false)), NOTHING);
+    assert_eq!(job.run_for(60, &failed_types(&["A", "B"], true)), [Worse]);
+}
+
+#[test]
+fn only_a_serious_problem_that_is_not_acknowledged_is_repeated() {
+    let events = |state| Job::new().run_for(25 * 60, &found([problem("a", state, 1)]));
+    assert_eq!(events(Critical), [Problem, Reminder, Reminder]);
+    assert_eq!(events(Warning), [Problem]);
+
+    let mut job = Job::new();
+    job.run(&found([problem("a", Critical, 1)]));
+    let acknowledged = Alert {
+        acknowledged: vec!["a".to_owned()],
+        ..found([])
+    };
+    assert_eq!(job.run_for(25 * 60, &acknowledged), [Acknowledged]);
+}
+
+#[test]
+fn a_query_that_fails_once_is_not_posted() {
+    let unknown = found([AlertProblem {
+        patience: Patience::SecondRun,
+        ..problem("unknown roles", Unknown, 0)
+    }]);
+
+    let mut job = Job::new();
+    assert_eq!(job.run(&unknown), None);
+    assert_eq!(job.run_for(60, &found([])), NOTHING);
+    assert_eq!(job.run_for(10, &unknown), [Problem]);
+}
+
+#[test]
+fn a_job_gets_time_to_catch_up_after_the_database_was_down() {
+    let overdue = found([AlertProblem {
+        patience: Patience::AfterOutage,
+        ..problem("jobs", Warning, 1)
+    }]);
+    let after_outage = || {
+        let mut job = Job::new();
+        job.run_for(60, &found([problem(COMMAND_FAILED, Unknown, 0)]));
+        assert_eq!(job.run_for(10, &overdue), NOTHING);
+        job
+    };
+
+    assert_eq!(after_outage().run_for(60, &found([])), [Resolved]);
+    assert_eq!(after_outage().run_for(60, &overdue), [Problem]);
+    assert_eq!(Job::new().run(&overdue), Some(Problem));
 }
 
 #[test]
@@ -294,11 +360,11 @@ fn the_history_of_an_earlier_version_continues() {
     let known = failed(3, &["timeout"]);
     let signature = &known.causes.as_ref().unwrap()[0].key.to_string()[..8];
     let mut job = Job::with_history(&format!(
-        r#"{{"problems": {{"failed": ["warning", 3]}}, "acknowledged": [],
+        r#"{{"problems": {{"failed": ["warning", 27]}}, "acknowledged": [],
              "causes": {{"failed": ["{signature}"]}}, "not_before": null}}"#
     ));
 
-    assert_eq!(job.run(&found([known])), None);
+    assert_eq!(job.run_for(10, &failed_types(&["A"], true)), NOTHING);
     assert_eq!(job.run(&found([failed(3, &["invalid"])])), Some(Worse));
     assert_eq!(job.run_for(60, &found([])), [Resolved]);
 }
@@ -410,6 +476,6 @@ proptest! {
 
         let findings = periods.last().unwrap().findings();
         prop_assert!(job.run_for(240, &findings).len() <= 2);
-        prop_assert_eq!(job.run_for(600, &findings), NOTHING);
+        prop_assert!(matches!(job.run_for(600, &findings)[..], [] | [Reminder]));
     }
 }

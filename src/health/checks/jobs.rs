@@ -35,17 +35,22 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         .filter_map(|job| Some((&job.name, job.find_problem(tx.now())?)))
         .unzip();
     let values = [MeasuredValue::from_count(problems.len() as i64)];
-    let Some(first) = names.first() else {
+    if names.is_empty() {
         let message = counted(watched.len() as i64, "job is watched", "jobs are watched");
         return Ok(CheckReading::new(values, message, COMMAND));
-    };
+    }
 
     let message = problems.join("; ");
-    let retire = command!("runbook --retire {}", quote(first));
-    Ok(CheckReading::new(values, message.clone(), COMMAND)
+    let reading = CheckReading::new(values, message.clone(), COMMAND)
         .with_advice(message, None)
-        .with_names(names.iter().copied().cloned())
-        .with_remedy(&format!(
-            "Look at the scheduler's log. If the job is no longer needed, run {retire}."
-        )))
+        .with_names(names.into_iter().cloned());
+    let Some(stopped) = watched.iter().find(|job| job.has_stopped(tx.now())) else {
+        return Ok(reading);
+    };
+
+    let retire = command!("runbook --retire {}", quote(&stopped.name));
+    Ok(reading.with_remedy(&format!(
+        "Check that it is still scheduled, and run it by hand with --dry-run to see whether it can \
+         connect. If it is no longer needed, run {retire}."
+    )))
 }

@@ -219,6 +219,8 @@ pub struct CheckAdvice {
     pub names: Vec<String>,
     /// The check whose place it takes in the order of urgency, if not its own.
     pub ranks_with: Option<&'static str>,
+    /// What the all-clear has to say, as a sentence.
+    pub closing_note: Option<&'static str>,
 }
 
 impl CheckReading {
@@ -314,6 +316,13 @@ impl CheckReading {
     fn ranking_with(mut self, check: &'static str) -> Self {
         if let Some(advice) = &mut self.advice {
             advice.ranks_with = Some(check);
+        }
+        self
+    }
+
+    fn with_closing_note(mut self, note: &'static str) -> Self {
+        if let Some(advice) = &mut self.advice {
+            advice.closing_note = Some(note);
         }
         self
     }

@@ -1,13 +1,17 @@
 //! Checks for how long the oldest message has been due, and recognizes a broker that is down.
 
+use std::time::Duration;
+
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::base::duration::{format_coarse, format_exact};
 use crate::base::instant::Instant;
+use crate::base::message_type::MessageType;
 use crate::domain::check::MeasuredValue;
 use crate::domain::diagnosis::{BROKER_IS_DOWN, BrokerOutage};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
+use crate::health::masking::mask_error;
 use crate::store::ReadTx;
 use crate::store::service::streams::delays;
 use crate::store::service::work_rows::overview::{self, WorkCounts};
@@ -29,6 +33,8 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
+/// From which age it is worth looking for the reason. That is the default threshold of a warning.
+const LATE_AFTER: Duration = Duration::from_secs(300);
 const COMMAND: &str = "overview";
 const EXPLAIN_OLDEST: &str = "stream blocked --oldest";
 
@@ -92,9 +98,34 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     };
     let diagnose_command = format!("{EXPLAIN_OLDEST} --table {}", table.name());
 
-    Ok(CheckReading::new([value], message, COMMAND)
-        .with_advice(advice, Some(&diagnose_command))
-        .with_short_command(EXPLAIN_OLDEST))
+    let reading = CheckReading::new([value], message, COMMAND)
+        .with_advice(&advice, Some(&diagnose_command))
+        .with_short_command(EXPLAIN_OLDEST);
+    if age > Some(LATE_AFTER)
+        && let Some(blocker) = describe_blocker(tx, cache, table).await
+    {
+        return Ok(reading.with_alert_text(format!("{advice}. {blocker}")));
+    }
+    Ok(reading)
+}
+
+/// Names the failing message that has blocked a stream of this table for longest. It has too few
+/// attempts to be reported as a poison message.
+async fn describe_blocker(
+    tx: &mut ReadTx<'_>,
+    cache: &mut ServiceCache,
+    table: WorkTable,
+) -> Option<String> {
+    let redactor = cache.options.redactor.clone();
+    let lanes = &cache.streams(tx).await.ok()?.lanes;
+    let mut heads = lanes.iter().filter_map(|lane| lane.head.as_read());
+    let row = &heads.find(|head| head.row.table == table)?.row;
+
+    let error = mask_error(row.error.as_deref()?, &redactor);
+    let name = MessageType::new(row.message_type.as_deref()?).short();
+    Some(format!(
+        "The longest blocked stream waits for {name}, which fails with {error}"
+    ))
 }
 
 /// Replaces the advice about the oldest message, which is in `oldest_table` and may be late for

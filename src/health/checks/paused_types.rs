@@ -6,7 +6,7 @@ use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::MeasuredValue;
 use crate::domain::circuit_breaker::PausedType;
 use crate::error::Result;
-use crate::health::pauses::{describe_cause, describe_pause, resume_command, short_name};
+use crate::health::pauses::{describe_cause, describe_pause, short_name};
 use crate::store::ReadTx;
 use crate::store::service::work_rows::pauses;
 
@@ -19,7 +19,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
             "",
             "Types that a circuit breaker has paused.",
         ),
-        // Each pause uses up an attempt, so this leaves two pauses in which to act.
+        // This leaves two trials in which to act.
         MeasureDefinition::count(
             "paused-attempts",
             "",
@@ -55,22 +55,26 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let pause = describe_pause(worst, tx.now());
     let cause = describe_cause(worst, &options.redactor);
     let parked = counted(worst.parked_count, "message is", "messages are");
-    let resume = resume_command(&worst.name, &tx.capabilities().service);
 
     let mut remedy = Sentences::default();
     remedy.push(format!("{parked} parked."));
-    if attempts >= MANY_ATTEMPTS {
-        remedy.push(format!(
-            "Each pause uses up an attempt, and some have used {attempts}. By default, the service \
-             gives up after {DEFAULT_MAX_ATTEMPTS}."
-        ));
-    }
     if !others.is_empty() {
         let names = list_in_prose(&Vec::from_iter(others.iter().map(short_name)));
         let verb = if others.len() == 1 { "is" } else { "are" };
         remedy.push(format!("{names} {verb} paused too."));
     }
-    remedy.push(format!("To resume sooner, run {resume}."));
+    if attempts >= MANY_ATTEMPTS {
+        remedy.push(format!(
+            "Some have used {attempts} attempts, and by default the service gives up after \
+             {DEFAULT_MAX_ATTEMPTS}. If the order of their streams matters, park them until the \
+             error is over."
+        ));
+    } else {
+        remedy.push("They run again by themselves when the pause ends.");
+    }
+
+    let keeps_order = tx.capabilities().stops_stream_at_failure()
+        && types.iter().all(|paused| !paused.is_in_inbox);
 
     let pauses = Vec::from_iter(types.iter().map(|paused| describe_pause(paused, tx.now())));
     Ok(CheckReading::new(values, pauses.join("; "), COMMAND)
@@ -78,7 +82,19 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         .with_alert_text(format!("{pause}. {cause}"))
         .with_cause(cause)
         .with_remedy(&remedy.to_string())
+        .with_closing_note(describe_lost_order(keeps_order))
         .with_names(types.iter().flat_map(names_of)))
+}
+
+/// Says when the order of a stream may not have survived a pause (facts §18.1, §18.3).
+fn describe_lost_order(service_keeps_order: bool) -> &'static str {
+    if service_keeps_order {
+        "A later message may have overtaken a paused one if both were stored at the same moment, \
+         or if the paused one became a dead letter."
+    } else {
+        "Order may have been lost, because this service lets later messages of a stream overtake \
+         the ones that were paused."
+    }
 }
 
 /// Names what is paused, so that another type or tenant is news. Many tenants are only counted in

@@ -15,8 +15,8 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
             "pending-approvals",
             "0",
             "",
-            "Operations that wait for approval, and a circuit breaker's approved pause that \
-             nobody has applied.",
+            "Operations that wait for approval, and a job's approved request that nobody has \
+             applied.",
         ),
         MeasureDefinition::count(
             "broken-glass",
@@ -34,6 +34,15 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
     let approvals = checks::count_approvals(tx).await?;
     if let Some(pause) = approvals.requested_pause {
         return Ok(report_pause(&approvals, pause));
+    }
+    if let Some(plan) = approvals
+        .approved_for_job
+        .filter(|_| approvals.waiting == 0)
+    {
+        let text = "a job's change is approved, but not applied";
+        let values = [1, approvals.broken].map(MeasuredValue::from_count);
+        let reading = CheckReading::new(values, text.to_owned(), format!("operation apply {plan}"));
+        return Ok(reading.with_advice(text, None));
     }
 
     let mut message = counted(
@@ -100,7 +109,8 @@ fn report_pause(approvals: &ApprovalCounts, pause: Uuid) -> CheckReading {
     };
 
     let values = [open_count, approvals.broken].map(MeasuredValue::from_count);
+    // The request lapses when the pause would have ended, and a post may be read later than that.
     CheckReading::new(values, message.clone(), format!("operation {verb} {pause}"))
-        .with_advice(message, None)
+        .with_advice(message, Some("operation list"))
         .with_names([text.to_owned()])
 }

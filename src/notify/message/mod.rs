@@ -95,7 +95,9 @@ fn format_title(alert: &Alert, event: AlertEvent) -> String {
     let problems = counted(alert.problems.len(), "problem", "problems");
 
     let title = match event {
-        AlertEvent::Problem | AlertEvent::Worse => describe_news(alert, event),
+        AlertEvent::Problem | AlertEvent::Worse | AlertEvent::Reminder => {
+            describe_news(alert, event)
+        }
         AlertEvent::Cleared => {
             let cleared = alert.cleared.first().map_or("", String::as_str);
             let remaining = counted(alert.problems.len(), "problem remains", "problems remain");
@@ -132,9 +134,11 @@ fn describe_news(alert: &Alert, event: AlertEvent) -> String {
         return alert.subject.clone();
     };
     let change = if problem.has_new_cause() {
-        ", new error"
+        ", new failures"
     } else if event == AlertEvent::Worse {
         ", getting worse"
+    } else if event == AlertEvent::Reminder {
+        ", still not resolved"
     } else {
         ""
     };
@@ -289,6 +293,7 @@ mod tests {
             let cause = AlertCause {
                 key: ErrorGroupKey(None),
                 is_new: true,
+                is_recent: true,
                 count: 1,
                 error: text.clone(),
                 verdict: None,

@@ -88,6 +88,8 @@ pub struct ApprovalCounts {
     /// A circuit breaker's pause that needed approval, and hasn't been applied.
     pub requested_pause: Option<Uuid>,
     pub is_pause_approved: bool,
+    /// Another job's request that is approved. The job's step waits until someone applies it.
+    pub approved_for_job: Option<Uuid>,
 }
 
 pub async fn count_approvals(tx: &mut ReadTx<'_>) -> Result<ApprovalCounts> {

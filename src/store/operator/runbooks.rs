@@ -4,7 +4,6 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::bulk::Attribution;
-use crate::base::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::OperationSpec;
 use crate::store::postgres::read::ReadTx;
@@ -43,7 +42,8 @@ pub struct ApprovalRequest {
     #[sqlx(flatten)]
     pub plan: RunbookLeftover,
     pub argv: Vec<String>,
-    pub started_at: Instant,
+    /// Whether it would park messages until a time that has passed.
+    pub has_lapsed: bool,
     /// Whether the same change would still need approval.
     pub needs_approval: bool,
     pub is_approved: bool,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sqlx::FromRow;
+use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
@@ -48,6 +49,7 @@ struct CauseRow {
     count: i64,
     oldest: Instant,
     newest: Instant,
+    example_letter: Option<Uuid>,
 }
 
 /// Lists the causes of `messages`, the most frequent first.
@@ -81,6 +83,7 @@ pub async fn find(
             cause.count += row.count;
             cause.oldest = cause.oldest.min(row.oldest);
             cause.newest = cause.newest.max(row.newest);
+            cause.example_letters.extend(row.example_letter);
             cause.message_types.add(row.message_type, row.count);
             cause.tenants.add(row.tenant, row.count);
         },
@@ -174,6 +177,7 @@ impl CauseRow {
             oldest: self.oldest,
             newest: self.newest,
             example: self.error.clone(),
+            example_letters: Vec::new(),
             message_types: CountsByValue::default(),
             tenants: CountsByValue::default(),
             classes: CountsByValue::default(),

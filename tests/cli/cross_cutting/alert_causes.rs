@@ -34,9 +34,16 @@ fn check(db: &TestDatabase, webhook: &Webhook, args: &[&str]) -> Vec<Value> {
     posts
 }
 
-/// Runs a command from a post, and returns how many messages it changed.
-fn run_posted(db: &TestDatabase, command: &Value) -> Value {
-    let words = command.as_str().unwrap().split(' ').skip(1);
+/// Runs a command from a post, and then the change that it suggests. Returns how many messages that
+/// changed.
+fn follow_post(db: &TestDatabase, command: &Value, verb: &str) -> Value {
+    let posted = command.as_str().unwrap().split(' ').skip(1);
+    let screen = Whizbang::new(db).args(posted).run().expect_status(0);
+    let text = screen.stdout + &screen.stderr;
+    let start = text.find(&format!("whizbang {verb}")).expect(&text);
+    let suggestion = text[start..].lines().next().unwrap();
+
+    let words = suggestion.split("  ").next().unwrap().split(' ').skip(1);
     let output = Whizbang::new(db)
         .args(words.map(|word| word.replace("'..'", "fixed")))
         .args(["--yes", "-o", "json"])
@@ -47,7 +54,7 @@ fn run_posted(db: &TestDatabase, command: &Value) -> Value {
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn a_new_cause_is_posted_with_the_command_that_deals_with_it() {
+async fn a_new_cause_is_posted_with_the_command_that_says_what_to_do() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();
     add_dead_letters(&db, 3, TIMEOUT, "small").await;
@@ -62,6 +69,7 @@ async fn a_new_cause_is_posted_with_the_command_that_deals_with_it() {
         panic!("{post}");
     };
     assert_eq!([&new["new"], &old["new"]], [true, false]);
+    assert_eq!(old["advice"], "The error is transient. See what to do:");
     assert_eq!(
         new["error"],
         "Shop.PaymentException: status 422 for <quoted>"
@@ -72,14 +80,25 @@ async fn a_new_cause_is_posted_with_the_command_that_deals_with_it() {
         json!([{"name": "ParcelSent", "count": 2}])
     );
 
-    assert_eq!(run_posted(&db, &new["command"]), 2);
-    assert_eq!(run_posted(&db, &old["command"]), 3);
+    assert_eq!(follow_post(&db, &new["command"], "dlq give-up"), 2);
+    assert_eq!(follow_post(&db, &old["command"], "replay"), 3);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 3);
     webhook.pass_minutes(30);
     assert_eq!(
         check(&db, &webhook, &["dead-letters"])[0]["event"],
         "resolved"
     );
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_post_says_if_no_job_will_replay_the_messages() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(DeadLetter::outbox().status(2).error(TIMEOUT))
+        .await;
+
+    let post = check(&db, &Webhook::start(), &["dead-letters"]).remove(0);
+    assert!(post.to_string().contains("A person must decide"), "{post}");
 }
 
 #[tokio::test]
@@ -102,7 +121,7 @@ async fn poison_messages_are_posted_by_cause_too() {
     let post = check(&db, &webhook, &["poison"]).remove(0);
     let cause = &post["problems"][0]["causes"][0];
     assert_eq!(cause["new"], true);
-    assert_eq!(run_posted(&db, &cause["command"]), 1);
+    assert_eq!(follow_post(&db, &cause["command"], "promote"), 1);
 
     assert!(check(&db, &webhook, &["poison"]).is_empty());
     add_poison(REJECTION).await;

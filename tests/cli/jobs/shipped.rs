@@ -4,6 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use uuid::Uuid;
+
 use crate::cross_cutting::notify::Webhook;
 use crate::saga::repair::{database_with_checkout, sql_compensation_config};
 use crate::support::command::Whizbang;
@@ -15,7 +17,7 @@ fn read(name: &str) -> String {
     fs::read_to_string(Path::new(FOLDER).join(name)).unwrap()
 }
 
-/// The schedule and the command of each line of the crontab.
+/// The schedule and the command of each line of the crontab, including the optional ones.
 fn crontab_entries() -> Vec<(String, String)> {
     let is_entry = |line: &&str| line.starts_with(|c: char| c == '*' || c.is_ascii_digit());
     let split = |line: &str| {
@@ -24,6 +26,7 @@ fn crontab_entries() -> Vec<(String, String)> {
     };
     read("crontab")
         .lines()
+        .map(|line| line.strip_prefix('#').unwrap_or(line))
         .filter(is_entry)
         .map(split)
         .collect()
@@ -38,14 +41,14 @@ async fn each_crontab_line_is_silent_on_a_healthy_service() {
     let sagas = sql_compensation_config();
 
     let mut config = read("config.toml").replace("https://hooks.example/oncall", &webhook.url);
-    for (profile, kind) in [("monitor", Some("--read-only")), ("jobs", None)] {
+    for (name, kind) in [("reader", Some("--read-only")), ("jobs", None)] {
         let (role, url) = db.create_role().await;
         let grants = Whizbang::new(&db).by_owner().config(&sagas);
         let grants = grants
             .args(["migrate", "grants", "--role", &role])
             .args(kind);
         db.psql(&grants.run().stdout).expect_status(0);
-        config = config.replace(&format!("postgresql://{profile}@db.example/orders"), &url);
+        config = config.replace(&format!("postgresql://{name}@db.example/orders"), &url);
     }
     let home = tempfile::tempdir().unwrap();
     let config_file = home.path().join("config.toml");
@@ -53,25 +56,49 @@ async fn each_crontab_line_is_silent_on_a_healthy_service() {
 
     let programs = Path::new(env!("CARGO_BIN_EXE_whizbang")).parent().unwrap();
     let gate = read("deploy-gate.yml");
-    let gate = gate.split_once("- run: ").unwrap().1.trim();
-    let gate = gate.replace(" || ", " --profile monitor >/dev/null || ");
-    for line in crontab_entries().into_iter().map(|it| it.1).chain([gate]) {
+    let gate = gate.split_once(" run: ").unwrap().1.trim();
+    let gate = format!("{gate} --profile monitor >/dev/null");
+    let run = |line: &str| {
         let line = line.replace("/etc/whizbang", FOLDER);
         let line = line.replace(" >/dev/null 2>&1", "");
-        let output = Command::new("/bin/sh")
+        Command::new("/bin/sh")
             .args(["-c", &line])
             .current_dir(home.path())
             .env_clear()
             .env("PATH", programs)
             .env("WHIZBANG_CONFIG", &config_file)
             .output()
-            .unwrap();
+            .unwrap()
+    };
+    let lines = Vec::from_iter(crontab_entries().into_iter().map(|it| it.1));
+    for line in lines.iter().chain([&gate]) {
+        let output = run(line);
         let is_silent = output.stdout.is_empty() && output.stderr.is_empty();
         assert!(output.status.success() && is_silent, "{line}: {output:?}");
     }
 
     let check = Whizbang::new(&db).args(["check", "jobs"]).run();
-    check.assert_stdout_contains("4 jobs are watched");
+    check.assert_stdout_contains("5 jobs are watched");
+
+    // A problem neither fails the monitor nor blocks the deploy of its fix.
+    let poison = Row::outbox().attempts(7).failed("ValidationException: no");
+    let stream = Uuid::now_v7();
+    db.insert(poison.stream(stream).at("-32m").scheduled_in("4m"))
+        .await;
+    db.insert(Row::outbox().stream(stream).at("-31m")).await;
+    let monitor = &lines[0];
+    for line in [monitor, &gate] {
+        let output = run(line);
+        assert!(output.status.success() && output.stderr.is_empty());
+    }
+    let post = webhook.take_posts()[0].to_string();
+    assert!(post.contains("fails with ValidationException"), "{post}");
+
+    // Cron mails standard error.
+    fs::write(&config_file, "colour = 'green'").unwrap();
+    let output = run(monitor);
+    assert_eq!(output.status.code(), Some(3));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("colour"));
 }
 
 #[test]

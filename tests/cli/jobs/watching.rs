@@ -52,6 +52,7 @@ async fn a_job_keeps_failing_only_if_it_cannot_do_its_work() {
     job.run().expect_status(6);
     let check = job.command("check jobs").run().expect_status(1);
     check.assert_stdout_contains("has been failing for 2h");
+    check.assert_stdout_contains("exits with 6 (");
 
     // Only a job that says how often it runs is watched.
     job.change("runbook --retire heal").expect_status(0);
@@ -59,6 +60,28 @@ async fn a_job_keeps_failing_only_if_it_cannot_do_its_work() {
     job.run().expect_status(0);
     job.wait_two_hours().await;
     assert_eq!(job.check_status(), 0);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_job_that_waits_for_an_approver_is_not_failing() {
+    let job = Job::new(HEAL).await;
+    job.db.insert(DeadLetter::outbox_without_stream()).await;
+    let freeze = "INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)";
+    job.db.execute(freeze).await;
+
+    job.run().expect_status(5);
+    job.wait_two_hours().await;
+    job.run().expect_status(5);
+    assert_eq!(job.check_status(), 0);
+
+    let waiting = "SELECT operation_id::text FROM whizbang_operator.operations
+                   WHERE state = 'awaiting-approval'";
+    let plan: String = job.db.scalar(waiting).await;
+    let approve = job.command(&format!("operation approve {plan} --reason r --yes"));
+    approve.by_owner().run().expect_status(0);
+    let check = job.command("check pending-approvals").run();
+    check.expect_status(1).assert_stdout_contains("not applied");
 }
 
 #[tokio::test]

@@ -15,7 +15,9 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 on_eras!([D] it_changes_no_schedule_that_someone_else_has_set);
+on_eras!([C, EPlus] a_renewed_pause_is_still_a_pause);
 on_eras!([EPlus]
+    a_message_that_waits_behind_another_is_never_the_trial,
     it_trips_only_if_waiting_can_help,
     it_leaves_out_projections_and_unstored_events,
     a_pause_is_shown_and_can_be_ended_alone,
@@ -154,6 +156,65 @@ async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
     assert_eq!(db.scalar::<Vec<Uuid>>(parked).await, [by_hand]);
 }
 
+async fn a_renewed_pause_is_still_a_pause(db: TestDatabase) {
+    let pause = |until: &str| {
+        let park = change(&db, &format!("park --failing-types 10 --until {until}"));
+        park.run().expect_status(0).json()["summary"]["done"].clone()
+    };
+    add_outage(&db).await;
+    add_failures(&db, 12, |_| Row::inbox(), TIMEOUT).await;
+    assert_eq!(pause("+10m"), 24);
+
+    // A stray failure doesn't prolong a first pause.
+    add_failures(&db, 1, |_| message("Shop.ShipParcel, Shop", "a"), TIMEOUT).await;
+    assert_eq!(pause("+10m"), 0);
+
+    for table in ["wh_outbox", db.era().inbox_states()] {
+        db.execute(&format!(
+            "UPDATE {table} SET attempts = 2, scheduled_for = now() + '1 min'
+             WHERE message_id = (SELECT message_id FROM {table} ORDER BY scheduled_for DESC LIMIT 1)"
+        ))
+        .await;
+    }
+    assert_eq!(pause("+30m"), 2);
+    for table in ["wh_outbox", db.era().inbox_states()] {
+        let counts = format!(
+            "SELECT ARRAY[count(*) FILTER (WHERE scheduled_for BETWEEN now() + '29 min' AND now() + '30 min'),
+                          count(*) FILTER (WHERE scheduled_for BETWEEN now() + '34 min' AND now() + '35 min')]
+             FROM {table}"
+        );
+        assert_eq!(db.scalar::<Vec<i64>>(&counts).await, [1, 11], "{table}");
+    }
+    assert_eq!(pause("+30m"), 0, "it may be a healthy tenant's");
+    db.execute("UPDATE wh_outbox SET attempts = 2 WHERE scheduled_for < now() + '5 min'")
+        .await;
+    assert_eq!(pause("+30m"), 1, "a repeated failure joins a renewed pause");
+
+    let resumed = change(&db, "unpark --paused --all").run().expect_status(0);
+    assert_eq!(resumed.json()["summary"]["done"], 25);
+    let waiting = "SELECT count(*) FROM wh_outbox WHERE scheduled_for > now() + '5 min'";
+    assert_eq!(db.scalar::<i64>(waiting).await, 0);
+}
+
+async fn a_message_that_waits_behind_another_is_never_the_trial(db: TestDatabase) {
+    let pause = || change(&db, "park --failing-types 10 --until +15m").run();
+    let stream = Uuid::now_v7();
+    db.insert(Row::outbox().stream(stream).at("-1h").parked())
+        .await;
+    let parcel = message("Shop.ShipParcel, Shop", "tenant-0");
+    db.insert(parcel.stream(stream)).await;
+    add_outage(&db).await;
+    pause().expect_status(0);
+
+    db.execute(
+        "UPDATE wh_outbox SET attempts = 7, scheduled_for = now() + '4 min' WHERE attempts = 1",
+    )
+    .await;
+    pause().expect_status(0);
+    let trials = "SELECT array_agg(attempts) FROM wh_outbox WHERE scheduled_for < now() + '16 min'";
+    assert_eq!(db.scalar::<Vec<i32>>(trials).await, [7]);
+}
+
 async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabase) {
     let set_policy = |rule: &str| {
         let policy = change(&db, &format!("policy set any {rule}")).by_owner();
@@ -169,15 +230,19 @@ async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabas
     add_outage(&db).await;
     set_policy("--over 0");
 
+    let alter_request = async |change: &str| {
+        db.execute(&format!(
+            "SET session_replication_role = replica;
+             UPDATE whizbang_operator.operations SET {change} WHERE action = 'park';
+             RESET session_replication_role"
+        ))
+        .await;
+    };
     assert_eq!(run_breaker().await, ["awaiting-approval"]);
+    alter_request("started_at = started_at - interval '1 hour'").await;
     assert_eq!(run_breaker().await, ["awaiting-approval"]);
 
-    db.execute(
-        "SET session_replication_role = replica;
-         UPDATE whizbang_operator.operations SET started_at = started_at - interval '16 min';
-         RESET session_replication_role",
-    )
-    .await;
+    alter_request("parameters = parameters || jsonb_build_object('until', now())").await;
     assert_eq!(run_breaker().await, ["cancelled", "awaiting-approval"]);
 
     set_policy("--never");

@@ -358,6 +358,15 @@ async fn the_example_runbook_tries_only_a_few_while_the_outage_lasts(db: TestDat
     output.expect_status(0);
     assert_eq!(count, 5);
 
+    db.execute(
+        "SET session_replication_role = replica;
+         UPDATE whizbang_operator.audit SET recorded_at = recorded_at - interval '2 hours';
+         RESET session_replication_role",
+    )
+    .await;
+    let check = command(&db, "check interrupted-operations");
+    check.run().expect_status(0);
+
     let letter = DeadLetter::outbox().error("Shop.LedgerException: closed");
     db.insert(letter.status(2).attempts(11).at("-1h")).await;
     let (output, count) = run_beside(|_| RowOutcome::Done).await;

@@ -1,145 +1,110 @@
 //! A bad week for the jobs in `docs/jobs`, beside a running service and on a simulated clock.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 use uuid::Uuid;
 
-use super::change;
 use super::circuit_breaker::BREAKER;
 use crate::cross_cutting::notify::Webhook;
 use crate::support::command::Whizbang;
-use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::housekeeping::advance_clock;
+use crate::support::living_service::LivingService;
 use crate::support::message::{Message, MessageKind};
-use crate::support::worker::{RowOutcome, Worker};
 
-const HEALING_RUNBOOK: &str = include_str!("../../../docs/jobs/transient.toml");
 /// How often `check` runs, which is the step of the simulation.
 const STEP_MINUTES: i64 = 5;
 
 /// A service that sends events to a receiver that may be down, and commands to one that works.
-struct Week {
-    db: TestDatabase,
-    worker: Worker,
+struct Week<'d> {
+    db: &'d TestDatabase,
+    service: LivingService<'d>,
     webhook: Webhook,
     state: TempDir,
     steps: i64,
     is_receiver_down: bool,
-    events: BTreeSet<Uuid>,
-    poison: Option<Uuid>,
-    delivered: BTreeSet<Uuid>,
+    events: Vec<Message>,
     posts: Vec<Value>,
 }
 
-impl Week {
-    async fn start() -> Self {
-        let db = TestDatabase::new(Era::EPlus).await;
+impl<'d> Week<'d> {
+    async fn start(db: &'d TestDatabase) -> Self {
         let mut week = Self {
-            worker: Worker::start(&db).await,
             db,
+            service: LivingService::start(db).await,
             webhook: Webhook::start(),
             state: tempfile::tempdir().unwrap(),
             steps: 0,
             is_receiver_down: false,
-            events: BTreeSet::new(),
-            poison: None,
-            delivered: BTreeSet::new(),
+            events: Vec::new(),
             posts: Vec::new(),
         };
         week.check();
         week
     }
 
-    async fn send(&self, kind: MessageKind) -> Uuid {
-        let message = Message::new(kind, Uuid::now_v7(), 1);
-        message.send(&self.db).await;
-        message.id
+    async fn send(&self, kind: MessageKind, stream: Uuid) -> Message {
+        let message = Message::new(kind, stream, 1);
+        message.send(self.db).await;
+        message
     }
 
     /// Lets the service and the jobs run once, and then five minutes pass.
     async fn step(&mut self, new_events: usize) {
-        for _ in 0..new_events {
-            let event = self.send(MessageKind::Event).await;
-            self.events.insert(event);
-        }
-        let command = self.send(MessageKind::Command).await;
-
-        // A busy service scans only a few dead letters, once an hour (facts §16.3).
-        self.steps += 1;
-        if new_events == 0 {
-            self.worker.scan(200).await.unwrap();
-        } else if self.steps % (60 / STEP_MINUTES) == 0 {
-            self.worker.scan(20).await.unwrap();
-        }
-        let has_failures = self.work().await;
-        assert!(
-            self.delivered.contains(&command),
-            "another type has stopped"
-        );
-
-        // The other runs of the breaker would only look.
-        if has_failures {
-            let breaker = Whizbang::new(&self.db).args(["runbook", BREAKER]);
-            breaker.run().expect_status(0);
-        }
+        self.work(new_events).await;
         self.check();
         self.pass(STEP_MINUTES).await;
     }
 
-    /// Tries everything that is due, and returns whether anything failed.
-    async fn work(&mut self) -> bool {
-        let mut has_failures = false;
-        let mut deliver = |id| {
-            let error = if self.poison == Some(id) {
-                "System.Text.Json.JsonException: The JSON value could not be converted to Money."
-            } else if self.is_receiver_down && self.events.contains(&id) {
-                "System.TimeoutException: no answer"
-            } else {
-                assert!(self.delivered.insert(id), "{id} was delivered twice");
-                return RowOutcome::Done;
-            };
-            has_failures = true;
-            RowOutcome::Failed(error.to_owned())
-        };
-
-        let due =
-            "SELECT EXISTS (SELECT FROM wh_outbox WHERE coalesce(scheduled_for <= now(), true))";
-        while self.db.scalar(due).await {
-            let table = WorkTable::Outbox;
-            self.worker.process_batch(table, &mut deliver).await;
+    /// Lets the service and the breaker run once.
+    async fn work(&mut self, new_events: usize) {
+        for _ in 0..new_events {
+            let event = self.send(MessageKind::Event, Uuid::now_v7()).await;
+            self.events.push(event);
         }
-        has_failures
+        let command = self.send(MessageKind::Command, Uuid::now_v7()).await;
+
+        // A busy service scans only a few dead letters, once an hour (facts §16.3).
+        self.steps += 1;
+        if new_events == 0 {
+            self.service.scan(200).await;
+        } else if self.steps % (60 / STEP_MINUTES) == 0 {
+            self.service.scan(20).await;
+        }
+
+        let failing = self.events.iter().filter(|_| self.is_receiver_down);
+        self.service.timing_out = failing.map(|event| event.id).collect();
+        self.service.work().await;
+        let has_run = self.service.ran.contains(&command.id);
+        assert!(has_run, "another type has stopped");
+
+        // The other runs of the breaker would only look.
+        if self.is_receiver_down {
+            let breaker = Whizbang::new(self.db).args(["runbook", BREAKER]);
+            breaker.run().expect_status(0);
+        }
+    }
+
+    fn assert_each_event_ran_once(&self) {
+        let ran = BTreeSet::from_iter(&self.service.ran);
+        assert_eq!(ran.len(), self.service.ran.len());
+        assert!(self.events.iter().all(|event| ran.contains(&event.id)));
     }
 
     fn check(&mut self) {
-        let program = Whizbang::new(&self.db).env("XDG_STATE_HOME", self.state.path());
+        let program = Whizbang::new(self.db).env("XDG_STATE_HOME", self.state.path());
         // The simulated clock alters the audit log.
         let check = ["check", "-c", "audit-chain=1"];
         let (_, posts) = self.webhook.run(program, "json", &check);
         self.posts.extend(posts);
     }
 
-    async fn heal(&mut self) {
-        let file = self.state.path().join("transient.toml");
-        std::fs::write(&file, HEALING_RUNBOOK).unwrap();
-
-        let runbook = Whizbang::new(&self.db).args(["runbook"]).args([file]);
-        let mut running = runbook.spawn();
-        while running.is_running() {
-            self.work().await;
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        running.wait().expect_status(0);
-    }
-
     async fn pass(&self, minutes: i64) {
         self.webhook.pass_minutes(minutes);
-        advance_clock(&self.db, &format!("{minutes} min")).await;
+        advance_clock(self.db, &format!("{minutes} min")).await;
 
         // A row counts as paused only while it has the schedule that the audit log records.
         let sql = format!(
@@ -147,7 +112,7 @@ impl Week {
              UPDATE whizbang_operator.items
              SET after = after || jsonb_build_object(
                  'scheduled_for', (after ->> 'scheduled_for')::timestamptz - interval '{minutes} min')
-             WHERE (after ->> 'scheduled_for')::timestamptz > now();
+             WHERE (after ->> 'scheduled_for')::timestamptz > now() - interval '2 days';
              RESET session_replication_role"
         );
         self.db.execute(&sql).await;
@@ -180,14 +145,15 @@ impl Week {
 #[tokio::test]
 #[ignore = "full suite"]
 async fn short_flaps_post_nothing() {
-    let mut week = Week::start().await;
+    let db = TestDatabase::new(Era::EPlus).await;
+    let mut week = Week::start(&db).await;
     for _ in 0..34 {
         week.is_receiver_down = true;
         week.step(10).await;
         week.is_receiver_down = false;
 
         // The checks in the middle of a pause find the same as those at its ends.
-        week.pass(2 * STEP_MINUTES).await;
+        week.pass(STEP_MINUTES).await;
         week.step(0).await;
         week.pass(STEP_MINUTES).await;
         week.step(0).await;
@@ -197,54 +163,60 @@ async fn short_flaps_post_nothing() {
     assert_eq!(week.posted(), [""; 0], "{:#?}", week.titles());
     let pauses = "whizbang_operator.operations WHERE action = 'park'";
     assert_eq!(week.count(pauses).await, 34);
-    assert!(week.delivered.is_superset(&week.events));
+    week.assert_each_event_ran_once();
 }
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn an_outage_of_eight_hours_posts_a_handful_and_ends_with_an_all_clear() {
-    let mut week = Week::start().await;
+async fn an_outage_of_twelve_hours_costs_no_message_its_place_and_posts_a_handful() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let mut week = Week::start(&db).await;
+    let mut receipts = Vec::new();
+
     week.is_receiver_down = true;
-    for step in 0..8 * 60 / STEP_MINUTES {
-        week.step(if step == 0 { 12 } else { 3 }).await;
-        if step == 2 * 60 / STEP_MINUTES {
-            assert_eq!(week.count("wh_dead_letters").await, 0);
+    for step in 0..12 * 60 / STEP_MINUTES {
+        // Together, these are more than a claim looks at.
+        for event in &week.events[receipts.len()..] {
+            receipts.push(week.send(MessageKind::Command, event.stream).await.id);
         }
+        week.work(if step == 0 { 10 } else { 2 }).await;
+        if step % 3 == 0 {
+            week.check();
+        }
+        week.pass(STEP_MINUTES).await;
     }
-    assert_ne!(week.count("wh_dead_letters").await, 0);
+    assert_eq!(week.count("wh_dead_letters").await, 0);
+    let parks = "whizbang_operator.items JOIN whizbang_operator.operations USING (operation_id)
+                 WHERE action = 'park'";
+    assert!(week.count(parks).await < 400, "a renewal records no item");
 
     week.is_receiver_down = false;
-    for _ in 0..2 {
-        week.heal().await;
-        week.step(3).await;
-        week.step(3).await;
+    for _ in 0..20 / STEP_MINUTES {
+        week.step(0).await;
+    }
+    week.assert_each_event_ran_once();
+    let position = |id: Uuid| week.service.ran.iter().position(|ran| *ran == id).unwrap();
+    for (event, receipt) in week.events.iter().zip(receipts) {
+        assert!(position(event.id) < position(receipt));
     }
 
-    // The service leaves these behind if its scan meets a message that it has requeued.
-    let close = change(&week.db, "dlq give-up --status detached");
-    close.run().expect_status(0);
     week.calm_down().await;
-
     let posted = week.posted();
     assert!(posted.len() <= 6, "{:#?}", week.titles());
-    assert_eq!(posted[..2], ["problem warning", "worse critical"]);
-    assert_eq!(
-        posted.last().unwrap(),
-        "resolved ok",
-        "{:#?}",
-        week.titles()
-    );
-    assert!(week.delivered.is_superset(&week.events));
-
-    // It turns critical while the messages still have attempts.
-    assert_eq!(week.posts[1]["problems"].as_array().unwrap().len(), 1);
+    assert_eq!(posted[0], "problem warning");
+    assert_eq!(posted.last().unwrap(), "resolved ok");
+    let notes = week.posts.last().unwrap()["notes"].to_string();
+    assert!(notes.contains("may have overtaken"), "{:#?}", week.posts);
+    assert!(!json!(week.posts).to_string().contains("unpark"));
 }
 
 #[tokio::test]
 #[ignore = "full suite"]
 async fn a_poison_message_posts_once() {
-    let mut week = Week::start().await;
-    week.poison = Some(week.send(MessageKind::Event).await);
+    let db = TestDatabase::new(Era::EPlus).await;
+    let mut week = Week::start(&db).await;
+    let poison = week.send(MessageKind::Event, Uuid::now_v7()).await;
+    week.service.rejected.insert(poison.id);
     for _ in 0..30 {
         week.step(0).await;
     }
@@ -256,7 +228,8 @@ async fn a_poison_message_posts_once() {
 #[tokio::test]
 #[ignore = "full suite"]
 async fn a_database_that_is_down_for_an_hour_posts_once_and_then_an_all_clear() {
-    let mut week = Week::start().await;
+    let db = TestDatabase::new(Era::EPlus).await;
+    let mut week = Week::start(&db).await;
     let name = week.db.name().to_owned();
     let limit = |limit: i32| format!("ALTER DATABASE {name} CONNECTION LIMIT {limit}");
 

@@ -7,6 +7,7 @@ mod outage;
 pub mod park;
 pub mod promote;
 pub mod release_lease;
+mod renew_pauses;
 mod reschedule;
 pub mod retention;
 pub mod retry;

@@ -4,12 +4,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::base::instant::Instant;
+use crate::changes::verbs::work_rows::renew_pauses::renew_pauses;
 use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_values};
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, attempt_limit};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::ChangeEffect;
@@ -56,6 +57,7 @@ pub struct ParkRule {
     until: FutureTime,
     retention: RetentionFlag,
     reset: ResetFlag,
+    renews_pauses: bool,
 }
 
 impl ParkVerb {
@@ -69,8 +71,16 @@ impl ParkVerb {
             until,
             retention,
             reset,
+            renews_pauses: false,
         };
         Self { rule, guards }
+    }
+
+    /// Makes it the park of a circuit breaker. A stored plan doesn't renew pauses, because its
+    /// approver has seen only its items.
+    pub fn renewing_pauses(mut self) -> Self {
+        self.rule.renews_pauses = true;
+        self
     }
 }
 
@@ -184,7 +194,17 @@ impl WorkRowRule for ParkRule {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
-        reschedule(tx, items, self.reset.reset_attempts).await
+        let mut outcomes = reschedule(tx, items, self.reset.reset_attempts).await?;
+        if let Some(until) = self.until.at()
+            && self.renews_pauses
+            && !tx.is_dry_run()
+        {
+            let results = items.iter().zip(&outcomes);
+            let parked = results.filter(|(_, outcome)| outcome.result == ItemResult::Done);
+            let ids = parked.filter_map(|((_, item), _)| Some(item.facts.as_ref()?.row.message_id));
+            renew_pauses(tx, &Vec::from_iter(ids), until, &mut outcomes).await?;
+        }
+        Ok(outcomes)
     }
 }
 

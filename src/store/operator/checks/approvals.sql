@@ -1,8 +1,15 @@
 -- A service's operations that await approval, and those that bypassed it within the last day. It also finds the pause
--- that a circuit breaker has requested, even if it was approved, because no job will apply it.
+-- that a circuit breaker has requested, and the approved request of any other job, because no job will apply them.
 SELECT waiting.count AS waiting, waiting.since, waiting.first AS first_waiting,
        broken.count AS broken, broken.last AS last_broken, broken.actor AS broken_by,
-       pause.operation_id AS requested_pause, pause.is_approved IS TRUE AS is_pause_approved
+       pause.operation_id AS requested_pause, pause.is_approved IS TRUE AS is_pause_approved,
+       (SELECT o.operation_id
+        FROM whizbang_operator.operations AS o
+        JOIN whizbang_operator.operations AS run ON run.operation_id = o.parent_id AND run.action = 'runbook'
+        WHERE o.service = $service AND o.settled_at IS NULL AND o.state = 'planned' AND whizbang_operator.is_approved(o)
+          AND NOT is_repair(o) AND NOT is_pause(o) AND '--plan-only' <> ALL (o.argv)
+        ORDER BY o.started_at
+        LIMIT 1) AS approved_for_job
 FROM (
     SELECT count(*), min(o.started_at) AS since, (array_agg(o.operation_id ORDER BY o.started_at))[1] AS first
     FROM whizbang_operator.operations AS o

@@ -1,6 +1,7 @@
 -- Partly done operations that nobody is working on, latest first. No chunk or repair is running, no pause is on record,
 -- and the last audit record is over a minute old. Earlier versions don't record a pause, so a paced operation that has
--- never recorded one gets an hour. A repair that only lacks its confirmation is not interrupted.
+-- never recorded one gets an hour. A repair that only lacks its confirmation is not interrupted, and neither is a
+-- runbook's step that has ended at its canary, because the next run takes its place.
 SELECT o.operation_id, o.action, greatest(o.pending, 1) AS pending, last.at AS last_at
 FROM whizbang_operator.operations AS o
 CROSS JOIN LATERAL (
@@ -22,4 +23,8 @@ WHERE o.service = $service AND o.settled_at IS NULL AND o.state = 'running'
   AND NOT EXISTS (SELECT FROM operation_waits AS w WHERE w.operation_id = o.operation_id)
   AND NOT EXISTS (SELECT FROM busy_operations AS b WHERE b.operation_id = o.operation_id)
   AND NOT has_running_chunk(o)
+  AND NOT (o.parameters -> 'pace' ->> 'canary' IS NOT NULL AND EXISTS (
+      SELECT FROM whizbang_operator.operations AS run
+      WHERE run.operation_id = o.parent_id AND run.action = 'runbook' AND run.settled_at >= last.at
+  ))
 ORDER BY last.at DESC, o.operation_id

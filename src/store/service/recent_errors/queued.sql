@@ -31,7 +31,7 @@ CROSS JOIN LATERAL (
     SELECT max(o.started_at) AS at
     FROM readable_items AS i
     JOIN readable_operations AS o ON o.operation_id = i.operation_id
-    WHERE i.message_id = f.message_id AND schedule_after(i) = f.scheduled_for
+    WHERE i.message_id = f.message_id AND keeps_schedule(f.scheduled_for, schedule_after(i))
 ) AS by_operator
 LEFT JOIN LATERAL (SELECT f.scheduled_for AS at, f.tries WHERE has_retry_wait(f) AND by_operator.at IS NULL) AS retry ON true
 GROUP BY 1, f.receiver, retry.tries

@@ -17,6 +17,7 @@ use std::sync::LazyLock;
 
 use super::capabilities::Capabilities;
 use crate::domain::backoff::{MAX_DELAY, MAX_RETRY_WAIT};
+use crate::domain::circuit_breaker::renewal;
 use crate::domain::claim_window::SET_ASIDE_MARK;
 use crate::domain::diagnosis::cause::USUAL_WAIT;
 use crate::domain::error_text::MAX_CHARS_READ;
@@ -97,6 +98,9 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "max_idle_wait" => |_, _| Some(format!("interval '{} s'", MAX_IDLE_WAIT.as_secs())),
         "max_retry_wait" => |_, _| Some(format!("interval '{} s'", MAX_RETRY_WAIT.as_secs())),
         "max_retry_delay" => |_, _| Some(format!("interval '{} s'", MAX_DELAY.as_secs())),
+        "renewal_step_micros" => |_, _| Some(renewal::STEP.as_micros().to_string()),
+        "trial_time" => |_, _| Some(format!("interval '{} s'", renewal::TRIAL_TIME.as_secs())),
+        "pause_memory" => |_, _| Some(format!("interval '{} s'", renewal::MEMORY.as_secs())),
         "usual_wait" => |_, _| Some(format!("interval '{} s'", USUAL_WAIT.as_secs())),
         "late_after" => |_, _| Some(format!("interval '{} s'", LATE_AFTER.as_secs())),
         "hold_instance" => |_, _| Some(format!("uuid '{HOLD_INSTANCE}'")),

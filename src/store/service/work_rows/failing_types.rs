@@ -3,7 +3,7 @@
 use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 
-use super::WorkItemRow;
+use super::{WorkItemRow, pauses};
 use crate::domain::change::ItemRow;
 use crate::domain::circuit_breaker::{BreakerLimits, PauseScope, QueuedType, choose_pauses};
 use crate::domain::filter::WorkFilter;
@@ -18,7 +18,8 @@ use crate::store::service::fragments::{around_work_rows, on_work_rows};
 queries! {
     JUST_FAILED = on_work_rows(include_str!("failing_types/just_failed.sql"));
 
-    // If not all rows fit, those that have failed come first, because they have fewer attempts left.
+    // If not all rows fit, those that have failed come first, because they have fewer attempts
+    // left.
     TO_PAUSE = around_work_rows(
         "SELECT source_table, message_id FROM (",
         include_str!("failing_types/to_pause.sql"),
@@ -33,24 +34,25 @@ struct FailedRow {
     queued_type: QueuedType,
     tenant: Option<String>,
     error: Option<String>,
+    attempts: i32,
+    was_paused: bool,
 }
 
 impl FromRow<'_, PgRow> for FailedRow {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         Ok(Self {
             row: WorkItemRow::from_row(row)?.0,
-            queued_type: QueuedType {
-                table: super::decode_table(row)?,
-                name: row.try_get("type")?,
-            },
+            queued_type: QueuedType::from_row(row)?,
             tenant: row.try_get("tenant")?,
             error: row.try_get::<LossyText, _>("error")?.into(),
+            attempts: row.try_get("attempts")?,
+            was_paused: row.try_get("was_paused")?,
         })
     }
 }
 
 /// Narrows the `admitted` rows to the types of which enough have just failed with an error that may
-/// pass, and to the rows that nobody has postponed.
+/// pass, and to the rows that nobody has postponed. A failure may also join its type's pause.
 pub(in crate::store) async fn admit(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
@@ -62,14 +64,22 @@ pub(in crate::store) async fn admit(
 ) -> Result<AdmittedRows> {
     tx.capabilities().forbid_hidden_audit_log()?;
 
-    let failed = find_curable_failures(tx, filter, admitted, min_failures).await?;
+    let stages = pauses::fetch_stages(tx).await?;
+    let paused_types = Vec::from_iter(stages.keys().map(|queued| queued.name.clone()));
+    let failed = find_curable_failures(tx, filter, admitted, min_failures, paused_types).await?;
+    let joining = failed.iter().filter(|failed| {
+        let stage = stages.get(&failed.queued_type);
+        stage.is_some_and(|stage| stage.takes_failure(failed.was_paused, failed.attempts))
+    });
+    let joining_ids = Vec::from_iter(joining.map(|failed| failed.row.id));
+
     let failed_ids = Vec::from_iter(failed.iter().map(|failed| failed.row.id));
     let failures = failed
         .into_iter()
         .map(|failed| (failed.queued_type, failed.tenant));
     let (types, scopes): (Vec<_>, Vec<_>) =
         choose_pauses(failures, min_failures).into_iter().unzip();
-    if types.is_empty() {
+    if types.is_empty() && joining_ids.is_empty() {
         return Ok(AdmittedRows::from_iter([]));
     }
 
@@ -89,6 +99,7 @@ pub(in crate::store) async fn admit(
         .param("for_all_tenants", for_all_tenants)
         .param("paused_tenants", tenants)
         .param("failed_ids", failed_ids)
+        .param("joining_ids", joining_ids)
         .param("max_rows", max_rows.map(i64::from));
     let rows: Vec<WorkItemRow> = tx.fetch_all(ERROR_CONTEXT, query).await?;
     Ok(rows.into_iter().map(|row| row.0).collect())
@@ -99,9 +110,12 @@ async fn find_curable_failures(
     filter: &WorkFilter,
     admitted: &AdmittedRows,
     min_failures: u32,
+    paused_types: Vec<String>,
 ) -> Result<Vec<FailedRow>> {
     let query = bind_work_filter(JUST_FAILED, filter, admitted, tx.now())
-        .param("min_failures", i64::from(min_failures));
+        .param("min_failures", i64::from(min_failures))
+        .param("paused_types", paused_types)
+        .param("service", tx.service());
     let mut failed: Vec<FailedRow> = tx.fetch_all(ERROR_CONTEXT, query).await?;
     if failed.is_empty() {
         return Ok(failed);

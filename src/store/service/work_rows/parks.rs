@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::backoff::MAX_DELAY;
+use crate::domain::circuit_breaker::renewal::is_renewed;
 use crate::domain::diagnosis::ParkedBy;
 use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::work_row::WorkRow;
@@ -56,9 +57,11 @@ impl RecordedSchedule {
     /// A different schedule means that someone else changed it. So does a different attempt count,
     /// even with the same schedule, because parked rows are never claimed.
     pub fn is_in_effect(&self, row: &WorkRow) -> bool {
+        let times = self.until.zip(row.scheduled_for);
+        let is_renewed = times.is_some_and(|(recorded, actual)| is_renewed(recorded, actual));
         self.is_about(row)
             && self.is_standing
-            && self.until == row.scheduled_for
+            && (self.until == row.scheduled_for || is_renewed)
             && self.attempts == Some(row.attempts)
     }
 

@@ -3,15 +3,20 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use sqlx::FromRow;
+use sqlx::postgres::PgRow;
+use sqlx::{FromRow, Row};
+use uuid::Uuid;
 
 use super::WorkItemRow;
 use crate::base::instant::Instant;
-use crate::domain::circuit_breaker::PausedType;
+use crate::domain::circuit_breaker::renewal::PausedMessage;
+use crate::domain::circuit_breaker::{PauseStage, PausedType, QueuedType};
 use crate::domain::filter::WorkFilter;
 use crate::domain::signature::{ErrorSignature, SignatureCache};
 use crate::error::Result;
+use crate::store::column;
 use crate::store::postgres::lenient::LossyText;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement_if};
 use crate::store::service::filters::bind_work_filter;
@@ -22,7 +27,7 @@ queries! {
     // Returns a row if any pause has yet to end. The other statements take much longer to plan.
     ANY_PAUSE = ["
         SELECT true FROM whizbang_operator.operations AS o
-        WHERE o.service = $service AND is_pause(o) AND park_end_of(o) > now()
+        WHERE o.service = $service AND is_pause(o) AND park_end_of(o) > now() - trial_time()
         LIMIT 1"];
 
     ROWS = on_work_rows(concat!(
@@ -34,9 +39,27 @@ queries! {
         include_str!("pauses/paused.sql"),
         "SELECT queued_type_of(p) AS name, left(p.tenant, 200) AS tenant,
                 error_start(p.error) AS error, count(*) AS count, max(p.scheduled_for) AS until,
-                coalesce(max(p.tries), 0) AS max_attempts
+                coalesce(max(p.tries), 0) AS max_attempts,
+                bool_or(p.source_table = 'wh_inbox') AS is_in_inbox
          FROM paused AS p
          GROUP BY 1, 2, 3"
+    ));
+
+    STAGES = on_work_rows(concat!(
+        include_str!("pauses/paused.sql"),
+        "SELECT p.source_table, queued_type_of(p) AS type, bool_or(p.is_renewed) AS is_renewed
+         FROM paused AS p
+         GROUP BY 1, 2"
+    ));
+
+    PAUSED_BEFORE = on_work_rows("
+        SELECT DISTINCT p.source_table, queued_type_of(p) AS type
+        FROM passing AS p
+        WHERE p.message_id = ANY ($parked_ids) AND (first_pause_end_of(p, $service)) IS NOT NULL");
+
+    RENEWABLE = on_work_rows(concat!(
+        include_str!("pauses/paused.sql"),
+        include_str!("pauses/renewable.sql")
     ));
 }
 
@@ -53,6 +76,35 @@ struct PausedGroup {
     count: i64,
     until: Instant,
     max_attempts: i32,
+    is_in_inbox: bool,
+}
+
+impl FromRow<'_, PgRow> for QueuedType {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        Ok(Self {
+            table: super::decode_table(row)?,
+            name: row.try_get("type")?,
+        })
+    }
+}
+
+#[derive(FromRow)]
+struct StageRow {
+    #[sqlx(flatten)]
+    queued_type: QueuedType,
+    is_renewed: bool,
+}
+
+#[derive(FromRow)]
+struct RenewableRow {
+    #[sqlx(flatten)]
+    queued_type: QueuedType,
+    message_id: Uuid,
+    stream_id: Option<Uuid>,
+    attempts: i32,
+    is_blocked: bool,
+    until: Instant,
+    first_pause_end: Instant,
 }
 
 /// Lists the paused types. Those whose messages have used the most attempts come first. The list is
@@ -63,8 +115,7 @@ pub async fn list_types(tx: &mut ReadTx<'_>) -> Result<Vec<PausedType>> {
         return Ok(Vec::new());
     }
 
-    let query = bind_work_filter(GROUPS, &WorkFilter::default(), &AdmittedRows::ANY, tx.now())
-        .param("service", tx.service());
+    let query = on_all_rows(GROUPS, tx);
     let mut tallies: BTreeMap<String, PauseTally> = BTreeMap::new();
     let mut signatures = SignatureCache::default();
     tx.for_each_row(ERROR_CONTEXT, query, |group: PausedGroup| {
@@ -79,6 +130,63 @@ pub async fn list_types(tx: &mut ReadTx<'_>) -> Result<Vec<PausedType>> {
     let mut types = Vec::from_iter(tallies.into_values().map(PauseTally::finish));
     types.sort_by_key(|paused| Reverse(paused.max_attempts));
     Ok(types)
+}
+
+/// Finds the paused types, each with how far its pause has come.
+pub(super) async fn fetch_stages(tx: &mut ReadTx<'_>) -> Result<BTreeMap<QueuedType, PauseStage>> {
+    let [pauses] = tx.batch(ERROR_CONTEXT, [any_pause_query(tx)]).await?;
+    if pauses.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let rows: Vec<StageRow> = tx.fetch_all(ERROR_CONTEXT, on_all_rows(STAGES, tx)).await?;
+    let to_stage = |row: StageRow| {
+        if row.is_renewed {
+            (row.queued_type, PauseStage::Renewed)
+        } else {
+            (row.queued_type, PauseStage::First)
+        }
+    };
+    Ok(rows.into_iter().map(to_stage).collect())
+}
+
+/// Finds the paused messages of each type of which one has just been parked for a second time.
+pub async fn find_renewable(
+    tx: &mut ReadTx<'_>,
+    parked_ids: &[Uuid],
+) -> Result<BTreeMap<QueuedType, Vec<PausedMessage>>> {
+    let query = on_all_rows(PAUSED_BEFORE, tx).param("parked_ids", parked_ids);
+    let types: Vec<QueuedType> = tx.fetch_all(ERROR_CONTEXT, query).await?;
+    let mut by_type: BTreeMap<QueuedType, Vec<PausedMessage>> = BTreeMap::new();
+    if types.is_empty() {
+        return Ok(by_type);
+    }
+
+    let query = on_all_rows(RENEWABLE, tx)
+        .param("parked_ids", parked_ids)
+        .param(
+            "paused_tables",
+            column(&types, |queued| queued.table.wh_name()),
+        )
+        .param("paused_types", column(&types, |queued| queued.name.clone()));
+    tx.for_each_row(ERROR_CONTEXT, query, |row: RenewableRow| {
+        let message = PausedMessage {
+            id: row.message_id,
+            stream_id: row.stream_id,
+            attempts: row.attempts,
+            is_blocked: row.is_blocked,
+            until: row.until,
+            first_pause_end: row.first_pause_end,
+        };
+        by_type.entry(row.queued_type).or_default().push(message);
+    })
+    .await?;
+    Ok(by_type)
+}
+
+fn on_all_rows(query: Query, tx: &ReadTx<'_>) -> Statement {
+    bind_work_filter(query, &WorkFilter::default(), &AdmittedRows::ANY, tx.now())
+        .param("service", tx.service())
 }
 
 /// The first query of [`list_types`], for prefetching.
@@ -115,6 +223,7 @@ impl PauseTally {
             parked_count: 0,
             until: first.until,
             max_attempts: 0,
+            is_in_inbox: false,
             error: None,
         };
         Self {
@@ -129,6 +238,7 @@ impl PauseTally {
         paused.parked_count += group.count;
         paused.until = paused.until.max(group.until);
         paused.max_attempts = paused.max_attempts.max(group.max_attempts);
+        paused.is_in_inbox |= group.is_in_inbox;
 
         if let Some((signature, error)) = signature.zip(group.error) {
             let (_, count) = self.errors.entry(signature).or_insert((error, 0));

@@ -7,8 +7,10 @@ use uuid::Uuid;
 
 use super::rows::{self, InsertColumns};
 use crate::base::instant::Instant;
+use crate::domain::circuit_breaker::renewal::PausedMessage;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
+use crate::store::column;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::{Statement, statement};
 
@@ -16,6 +18,8 @@ queries! {
     STATES = [include_str!("schedules/states.sql"), rows::INSERT],
         needs: ["function compute_partition"],
         tables: ["wh_inbox_state"];
+    LOCK_WAITING = [include_str!("schedules/lock_waiting.sql")],
+        tables: ["wh_outbox", "inbox_states"];
 }
 
 /// Sets the schedule, lease and counters of each row. Returns the changed ids.
@@ -27,6 +31,30 @@ pub async fn reschedule(
     rows::update_from_values(rows)
         .update_work(tx, "change the schedules", table, &SCHEDULE_COLUMNS)
         .await
+}
+
+/// Gives paused rows later schedules, except those that have changed or are locked. Returns the
+/// changed ids.
+pub async fn renew_pauses(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    rows: &[(PausedMessage, Instant)],
+) -> Result<BTreeSet<Uuid>> {
+    let lock = statement(LOCK_WAITING)
+        .for_table(match table {
+            WorkTable::Inbox => "inbox_states",
+            other => other.wh_name(),
+        })
+        .param("ids", column(rows, |(message, _)| message.id))
+        .param("schedules", column(rows, |(message, _)| message.until));
+    let locked: Vec<Uuid> = tx.fetch_ids("lock the paused rows", lock).await?;
+    let locked = BTreeSet::from_iter(locked);
+
+    let rows = rows
+        .iter()
+        .filter(|(message, _)| locked.contains(&message.id));
+    let values = rows.map(|(message, until)| (message.id, json!({"scheduled_for": until})));
+    reschedule(tx, table, values).await
 }
 
 /// The schedule, lease and counter columns.

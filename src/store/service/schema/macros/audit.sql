@@ -47,6 +47,13 @@ was_handed_over($item) := coalesce(($item.after ->> 'handed_over')::boolean, fal
 -- The schedule that the change gave to the row.
 schedule_after($item) := ($item.after ->> 'scheduled_for')::timestamptz;
 
+-- Whether a row's schedule is still a recorded one, which renewals of a pause may have moved (circuit_breaker/renewal.rs).
+keeps_schedule($schedule, $recorded) :=
+    CASE WHEN $schedule > $recorded AND $schedule < $recorded + pause_memory()
+         THEN mod((extract(epoch FROM $schedule - $recorded) * 1000000)::bigint, renewal_step_micros()) = 0
+         ELSE $schedule = $recorded
+    END;
+
 -- Whether an operation has put off its items with `--at`.
 sets_retry_time($operation) :=
     ($operation.action IN ('retry', 'retry-by-service') AND $operation.parameters ->> 'at' IS NOT NULL) IS TRUE;

@@ -118,7 +118,13 @@ row_postponements_of($row, $service_name) :=
            END,
            NULL, NULL, $row.scheduled_for
     WHERE has_own_wait($row) AND $row.coalesce_group IS NULL
-      AND NOT EXISTS (SELECT FROM standing WHERE until = $row.scheduled_for AND attempts = $row.attempts);
+      AND NOT EXISTS (SELECT FROM standing WHERE keeps_schedule($row.scheduled_for, until) AND attempts = $row.attempts);
+
+-- When the first pause of a work row of `passing` ended or will end, or null if it has had none.
+first_pause_end_of($row, $service_name) :=
+    SELECT min(c.until)
+    FROM (SELECT * FROM schedule_changes AS c WHERE c.message_id = $row.message_id AND c.service = $service_name OFFSET 0) AS c
+    WHERE wh_table_name(c.source_table) = $row.source_table AND c.kind = 'paused' AND c.until > now() - pause_memory();
 
 -- An aggregate that returns the value of a group's rows if they all have the same, or else null.
 shared_value($value) := CASE WHEN min($value) = max($value) AND count($value) = count(*) THEN min($value) END;

@@ -1,5 +1,7 @@
 //! Decides which messages a circuit breaker pauses, and describes a pause.
 
+pub mod renewal;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::cause::CountsByValue;
@@ -9,6 +11,8 @@ use crate::base::instant::Instant;
 /// The share of a type's failures, in percent, above which they are one tenant's problem. A few
 /// messages of the other tenants always fail.
 const ONE_TENANT_PERCENT: i64 = 80;
+/// From how many attempts a message has shown that its failure is no accident.
+const REPEATED_FAILURE: i32 = 2;
 
 #[derive(Clone, Copy, Debug)]
 pub struct BreakerLimits {
@@ -31,6 +35,21 @@ pub enum PauseScope {
     AllTenants,
     /// `None` stands for the messages without a tenant.
     Tenant(Option<String>),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PauseStage {
+    First,
+    /// Its messages have failed again after a pause.
+    Renewed,
+}
+
+impl PauseStage {
+    /// Whether a message of the paused type that has just failed is parked even if it is the only
+    /// one. If any stray failure were, a pause would hold up healthy tenants, and might never end.
+    pub fn takes_failure(self, was_paused: bool, attempts: i32) -> bool {
+        was_paused || self == Self::Renewed && attempts >= REPEATED_FAILURE
+    }
 }
 
 /// Chooses what to pause, given the type and tenant of each message that has just failed.
@@ -73,6 +92,7 @@ pub struct PausedType {
     /// When the last of the messages runs again.
     pub until: Instant,
     pub max_attempts: i32,
+    pub is_in_inbox: bool,
     /// The most frequent error, and how many of the messages have it.
     pub error: Option<(String, i64)>,
 }

@@ -1,0 +1,67 @@
+//! [Renews](crate::domain::circuit_breaker::renewal) pauses as part of a circuit breaker's park.
+//! Like followers, the renewed messages are not items of the change.
+
+use std::collections::BTreeSet;
+
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::base::text::counted;
+use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::circuit_breaker::renewal::{self, TRIAL_TIME};
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::store::AuditedTx;
+use crate::store::service::work_rows::pauses;
+use crate::store::service::writes::{schedules, set_aside};
+
+/// More rows could make a statement time out.
+const ROWS_PER_STATEMENT: usize = 5_000;
+
+/// Renews the pause of each type whose message has failed again, and says so in the first outcome.
+pub(super) async fn renew_pauses(
+    tx: &mut AuditedTx<'_>,
+    parked_ids: &[Uuid],
+    until: Instant,
+    outcomes: &mut [ItemOutcome],
+) -> Result<()> {
+    let mut renewed_count = 0;
+    for (queued_type, messages) in pauses::find_renewable(tx, parked_ids).await? {
+        let table = queued_type.table;
+        for batch in renewal::renew(messages, until, tx.now()).chunks(ROWS_PER_STATEMENT) {
+            let ids = schedules::renew_pauses(tx, table, batch).await?;
+            renewed_count += ids.len();
+
+            let renewed = batch.iter().filter(|(row, _)| ids.contains(&row.id));
+            let streams = BTreeSet::from_iter(renewed.filter_map(|(row, _)| row.stream_id));
+            keep_followers_aside(tx, table, &Vec::from_iter(streams)).await?;
+        }
+    }
+
+    if let Some(outcome) = outcomes.iter_mut().find(|it| it.result == ItemResult::Done)
+        && renewed_count > 0
+    {
+        outcome.message += &format!(
+            " The pause of {} is renewed until {}. One message of each type runs earlier, as a \
+             trial.",
+            counted(renewed_count, "message", "messages"),
+            until.saturating_add(TRIAL_TIME).rfc3339_seconds()
+        );
+    }
+    Ok(())
+}
+
+/// This needs no lock on the streams, because it brings no follower back.
+async fn keep_followers_aside(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    streams: &[Uuid],
+) -> Result<()> {
+    if !tx.capabilities().has_claim_window(table) {
+        return Ok(());
+    }
+
+    let mut followers = set_aside::find_followers(tx, table, streams).await?;
+    followers.retain(|row| row.is_set_aside && row.until.is_some());
+    set_aside::reschedule(tx, table, &followers).await
+}

@@ -1,0 +1,107 @@
+//! Turns the result of a runbook into the alert for `--notify`.
+
+use super::report::StepReport;
+use super::steps::{FOUND_MESSAGE, RunbookRun, SKIPPED_MESSAGE, without_fail_if_new};
+use crate::base::text::counted;
+use crate::domain::alert::{Alert, AlertProblem};
+use crate::domain::check::CheckState;
+use crate::domain::redact::Redactor;
+use crate::domain::redact::command_line::redact_argv;
+use crate::domain::runbook::{RunbookStep, StepOutput, StepResult};
+use crate::invocation::shell::quote_argument;
+use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::session::context::Context;
+
+/// Builds the alert, which names the failed step and a command that shows why it failed.
+pub(super) fn build(context: &Context<'_>, run: &RunbookRun<'_>, reports: &[StepReport]) -> Alert {
+    let database = &context.settings.target.database.value;
+    let mut alert = Alert::new("runbook", format!("{} on {database}", run.runbook.name));
+    for (step, report) in run.runbook.steps.iter().zip(reports) {
+        if report.result == StepResult::Failed {
+            let problem = build_problem(step, report, &run.redactor, context.profile_name());
+            alert.problems.push(problem);
+        } else if report.result == StepResult::NotRun {
+            alert.unchecked.push(report.name.clone());
+        } else if has_acknowledged_checks(report) {
+            let name = &report.name;
+            alert.acknowledged.push(name.clone());
+            alert.notes.push(format!(
+                "Step `{name}` passed, but has checks that are only acknowledged."
+            ));
+        }
+    }
+    alert
+}
+
+fn build_problem(
+    step: &RunbookStep,
+    report: &StepReport,
+    redactor: &Redactor,
+    profile: Option<&str>,
+) -> AlertProblem {
+    let name = &report.name;
+    let output = report.output.as_ref();
+    if let Some(plan) = output.and_then(StepOutput::awaited_plan) {
+        let show = command!("operation show {plan}").in_profile(profile);
+        let text = format!("Step `{name}` needs an approver.");
+        return AlertProblem {
+            key: Some(name.clone()),
+            ..AlertProblem::new(CheckState::Warning, text, Some(show.line()))
+        };
+    }
+
+    let count = output.and_then(|output| output.row_count).unwrap_or(0);
+    let found_matches = report.message.as_deref() == Some(FOUND_MESSAGE);
+    let text = if found_matches {
+        let matches = counted(count, "match", "matches");
+        format!("Step `{name}` found {matches}.")
+    } else {
+        describe_failure(report)
+    };
+
+    // Pasting `--fail-if-new` would write its file, or find nothing new.
+    let repeatable = without_fail_if_new(step);
+    let command = preview_command(&repeatable, redactor).in_profile(profile);
+
+    // New matches are reported only once, so their problem gets no key to track it by.
+    let is_only_new = found_matches && repeatable.args != step.args;
+    AlertProblem {
+        key: (!is_only_new).then(|| name.clone()),
+        count,
+        ..AlertProblem::new(CheckState::Critical, text, Some(command.line()))
+    }
+}
+
+/// Uses only whizbang's own messages. Any other is the step's output, which may contain a payload.
+fn describe_failure(report: &StepReport) -> String {
+    let name = &report.name;
+    let message = report.message.as_deref();
+    let Some(output) = &report.output else {
+        return format!("Step `{name}` failed. {}", message.unwrap_or_default());
+    };
+
+    let failure = format!("Step `{name}` failed with exit code {}", output.exit_code);
+    match &output.error {
+        _ if message == Some(SKIPPED_MESSAGE) => format!("{failure}. {SKIPPED_MESSAGE}"),
+        Some(error) => format!("{failure}: {error}."),
+        None => format!("{failure}. Run its command to see why:"),
+    }
+}
+
+/// The step's command in a form that changes nothing, because someone may paste it.
+fn preview_command(step: &RunbookStep, redactor: &Redactor) -> SuggestedCommand {
+    let args = redact_argv(&step.args, redactor);
+    let mut words = Vec::from_iter(args.iter().map(|arg| quote_argument(arg)));
+    if let Some(flag) = step.access.dry_run_flag {
+        let end_of_flags = args.iter().position(|arg| arg == "--");
+        words.insert(end_of_flags.unwrap_or(args.len()), flag.to_owned());
+    }
+    SuggestedCommand::new(words.join(" "))
+}
+
+/// Whether the step ran `check`, and an acknowledgement silenced part of its result.
+fn has_acknowledged_checks(report: &StepReport) -> bool {
+    let summary = report.output.as_ref().map(|output| &output.summary);
+    let count = summary.and_then(|summary| summary.get("acknowledged")?.as_i64());
+    count > Some(0)
+}

@@ -1,0 +1,15 @@
+//! Shortens the errors that checks quote, and masks their values, since they may be posted.
+
+use crate::base::text::{first_line, truncate_width};
+use crate::domain::redact::Redactor;
+use crate::domain::signature::normalize_error;
+use crate::output::format::short_error;
+
+const MAX_ERROR_WIDTH: usize = 160;
+
+/// Returns one line, without a full stop.
+pub(super) fn mask_error(error: &str, redactor: &Redactor) -> String {
+    let masked = normalize_error(&redactor.redact_text(error));
+    let error = truncate_width(short_error(first_line(&masked)), MAX_ERROR_WIDTH);
+    error.trim_end_matches('.').to_owned()
+}
