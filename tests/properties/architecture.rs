@@ -23,7 +23,7 @@ const MAY_USE: [(&str, &[&str]); 16] = [
     ("session", &["domain", "flags", "input", "output", "settings", "store"]),
     ("reporting", &["domain", "flags", "output", "session", "settings", "store"]),
     ("changes", &["domain", "flags", "input", "output", "session", "settings", "store"]),
-    ("sagas", &["changes", "domain", "flags", "session", "settings", "store"]),
+    ("sagas", &["changes", "domain", "flags", "output", "session", "settings", "store"]),
     ("health", &["domain", "output", "session", "store"]),
     ("notify", &["changes", "domain", "input", "output", "session", "settings", "store"]),
     ("demo", &["domain", "settings", "store"]),
@@ -271,10 +271,11 @@ const CHANGES: [&str; 10] = [
 
 /// The only statements that lock rows in the service's tables. Locking needs the same privileges as
 /// changing.
-const LOCKS: [&str; 6] = [
+const LOCKS: [&str; 7] = [
     "service/writes/replay/lock.sql",
     "service/writes/rows/lock_inbox.sql",
     "service/writes/rows::LOCK",
+    "service/writes/schedules/lock_waiting.sql",
     "service/writes/set_aside/reschedule.sql",
     "service/writes/set_aside/set_aside.sql",
     "service/writes/stream_holds/hold.sql",

@@ -57,7 +57,7 @@ fn unknown_keys_are_reported_with_their_line() {
         (
             "[profile.a]\nurl = 'postgres://db'\nshema = 'x'",
             "line 3: unknown key `profile.a.shema`, expected one of `url`, `url_command`, \
-             `schema`, `environment`, `partial_view`, `statement_timeout`",
+             `schema`, `environment`, `production`, `partial_view`, `statement_timeout`",
         ),
         (
             "[retention]\nitem = '180d'",
@@ -107,7 +107,7 @@ fn invalid_values_are_reported_with_their_line() {
         ),
         (
             "[profile.a]\nurl = 'postgres://db'\nstatement_timeout = '0s'",
-            "no limit",
+            "longer than zero",
         ),
         (
             "[profile.a]\nurl = 'postgres://db'\nurl_command = 'x'",

@@ -58,18 +58,15 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.press("l", "to see which steps took effect");
     screen.press(":", "saga co");
     screen.press("\u{3}", "q quit");
-    screen.press("h", "c repair 7");
-    // Two have a message on hold, so each needs a decision of its own.
-    screen.decide("Stuck sagas", "c repair 7", Some(2));
-    for problem in ["Stuck sagas", "Failed compensations"] {
-        for left in [Some(1), None] {
-            screen.select_problem(problem);
-            screen.press("l", "││>");
-            screen.use_offer("c compensate");
-            screen.confirm(&format!("{left:?} left"));
-            screen.expect_number(problem, left);
-        }
-    }
+    screen.select_problem("Stuck sagas");
+    screen.press("/no messages\r", "c repair 5");
+    screen.use_offer("c repair 5");
+    screen.confirm("they have no messages left");
+    screen.press("/\r", "Unchecked invariants");
+
+    // The others wait for messages on hold, so they are postponed.
+    screen.expect_number("Stuck sagas", None);
+    screen.expect_number("Failed compensations", None);
 
     screen.select_problem("Unchecked invariants");
     screen.use_offer("r check now");
@@ -77,9 +74,11 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.press("\r", "q quit");
     screen.expect_number("Unchecked invariants", None);
 
-    for left in [Some(1), None] {
+    // The first eight findings are those of the postponed sagas.
+    for (last, left) in [("10 of 10", Some(9)), ("9 of 9", None)] {
         screen.select_problem("Invariant findings");
         screen.press("l", "││>");
+        screen.press("G", last);
         screen.use_offer("c repair");
         screen.confirm(&format!("{left:?} left"));
         screen.expect_number("Invariant findings", left);

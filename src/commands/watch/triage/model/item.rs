@@ -14,7 +14,7 @@ use crate::commands::saga::columns::canonical_uuid;
 use crate::commands::saga::stuck::StuckSaga;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::finding::InvariantFinding;
-use crate::domain::saga::need::NeedKind;
+use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::domain::signature::{ErrorGroupKey, ErrorSignature, normalize_error};
 use crate::domain::status_filter::StatusFilter;
@@ -362,6 +362,7 @@ impl Item {
                 let reasons = stuck.judgement.reasons.iter();
                 reasons
                     .map(|reason| reason.why.clone())
+                    .chain(stuck.need.iter().map(SagaNeed::summary))
                     .chain([stuck.kind.clone()])
                     .chain(stuck.saga.state.clone())
                     .chain(stuck.saga.money())
