@@ -78,7 +78,15 @@ async fn a_compensation_needs_approval_if_its_holds_do_and_break_glass_covers_th
 #[ignore = "full suite"]
 async fn a_job_asks_once_for_the_approval_of_its_holds_and_then_goes_on() {
     let config = sql_compensation_config().replace("settle =", "repair = \"compensate\"\nsettle =");
-    let (team, _) = strict_team(&config).await;
+    let (team, saga) = strict_team(&config).await;
+    // Any message but a rejected dead letter would keep the saga from being quiet.
+    let letter = DeadLetter::outbox().stream(saga.parse().unwrap());
+    team.db.insert(letter).await;
+    team.db.execute("DELETE FROM wh_outbox").await;
+    let reject = "UPDATE wh_dead_letters SET recovery_status = 2, failure_reason = 99,
+                  error_text = 'HttpRequestException: Response status code does not indicate \
+                  success: 402 (Payment Required).'";
+    team.db.execute(reject).await;
     let approver = create_role(&team.db, &team.config, &["--approver"]).await;
     let reconcile = || run_directly(&team, &["reconcile", "checkout", "--apply"]);
 

@@ -63,7 +63,7 @@ async fn only_a_person_refunds_a_payment_that_was_captured_twice() {
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn a_job_says_so_if_it_pays_another_sum_than_the_sagas_amount() {
+async fn a_job_does_not_pay_more_than_the_sagas_amount() {
     let (mut team, _) = team_with_job().await;
     team.config = team
         .config

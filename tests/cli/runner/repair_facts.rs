@@ -5,7 +5,6 @@ use serde_json::Value;
 use super::{Team, create_role};
 use crate::saga::repair::{database_with_checkout, repair_operations, sql_compensation_config};
 use crate::support::command::{Output, Whizbang};
-use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 /// A team whose probe also returns these columns. Returns the saga's id too.
@@ -221,15 +220,12 @@ async fn an_approver_is_told_that_the_plan_is_out_of_date() {
 #[tokio::test]
 #[ignore = "full suite"]
 async fn a_job_shows_the_details_and_replaces_its_plan_if_they_change() {
-    let (mut team, id) = team_with_details("PAID", "sum(amount) AS captured").await;
+    let (mut team, _) = team_with_details("PAID", "sum(amount) AS captured").await;
     team.config = team
         .config
         .replace("settle =", "repair = 'compensate'\nsettle =");
     team.db
-        .insert(Row::outbox().stream(id.parse().unwrap()))
-        .await;
-    team.db
-        .execute("INSERT INTO whizbang_operator.policy VALUES ('any', 'any', 0)")
+        .execute("INSERT INTO whizbang_operator.policy VALUES ('reconcile', 'any', 0)")
         .await;
     let job = operator(&team, &["reconcile", "checkout", "--apply"]);
 
@@ -239,9 +235,9 @@ async fn a_job_shows_the_details_and_replaces_its_plan_if_they_change() {
     prompt.send_line("y");
     prompt.finish().expect_status(3);
 
-    team.db.execute("UPDATE captures SET amount = 510").await;
+    team.db.execute("UPDATE captures SET amount = 10").await;
     job.run()
-        .assert_stderr_contains("has changed from 12.50 to 510");
+        .assert_stderr_contains("has changed from 12.50 to 10");
     assert_eq!(
         repair_operations(&team.db).await,
         ["reconcile cancelled 0", "reconcile awaiting-approval 0"]
