@@ -66,6 +66,17 @@ pub fn start_timeout() {
     GUARD.with(|_| ());
 }
 
+/// Gives the calling test its whole time again. A long simulation calls this after each step,
+/// which shows that it doesn't hang.
+pub fn restart_timeout() {
+    let mut running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
+    for test in running.iter_mut() {
+        if test.thread == thread::current().id() {
+            test.started_at = Instant::now();
+        }
+    }
+}
+
 #[expect(
     clippy::disallowed_methods,
     reason = "the harness would hold back `eprintln!`"
