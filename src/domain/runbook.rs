@@ -109,8 +109,10 @@ pub struct StepOutput {
 impl StepOutput {
     /// The id of the plan that the step has left waiting for an approver, if any.
     pub fn awaited_plan(&self) -> Option<&str> {
-        let plan = self.summary.get("operation_id")?.as_str();
-        plan.filter(|_| self.exit_code == ExitStatus::Declined as u8)
+        if self.exit_code != ExitStatus::Declined as u8 {
+            return None;
+        }
+        self.summary.get("operation_id")?.as_str()
     }
 
     /// Whether the step's only problem is that it skipped items: all of them (exit code 6) or some

@@ -137,14 +137,19 @@ fn stored_signature(cause: &AlertCause) -> String {
 
 /// Identifies each type of a recent error. They are forgotten during a quiet time like any cause
 /// that stays away, so one rule finds both a new type and new failures of an old one.
-fn stored_types(cause: &AlertCause) -> impl Iterator<Item = String> {
-    let types = cause.message_types.iter().filter(|_| cause.is_recent);
-    types.map(|(name, _)| {
+fn stored_types(cause: &AlertCause) -> Vec<String> {
+    if !cause.is_recent {
+        return Vec::new();
+    }
+
+    let identify = |name: &str| {
         let digest = Sha256::digest(format!("{} {name}", cause.key));
         let digits = digest.iter().take(STORED_DIGITS / 2);
         let digits = String::from_iter(digits.map(|byte| format!("{byte:02x}")));
         format!("{TYPE_MARK}{digits}")
-    })
+    };
+    let types = cause.message_types.iter();
+    types.map(|(name, _)| identify(name)).collect()
 }
 
 /// Makes the problems of failed posts news again, and adds those that this run didn't find.
@@ -192,7 +197,8 @@ fn mark_news(
         {
             if let Some(causes) = &mut problem.causes {
                 for cause in causes.iter_mut() {
-                    let has_new_type = stored_types(cause).any(|name| !known.contains_key(&name));
+                    let types = stored_types(cause);
+                    let has_new_type = types.iter().any(|name| !known.contains_key(name));
                     cause.is_new = !known.contains_key(&stored_signature(cause))
                         || tracked.tracks_types && has_new_type;
                 }

@@ -13,6 +13,9 @@ use crate::base::instant::Instant;
 const ONE_TENANT_PERCENT: i64 = 80;
 /// From how many attempts a message has shown that its failure is no accident.
 const REPEATED_FAILURE: i32 = 2;
+/// How many failures a message counts as if it fails after a pause. A type that was just above the
+/// threshold must be paused again even if someone has taken out a few of its messages.
+pub const RELAPSE_WEIGHT: u32 = 2;
 
 #[derive(Clone, Copy, Debug)]
 pub struct BreakerLimits {
@@ -52,14 +55,15 @@ impl PauseStage {
     }
 }
 
-/// Chooses what to pause, given the type and tenant of each message that has just failed.
+/// Chooses what to pause, given the type, tenant and weight of each message that has just failed.
 pub fn choose_pauses(
-    failures: impl IntoIterator<Item = (QueuedType, Option<String>)>,
+    failures: impl IntoIterator<Item = (QueuedType, Option<String>, u32)>,
     min_failures: u32,
 ) -> Vec<(QueuedType, PauseScope)> {
     let mut by_type: BTreeMap<QueuedType, CountsByValue<Option<String>>> = BTreeMap::new();
-    for (queued_type, tenant) in failures {
-        by_type.entry(queued_type).or_default().add(Some(tenant), 1);
+    for (queued_type, tenant, weight) in failures {
+        let by_tenant = by_type.entry(queued_type).or_default();
+        by_tenant.add(Some(tenant), weight.into());
     }
 
     let choose_scope = |by_tenant: CountsByValue<Option<String>>| {
@@ -109,7 +113,7 @@ mod tests {
                 name: "ShipParcel".to_owned(),
             };
             let failures = tenants.iter().flat_map(|&(tenant, count)| {
-                vec![(queued_type.clone(), tenant.map(str::to_owned)); count]
+                vec![(queued_type.clone(), tenant.map(str::to_owned), 1); count]
             });
             choose_pauses(failures, 10).pop().map(|(_, scope)| scope)
         };

@@ -3,11 +3,16 @@
 //! A message uses up an attempt whenever it runs. So once a paused message has failed again, only
 //! one message of its type runs at the end of the next pause, as a *trial*. The others wait a
 //! little longer. If the trial fails, the breaker parks it, which renews their pause. If it
-//! succeeds, or if the breaker has stopped, nothing happens and they run.
+//! succeeds, or if the breaker has stopped, nothing happens and they run. A message that joins the
+//! pause waits with the others, so that no failure but the trial's can renew it.
+//!
+//! Some messages fail for reasons of their own, and nothing tells them from the rest. So the trial
+//! is drawn anew each time, and no such message can hold up the others for long.
 //!
 //! A renewal moves a schedule by whole [`STEP`]s. That marks the row as still being in its recorded
 //! pause, so the audit log needs no new item for it.
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::time::Duration;
 
 use uuid::Uuid;
@@ -25,9 +30,20 @@ const MAX_RENEWAL_TIME: Duration = Duration::from_hours(23);
 /// How far back a pause is recognized. It must exceed the longest pause.
 pub const MEMORY: Duration = Duration::from_hours(48);
 
+/// What a run of the breaker has done with a paused message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ParkEvent {
+    /// It has parked the message for the first time.
+    Joined,
+    /// It has parked the message again, because it failed after a pause.
+    FailedAgain,
+}
+
 #[derive(Clone, Copy, Debug)]
 pub struct PausedMessage {
     pub id: Uuid,
+    /// `None` if an earlier run has parked it.
+    pub event: Option<ParkEvent>,
     pub stream_id: Option<Uuid>,
     pub attempts: i32,
     /// Whether an earlier message of its stream is postponed too, so that it could not run.
@@ -36,23 +52,26 @@ pub struct PausedMessage {
     pub first_pause_end: Instant,
 }
 
-/// Gives the paused messages of one type their new schedules, with a trial at about `trial_at`.
-/// Those that keep their schedule are left out.
+/// Gives the messages of a type whose pause is being renewed their new schedules, with a trial at
+/// about `trial_at`. Those that keep their schedule are left out.
 pub fn renew(
-    messages: Vec<PausedMessage>,
+    mut messages: Vec<PausedMessage>,
     trial_at: Instant,
     now: Instant,
 ) -> Vec<(PausedMessage, Instant)> {
-    let trial = messages
-        .iter()
-        .filter(|message| !message.is_blocked && message.until <= trial_at)
-        .min_by_key(|message| rank_as_trial(message.attempts));
-    let Some(trial_id) = trial.map(|message| message.id) else {
-        return Vec::new();
-    };
+    let has_failed_again = |message: &PausedMessage| message.event == Some(ParkEvent::FailedAgain);
+    let mut trial_id = None;
+    if messages.iter().any(has_failed_again) {
+        trial_id = draw_trial(&messages, trial_at);
+        if trial_id.is_none() {
+            return Vec::new();
+        }
+    } else {
+        messages.retain(|message| message.event == Some(ParkEvent::Joined));
+    }
 
     let reschedule = |message: PausedMessage| {
-        let latest = if message.id == trial_id {
+        let latest = if Some(message.id) == trial_id {
             trial_at
         } else {
             trial_at.saturating_add(TRIAL_TIME)
@@ -67,13 +86,25 @@ pub fn renew(
         .collect()
 }
 
-/// The message with the lowest rank is tried. One that has failed repeatedly is known to be
-/// affected. The others take a turn once those have used about half of their attempts.
+fn draw_trial(messages: &[PausedMessage], trial_at: Instant) -> Option<Uuid> {
+    let hasher = BuildHasherDefault::<DefaultHasher>::default();
+    let lot = |message: &PausedMessage| hasher.hash_one((message.id, trial_at.unix_micros()));
+    messages
+        .iter()
+        .filter(|message| !message.is_blocked && message.until <= trial_at)
+        .min_by_key(|message| (rank_as_trial(message.attempts), lot(message)))
+        .map(|message| message.id)
+}
+
+/// The trial is drawn from the messages with the lowest rank. One that has failed repeatedly is
+/// known to be affected. The others take a turn once those have used half of their attempts.
 fn rank_as_trial(attempts: i32) -> i32 {
-    if attempts >= REPEATED_FAILURE {
-        attempts
+    if attempts < REPEATED_FAILURE {
+        1
+    } else if attempts <= DEFAULT_MAX_ATTEMPTS / 2 {
+        0
     } else {
-        DEFAULT_MAX_ATTEMPTS / 2 + 1 - attempts
+        attempts
     }
 }
 
@@ -102,6 +133,7 @@ mod tests {
     fn paused(number: u128, attempts: i32) -> PausedMessage {
         PausedMessage {
             id: Uuid::from_u128(number),
+            event: Some(ParkEvent::FailedAgain),
             stream_id: None,
             attempts,
             is_blocked: false,
@@ -116,7 +148,7 @@ mod tests {
             is_blocked: true,
             ..paused(2, 2)
         };
-        let messages = vec![paused(1, 4), blocked, paused(3, 3), paused(4, 1)];
+        let messages = vec![paused(1, 6), blocked, paused(3, 3), paused(4, 1)];
         let renewed = renew(messages, in_minutes(15), NOW);
 
         let is_trial = renewed.iter().map(|(_, until)| *until <= in_minutes(15));
@@ -126,6 +158,30 @@ mod tests {
             assert!(is_renewed(message.until, until));
         }
         assert!(!is_renewed(NOW, in_minutes(60)));
+    }
+
+    #[test]
+    fn no_message_is_the_trial_for_its_age_or_its_few_attempts() {
+        let messages =
+            Vec::from_iter((0..20).map(|number| paused(number, 2 + i32::from(number > 0))));
+        let trials = (15..55).filter_map(|minutes| draw_trial(&messages, in_minutes(minutes)));
+
+        assert!(trials.filter(|id| id.as_u128() == 0).count() < 8);
+    }
+
+    #[test]
+    fn a_message_that_joins_a_pause_is_not_due_before_the_others() {
+        let with_event = |number, event| PausedMessage {
+            event,
+            ..paused(number, 2)
+        };
+        let messages = vec![with_event(1, None), with_event(2, Some(ParkEvent::Joined))];
+
+        let [(joined, until)] = renew(messages, in_minutes(15), NOW)[..] else {
+            panic!("only the new message moves");
+        };
+        assert_eq!(joined.id.as_u128(), 2);
+        assert!(until > in_minutes(19));
     }
 
     #[test]

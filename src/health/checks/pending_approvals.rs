@@ -35,9 +35,8 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
     if let Some(pause) = approvals.requested_pause {
         return Ok(report_pause(&approvals, pause));
     }
-    if let Some(plan) = approvals
-        .approved_for_job
-        .filter(|_| approvals.waiting == 0)
+    if approvals.waiting == 0
+        && let Some(plan) = approvals.approved_for_job
     {
         let text = "a job's change is approved, but not applied";
         let values = [1, approvals.broken].map(MeasuredValue::from_count);

@@ -475,6 +475,25 @@ async fn a_runbook_posts_the_step_that_failed() {
 
 #[tokio::test]
 #[ignore = "full suite"]
+async fn the_post_about_a_failed_change_has_only_its_dry_run() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("nightly.toml");
+    let missing = uuid::Uuid::max();
+    let runbook =
+        format!("reason = 'r'\nyes = true\n[[step]]\nname = 'p'\nrun = ['park', '{missing}']");
+    std::fs::write(&file, runbook).unwrap();
+
+    let args = ["runbook", file.to_str().unwrap()];
+    let (_, posts) = Webhook::start().run(Whizbang::new(&db), "json", &args);
+    assert_eq!(
+        posts[0]["problems"][0]["command"],
+        format!("whizbang park {missing} --dry-run")
+    );
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
 async fn an_unattended_job_that_cannot_start_says_so() {
     let db = TestDatabase::new(Era::EPlus).await;
     let args = ["check", "poison", "-w", "many"];

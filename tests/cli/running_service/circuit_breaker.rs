@@ -18,6 +18,7 @@ on_eras!([D] it_changes_no_schedule_that_someone_else_has_set);
 on_eras!([C, EPlus] a_renewed_pause_is_still_a_pause);
 on_eras!([EPlus]
     a_message_that_waits_behind_another_is_never_the_trial,
+    half_the_threshold_is_enough_after_a_pause,
     it_trips_only_if_waiting_can_help,
     it_leaves_out_projections_and_unstored_events,
     a_pause_is_shown_and_can_be_ended_alone,
@@ -189,11 +190,41 @@ async fn a_renewed_pause_is_still_a_pause(db: TestDatabase) {
     db.execute("UPDATE wh_outbox SET attempts = 2 WHERE scheduled_for < now() + '5 min'")
         .await;
     assert_eq!(pause("+30m"), 1, "a repeated failure joins a renewed pause");
+    let trials = "SELECT count(*) FROM wh_outbox WHERE scheduled_for < now() + '34 min'";
+    assert_eq!(
+        db.scalar::<i64>(trials).await,
+        1,
+        "it waits with the others"
+    );
 
     let resumed = change(&db, "unpark --paused --all").run().expect_status(0);
     assert_eq!(resumed.json()["summary"]["done"], 25);
     let waiting = "SELECT count(*) FROM wh_outbox WHERE scheduled_for > now() + '5 min'";
     assert_eq!(db.scalar::<i64>(waiting).await, 0);
+}
+
+async fn half_the_threshold_is_enough_after_a_pause(db: TestDatabase) {
+    let pause = || {
+        let park = change(&db, "park --failing-types 10 --until +15m").run();
+        park.json()["summary"]["done"].clone()
+    };
+    let fail_all_but = async |count: usize| {
+        db.execute(&format!(
+            "DELETE FROM wh_outbox WHERE message_id IN (SELECT message_id FROM wh_outbox LIMIT {count});
+             UPDATE wh_outbox SET attempts = attempts + 1, scheduled_for = now() + '1 min'"
+        ))
+        .await;
+    };
+    add_outage(&db).await;
+    add_failures(&db, 9, |_| message("Shop.SendReceipt, Shop", "a"), TIMEOUT).await;
+    assert_eq!(pause(), 12);
+    db.execute("DELETE FROM wh_outbox WHERE message_type LIKE '%Receipt%'")
+        .await;
+
+    fail_all_but(3).await;
+    assert_eq!(pause(), 9);
+    fail_all_but(5).await;
+    assert_eq!(pause(), 0, "a few stragglers don't keep their type paused");
 }
 
 async fn a_message_that_waits_behind_another_is_never_the_trial(db: TestDatabase) {

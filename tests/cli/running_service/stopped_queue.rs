@@ -83,6 +83,12 @@ async fn projections_can_stop_too(db: TestDatabase) {
     for _ in 0..2 {
         block(&db, Perspective, Row::perspective_event().parked(), 110).await;
     }
+
+    // Nothing else waits yet, so the order of these projections is worth more.
+    change(&db, "stream set-aside").run();
+    let postponed = "SELECT count(*) FROM wh_perspective_events WHERE scheduled_for > now()";
+    assert_eq!(db.scalar::<i64>(postponed).await, 2);
+
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let healthy = Row::perspective_event().stream(stream).event(event);

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::change::{ItemOutcome, ItemResult};
-use crate::domain::circuit_breaker::renewal::{self, TRIAL_TIME};
+use crate::domain::circuit_breaker::renewal::{self, ParkEvent, PausedMessage, TRIAL_TIME};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::AuditedTx;
@@ -30,9 +30,10 @@ pub(super) async fn renew_pauses(
         let table = queued_type.table;
         for batch in renewal::renew(messages, until, tx.now()).chunks(ROWS_PER_STATEMENT) {
             let ids = schedules::renew_pauses(tx, table, batch).await?;
-            renewed_count += ids.len();
-
             let renewed = batch.iter().filter(|(row, _)| ids.contains(&row.id));
+            let has_joined = |row: &PausedMessage| row.event == Some(ParkEvent::Joined);
+            renewed_count += renewed.clone().filter(|(row, _)| !has_joined(row)).count();
+
             let streams = BTreeSet::from_iter(renewed.filter_map(|(row, _)| row.stream_id));
             keep_followers_aside(tx, table, &Vec::from_iter(streams)).await?;
         }

@@ -5,7 +5,9 @@ use sqlx::{FromRow, Row};
 
 use super::{WorkItemRow, pauses};
 use crate::domain::change::ItemRow;
-use crate::domain::circuit_breaker::{BreakerLimits, PauseScope, QueuedType, choose_pauses};
+use crate::domain::circuit_breaker::{
+    BreakerLimits, PauseScope, QueuedType, RELAPSE_WEIGHT, choose_pauses,
+};
 use crate::domain::filter::WorkFilter;
 use crate::domain::judgement::{ClassFilter, ErrorCause, FailureCase};
 use crate::error::Result;
@@ -66,7 +68,8 @@ pub(in crate::store) async fn admit(
 
     let stages = pauses::fetch_stages(tx).await?;
     let paused_types = Vec::from_iter(stages.keys().map(|queued| queued.name.clone()));
-    let failed = find_curable_failures(tx, filter, admitted, min_failures, paused_types).await?;
+    let min_rows = min_failures.div_ceil(RELAPSE_WEIGHT);
+    let failed = find_curable_failures(tx, filter, admitted, min_rows, paused_types).await?;
     let joining = failed.iter().filter(|failed| {
         let stage = stages.get(&failed.queued_type);
         stage.is_some_and(|stage| stage.takes_failure(failed.was_paused, failed.attempts))
@@ -74,9 +77,10 @@ pub(in crate::store) async fn admit(
     let joining_ids = Vec::from_iter(joining.map(|failed| failed.row.id));
 
     let failed_ids = Vec::from_iter(failed.iter().map(|failed| failed.row.id));
-    let failures = failed
-        .into_iter()
-        .map(|failed| (failed.queued_type, failed.tenant));
+    let failures = failed.into_iter().map(|failed| {
+        let weight = if failed.was_paused { RELAPSE_WEIGHT } else { 1 };
+        (failed.queued_type, failed.tenant, weight)
+    });
     let (types, scopes): (Vec<_>, Vec<_>) =
         choose_pauses(failures, min_failures).into_iter().unzip();
     if types.is_empty() && joining_ids.is_empty() {

@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::WorkItemRow;
 use crate::base::instant::Instant;
-use crate::domain::circuit_breaker::renewal::PausedMessage;
+use crate::domain::circuit_breaker::renewal::{ParkEvent, PausedMessage};
 use crate::domain::circuit_breaker::{PauseStage, PausedType, QueuedType};
 use crate::domain::filter::WorkFilter;
 use crate::domain::signature::{ErrorSignature, SignatureCache};
@@ -100,6 +100,8 @@ struct RenewableRow {
     #[sqlx(flatten)]
     queued_type: QueuedType,
     message_id: Uuid,
+    /// `None` unless this transaction has parked it.
+    has_failed_again: Option<bool>,
     stream_id: Option<Uuid>,
     attempts: i32,
     is_blocked: bool,
@@ -150,13 +152,20 @@ pub(super) async fn fetch_stages(tx: &mut ReadTx<'_>) -> Result<BTreeMap<QueuedT
     Ok(rows.into_iter().map(to_stage).collect())
 }
 
-/// Finds the paused messages of each type of which one has just been parked for a second time.
+/// Finds the paused messages of each type whose pause is renewed already, or of which one has just
+/// been parked for a second time.
 pub async fn find_renewable(
     tx: &mut ReadTx<'_>,
     parked_ids: &[Uuid],
 ) -> Result<BTreeMap<QueuedType, Vec<PausedMessage>>> {
     let query = on_all_rows(PAUSED_BEFORE, tx).param("parked_ids", parked_ids);
-    let types: Vec<QueuedType> = tx.fetch_all(ERROR_CONTEXT, query).await?;
+    let mut types: Vec<QueuedType> = tx.fetch_all(ERROR_CONTEXT, query).await?;
+    for (queued_type, stage) in fetch_stages(tx).await? {
+        if stage == PauseStage::Renewed && !types.contains(&queued_type) {
+            types.push(queued_type);
+        }
+    }
+
     let mut by_type: BTreeMap<QueuedType, Vec<PausedMessage>> = BTreeMap::new();
     if types.is_empty() {
         return Ok(by_type);
@@ -172,6 +181,11 @@ pub async fn find_renewable(
     tx.for_each_row(ERROR_CONTEXT, query, |row: RenewableRow| {
         let message = PausedMessage {
             id: row.message_id,
+            event: match row.has_failed_again {
+                Some(true) => Some(ParkEvent::FailedAgain),
+                Some(false) => Some(ParkEvent::Joined),
+                None => None,
+            },
             stream_id: row.stream_id,
             attempts: row.attempts,
             is_blocked: row.is_blocked,

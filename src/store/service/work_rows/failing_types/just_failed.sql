@@ -1,4 +1,4 @@
--- The rows that have just failed, if their type has enough of those or is paused.
+-- The rows that have just failed, if their type may have enough of those or is paused.
 --
 -- No column has the time of a failure. A row has just failed if it still waits for the service's own retry. One whose
 -- schedule an operator has set doesn't count, so that a parked row has to fail again before it is parked again. A park doesn't
@@ -15,6 +15,6 @@
       ) IS NULL
 )
 SELECT f.source_table, f.message_id, f.type, f.tenant, f.error, coalesce(f.tries, 0) AS attempts,
-       CASE WHEN f.type = ANY ($paused_types::text[]) THEN (first_pause_end_of(f, $service)) END IS NOT NULL AS was_paused
+       (first_pause_end_of(f, $service)) IS NOT NULL AS was_paused
 FROM just_failed AS f
-WHERE f.type_count >= $min_failures::bigint OR f.type = ANY ($paused_types)
+WHERE f.type_count >= $min_failures::bigint OR f.type = ANY ($paused_types::text[])
