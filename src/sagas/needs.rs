@@ -152,7 +152,8 @@ pub fn suggest_step(
     }
 
     let id = quote(&saga.saga_id);
-    let is_automatic = policy.is_some_and(|policy| policy != RepairPolicy::Human);
+    let is_automatic =
+        policy.is_some_and(|policy| policy != RepairPolicy::Human) && !need.is_left_to_person;
     let (command, purpose) = match need.status {
         _ if need.kind == NeedKind::Time => (command!("saga probe {id}"), ASK_PARTICIPANTS),
         SagaStatus::CompensationFailed if definition.compensate.is_some() => (

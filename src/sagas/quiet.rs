@@ -6,6 +6,7 @@ use super::findings::FindingScope;
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::repair::RepairKey;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::operator::quiet_sagas::{self, QuietSaga, SagaSighting};
@@ -74,4 +75,24 @@ pub async fn record(
         Err(error) if error.status() == ExitStatus::Forbidden => Ok(()),
         result => result,
     }
+}
+
+/// Starts the quiet period of a saga again, because a repair has found that it isn't quiet.
+pub async fn restart(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    key: &RepairKey,
+) -> Result<()> {
+    if definition.quiet_period.is_none() {
+        return Ok(());
+    }
+
+    let not_quiet = [SagaSighting {
+        saga_id: key.saga_id.clone(),
+        digest: None,
+    }];
+    let store = &mut context.store;
+    store
+        .record_sightings(&key.service, &key.saga, &not_quiet)
+        .await
 }

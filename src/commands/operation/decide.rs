@@ -19,7 +19,7 @@ use crate::commands::saga::manual_repair::find_planned_saga;
 use crate::commands::saga::sources::SagaWithDefinition;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::operation::ApprovalDecision;
-use crate::domain::saga::repair::{MESSAGES_CHANGED, SagaPosition, SagaRepair};
+use crate::domain::saga::repair::{SagaPosition, SagaRepair};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
@@ -156,11 +156,8 @@ async fn warn_if_outdated(
             Ok(activity) if activity.doubt.is_none() => {
                 warnings = activity.warn_before_compensation(definition, context.now());
                 warnings.retain(|warning| !planned.warnings.contains(warning));
-                if planned
-                    .messages
-                    .is_some_and(|digest| digest != activity.digest())
-                {
-                    change.get_or_insert(MESSAGES_CHANGED.to_owned());
+                if let Some(of_messages) = planned.describe_message_change(&activity) {
+                    change.get_or_insert(of_messages.to_owned());
                 }
             }
             _ => warnings.push("The saga's messages could not be checked again.".to_owned()),

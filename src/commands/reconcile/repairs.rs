@@ -13,23 +13,13 @@ use crate::sagas::repair::{self, JobFindings, RepairHistory, RepairInitiator, Re
 use crate::session::context::Context;
 use crate::store::postgres::named_lock::NamedLock;
 
-/// Selects the indexes of the cases to work on: every unfinished repair, and as many new ones as
-/// the limit allows.
-fn select_due_cases(reconciliation: &Reconciliation, limits: ReconcileLimits) -> Vec<usize> {
-    let mut new_repair_count = 0;
-    let mut due = Vec::new();
-    for (index, case) in reconciliation.cases.iter().enumerate() {
-        let is_due = if case.has_proposed_repair() {
-            new_repair_count += 1;
-            new_repair_count <= limits.max_repairs
-        } else {
-            case.resumable_repair().is_some()
-        };
-        if is_due {
-            due.push(index);
-        }
+/// Whether to work on a case: on every unfinished repair, and on new ones up to the limit.
+fn is_due(case: &SagaCase, new_repair_count: u64, limits: ReconcileLimits) -> bool {
+    if case.has_proposed_repair() {
+        new_repair_count < limits.max_repairs
+    } else {
+        case.resumable_repair().is_some()
     }
-    due
 }
 
 /// Finds the cases that [`apply`] would work on, and counts those that exceed the limit.
@@ -49,8 +39,12 @@ pub(super) async fn preview<'c>(
         warnings: Vec::new(),
     };
 
-    for index in select_due_cases(reconciliation, limits) {
-        let case = &reconciliation.cases[index];
+    let mut new_repair_count = 0;
+    for case in &reconciliation.cases {
+        if !is_due(case, new_repair_count, limits) {
+            continue;
+        }
+        new_repair_count += u64::from(case.has_proposed_repair());
         let Some(task) = build_task(definition, case, limits) else {
             continue;
         };
@@ -96,8 +90,13 @@ pub(super) async fn apply(
     limits: ReconcileLimits,
     lock: &mut NamedLock,
 ) -> Result<()> {
-    for index in select_due_cases(reconciliation, limits) {
-        let case = &mut reconciliation.cases[index];
+    let mut new_repair_count = 0;
+    for case in &mut reconciliation.cases {
+        if !is_due(case, new_repair_count, limits) {
+            continue;
+        }
+        new_repair_count += u64::from(case.has_proposed_repair());
+
         let is_stopping = context.store.progress().is_stop_postponed();
         if is_stopping || limits.too_many_unanswered(*prober, 0) {
             return Ok(());
@@ -117,6 +116,13 @@ pub(super) async fn apply(
         };
         let spec = repair::plan_for_job(context, &task, found, reason, prober).await?;
         let repaired = repair::run(context, &task, &spec, prober).await?;
+
+        // Otherwise the same refusals would use up the limit every night. A person has confirmed
+        // only the sagas in the preview.
+        let was_refused = repaired.state.is_none() && !repaired.is_open;
+        if was_refused && case.has_proposed_repair() && !limits.is_attended {
+            new_repair_count -= 1;
+        }
         case.repair_report = Some(repaired);
     }
     Ok(())

@@ -42,9 +42,7 @@ impl ConfirmedCompensation {
     /// Counting the days from the compensation needs no record for each saga.
     pub fn is_due(&self, last_check_at: Option<Instant>, now: Instant) -> bool {
         let day_at = |time: Instant| {
-            let age = time
-                .since(self.confirmed_at)
-                .filter(|_| time >= self.confirmed_at)?;
+            let age = time.since(self.confirmed_at)?;
             Some(age.as_secs() / DAY.as_secs())
         };
         day_at(now) > last_check_at.and_then(day_at)

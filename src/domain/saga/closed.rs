@@ -160,8 +160,8 @@ impl MessageSaga {
                 "`reconcile --apply` may then cancel and refund their sagas.",
             ),
             MessageStop::GiveUp => Warning::new(
-                format!("Its saga ({saga}) may then never finish, unless someone repairs it."),
-                "Their sagas may then never finish, unless someone repairs them.",
+                format!("Its saga ({saga}) may be stuck until someone repairs it."),
+                "Their sagas may be stuck until someone repairs them.",
             ),
         })
     }

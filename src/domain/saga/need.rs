@@ -1,4 +1,4 @@
-//! The one thing that a saga needs next. Every screen about sagas uses these words.
+//! What a saga needs next. Every screen about sagas uses these words.
 
 use uuid::Uuid;
 
@@ -54,6 +54,8 @@ pub struct SagaNeed {
     pub message: Option<SagaMessage>,
     /// The open operation of a repair that the saga waits for, if any.
     pub operation_id: Option<Uuid>,
+    /// Whether something other than a message is known to keep every job from compensating it.
+    pub is_left_to_person: bool,
     /// The saga's status, which is a failed compensation also if it was ours that failed.
     pub status: SagaStatus,
 }
@@ -110,7 +112,10 @@ impl SagaNeed {
             } else {
                 (NeedKind::Decision, "it has no messages left".to_owned())
             };
-        Self::without_message(kind, reason, status)
+        Self {
+            is_left_to_person: activity.doubt.is_some(),
+            ..Self::without_message(kind, reason, status)
+        }
     }
 
     /// Finds what keeps a saga from being quiet, if anything does.
@@ -137,6 +142,7 @@ impl SagaNeed {
     pub fn for_repair(status: SagaStatus, reason: String, operation_id: Option<Uuid>) -> Self {
         Self {
             operation_id,
+            is_left_to_person: true,
             ..Self::without_message(NeedKind::Decision, reason, status)
         }
     }
@@ -151,6 +157,7 @@ impl SagaNeed {
             reason: format!("{} {}", message.name, message.predicate()),
             message: Some(message.clone()),
             operation_id: None,
+            is_left_to_person: false,
             status,
         })
     }
@@ -161,6 +168,7 @@ impl SagaNeed {
             reason,
             message: None,
             operation_id: None,
+            is_left_to_person: false,
             status,
         }
     }

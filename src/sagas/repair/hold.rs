@@ -99,7 +99,7 @@ pub(super) async fn find_pending(
         let unheld = UnheldMessages::find(context, task, &pending.message_ids).await?;
         if let Some(messages) = unheld.describe() {
             let why = format!(
-                "a person must decide whether these messages could repeat the refund: {messages}"
+                "a person must decide whether these messages belong to the saga: {messages}"
             );
             return Err(RepairStop::refused("messages-unknown", why));
         }

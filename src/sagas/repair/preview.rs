@@ -155,6 +155,9 @@ async fn preview_from_answers(
             if task.repair == SagaRepair::Compensate {
                 activity = activity::fetch_one(context, task.definition, task.saga).await?;
                 activity::abbreviate(context, activity.unfinished());
+                if activity.doubt.is_none() {
+                    facts.requeue_count = Some(activity.release_times.len());
+                }
             }
 
             preview.description = describe_effect(task, history, &holds, &activity, answers);

@@ -1,13 +1,15 @@
-//! Checks under the saga's lock that a job compensates only a quiet saga.
+//! Checks under the saga's lock that a job compensates only a quiet saga, and that nobody
+//! compensates one whose messages were requeued after the plan.
 
 use super::attempt::RepairSession;
 use super::stop::RepairStop;
 use super::task::RepairInitiator;
+use crate::domain::saga::activity::SagaActivity;
 use crate::domain::saga::need::SagaNeed;
-use crate::domain::saga::repair::{MESSAGES_CHANGED, ParticipantAnswer, SagaRepair};
+use crate::domain::saga::repair::{ParticipantAnswer, SagaRepair};
 use crate::invocation::suggest::{command, quote};
 use crate::sagas::activity;
-use crate::sagas::quiet::QuietHistory;
+use crate::sagas::quiet::{self, QuietHistory};
 use crate::session::context::Context;
 use crate::store::operator::repairs::RepairAttempt;
 
@@ -21,27 +23,25 @@ impl RepairSession<'_> {
         answers: &[ParticipantAnswer],
     ) -> Result<(), RepairStop> {
         let task = self.task;
-        let RepairInitiator::Job { is_attended, .. } = task.initiator else {
-            return Ok(());
-        };
         if task.repair != SagaRepair::Compensate {
             return Ok(());
         }
 
         let saga_id = &task.saga.saga_id;
         let activity = activity::fetch_one(context, task.definition, task.saga).await?;
+        let RepairInitiator::Job { is_attended, .. } = task.initiator else {
+            return self.check_planned_messages(&activity);
+        };
+
         if let Some(need) = SagaNeed::unless_quiet(task.definition.status(task.saga), &activity) {
+            // The message may be gone by the next attempt, and its receiver must get its time too.
+            quiet::restart(context, task.definition, &self.key).await?;
+
             let show = command!("saga show {}", quote(saga_id));
             let why = format!("the saga needs {}. See {show}", need.summary());
             return Err(RepairStop::refused(NOT_QUIET, why));
         }
-
-        let planned = self.operation.options.facts.as_ref();
-        let planned = planned.and_then(|facts| facts.messages.as_ref());
-        if planned.is_some_and(|planned| *planned != activity.digest()) {
-            let why = format!("{MESSAGES_CHANGED} since the repair was planned");
-            return Err(RepairStop::refused("moved", why));
-        }
+        self.check_planned_messages(&activity)?;
 
         // An interrupted repair has been decided, and may already hold the saga's messages.
         let is_resumed = attempt
@@ -55,6 +55,17 @@ impl RepairSession<'_> {
         let digest = activity.digest_with(task.saga, answers);
         match history.and_then(|history| history.describe_wait(saga_id, &digest)) {
             Some(why) => Err(RepairStop::refused(NOT_QUIET, why)),
+            None => Ok(()),
+        }
+    }
+
+    fn check_planned_messages(&self, activity: &SagaActivity) -> Result<(), RepairStop> {
+        let planned = self.operation.options.facts.as_ref();
+        match planned.and_then(|facts| facts.describe_message_change(activity)) {
+            Some(change) => {
+                let why = format!("{change} since the repair was planned");
+                Err(RepairStop::refused("moved", why))
+            }
             None => Ok(()),
         }
     }

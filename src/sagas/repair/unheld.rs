@@ -1,7 +1,7 @@
 //! Finds the messages that can run although their saga is compensated.
 //!
 //! They can't simply be held. One that appears during the repair may be what the compensation itself
-//! has sent, and one that lacks the saga's id may belong to something else.
+//! has sent, and one in a shared stream may belong to something else.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -23,6 +23,8 @@ on_two_eras!(
 on_eras!([EPlus]
     a_message_counts_in_whichever_way_it_names_the_saga,
     an_approved_plan_is_checked_again_before_it_pays,
+    a_persons_plan_is_refused_after_a_replay,
+    a_refused_repair_does_not_use_up_the_limit,
     an_interrupted_repair_resumes_although_it_holds_a_message,
     a_person_need_not_wait_and_is_not_asked_in_vain,
     a_shipment_an_excess_and_the_services_own_refund_are_left_to_a_person,
@@ -194,7 +196,8 @@ async fn a_published_message_protects_its_saga_for_the_quiet_period(db: TestData
 }
 
 async fn a_message_counts_in_whichever_way_it_names_the_saga(db: TestDatabase) {
-    let [with_row, with_letter, lost] = insert_sagas(&db).await;
+    let [with_row, with_letter, in_own_stream, lost] = insert_sagas(&db).await;
+    db.insert(undecided(in_own_stream)).await;
     let naming = |row: Row, payload| {
         row.column("stream_id", json!(null))
             .body(json!({"p": payload}))
@@ -219,7 +222,10 @@ async fn a_message_counts_in_whichever_way_it_names_the_saga(db: TestDatabase) {
     reconcile(&db, &config, &[]).expect_status(0);
     db.insert(Row::stored_event(with_row, 1)).await;
     pass_quiet_period(&db).await;
-    assert_eq!(run_job(&db, &config).await, [with_letter, lost]);
+    assert_eq!(
+        run_job(&db, &config).await,
+        [with_letter, in_own_stream, lost]
+    );
 
     let config = quiet_config().replace("messages = \"stream\"", "");
     let checked = Whizbang::new(&db).config(&config).args(["config", "check"]);
@@ -251,7 +257,6 @@ async fn an_approved_plan_is_checked_again_before_it_pays(db: TestDatabase) {
         .expect_status(6)
         .assert_stderr_contains("is still in its queue");
 
-    reconcile(&db, &config, &[]).expect_status(0);
     db.execute("DELETE FROM wh_outbox").await;
     apply()
         .expect_status(6)
@@ -260,6 +265,55 @@ async fn an_approved_plan_is_checked_again_before_it_pays(db: TestDatabase) {
     reconcile(&db, &config, &[]).expect_status(0);
     pass_quiet_period(&db).await;
     assert_eq!(run_job(&db, &config).await, [saga]);
+}
+
+async fn a_persons_plan_is_refused_after_a_replay(db: TestDatabase) {
+    let [saga] = insert_sagas(&db).await;
+    let letter = db.insert(undecided(saga)).await;
+    db.execute(
+        "INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('compensate', 0)",
+    )
+    .await;
+    let make_approved_plan = async || {
+        change(&db, &format!("saga compensate {saga}")).expect_status(5);
+        let newest = "SELECT operation_id::text FROM whizbang_operator.operations
+                      WHERE action = 'compensate' ORDER BY started_at DESC LIMIT 1";
+        let plan: String = db.scalar(newest).await;
+        let approve = ["operation", "approve", &plan, "--reason", "r", "--yes"];
+        let approver = Whizbang::new(&db).by_owner().config(&quiet_config());
+        approver.args(approve).run().expect_status(0);
+        plan
+    };
+
+    let plan = make_approved_plan().await;
+    change(&db, &format!("replay {letter} --allow-unknown-order")).expect_status(0);
+    db.execute("DELETE FROM wh_outbox").await;
+    let refused = change(&db, &format!("operation apply {plan}")).expect_status(6);
+    refused.assert_stderr_contains("requeued message");
+
+    let plan = make_approved_plan().await;
+    change(&db, &format!("operation apply {plan}")).expect_status(0);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
+}
+
+async fn a_refused_repair_does_not_use_up_the_limit(db: TestDatabase) {
+    let [refused, first, _] = insert_sagas(&db).await;
+    let shared = Uuid::now_v7();
+    let naming = undecided(shared).body(json!({"p": {"CheckoutId": refused}}));
+    let letter = db.insert(naming).await;
+    change(&db, &format!("dlq give-up {letter}")).expect_status(0);
+    db.insert(Row::outbox().stream(shared)).await;
+
+    let config = config_with_policy("compensate").replace("\"stream\"", "\"payload.CheckoutId\"");
+    let job = reconcile(
+        &db,
+        &config,
+        &["--apply", "--max-repairs", "1", "--reason", "r"],
+    );
+    job.expect_status(3)
+        .assert_stdout_contains("belong to the saga");
+    let refunded = "SELECT array_agg(checkout) FROM refunds";
+    assert_eq!(db.scalar::<Vec<Uuid>>(refunded).await, [first]);
 }
 
 async fn an_interrupted_repair_resumes_although_it_holds_a_message(db: TestDatabase) {

@@ -2,7 +2,6 @@
 
 use super::rejections::{change, decide, run_job, team_with_job};
 use crate::support::command::Whizbang;
-use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 #[tokio::test]
@@ -17,24 +16,6 @@ async fn a_job_leaves_a_saga_to_the_plan_that_a_person_has_made() {
     assert_eq!(team.count_rows("refunds").await, 0);
 
     change(&team, &["operation", "cancel", &plan]).expect_status(0);
-    run_job(&team);
-    assert_eq!(team.count_rows("refunds").await, 1);
-}
-
-#[tokio::test]
-#[ignore = "full suite"]
-async fn a_job_waits_while_the_sagas_stream_has_a_message_that_it_cannot_hold() {
-    let (mut team, id) = team_with_job().await;
-    team.config = team.config.replace("\"stream\"", "\"payload.CheckoutId\"");
-    let without_id = Row::outbox().stream(id.parse().unwrap());
-    team.db.insert(without_id).await;
-
-    let job = change(&team, &["reconcile", "checkout", "--apply", "-o", "json"]);
-    job.expect_status(3)
-        .assert_stdout_contains("could repeat the refund");
-    assert_eq!(team.count_rows("refunds").await, 0);
-
-    team.db.execute("DELETE FROM wh_outbox").await;
     run_job(&team);
     assert_eq!(team.count_rows("refunds").await, 1);
 }

@@ -237,7 +237,7 @@ fn suggest_remedy(
             command!("saga compensate {id} --saga {saga} --again"),
         ),
         (Some(saga), Some(id)) if finding.repair != RepairPolicy::Human.name() => (
-            "repair its saga",
+            "repair its saga, if the probes allow it",
             command!("reconcile {saga} --apply --id {id}"),
         ),
         _ => (

@@ -72,10 +72,10 @@ pub(super) async fn find(
     let is_left_to_job = policy.is_some_and(|policy| policy != RepairPolicy::Human)
         && need.status == SagaStatus::Running
         && need.message.is_none()
-        && need.operation_id.is_none();
+        && !need.is_left_to_person;
     let job_remark = is_left_to_job.then_some(
-        "Any run of `reconcile --apply`, such as a nightly job, may repair it. That \
-         depends on its probes, and on whether an approver has rejected the repair.",
+        "A job that runs `reconcile --apply` may repair it, unless its probes show that a person \
+         must decide.",
     );
     Ok(SagaAdvice {
         remark: need.advice().or(job_remark),

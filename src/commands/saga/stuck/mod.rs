@@ -420,7 +420,7 @@ pub static KIND: ReportKind<StuckSaga> = ReportKind {
             .with_cell(|row| row.next_step.into()),
         Column::new(
             "needs",
-            "the one thing that it needs: replay, fix, refund, decision or time",
+            "what it needs next: replay, fix, refund, decision or time",
         )
         .requires_lookup(ColumnLookup::SagaNeed)
         .with_cell(|row| row.need.as_ref().map(|need| need.kind.name()).into()),

@@ -9,10 +9,11 @@ use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::redact::REDACTED;
 use crate::domain::saga::Saga;
+use crate::domain::saga::activity::SagaActivity;
 use crate::domain::saga::call::ProbeAnswer;
 use crate::domain::saga::money::format_money;
 
-pub const MESSAGES_CHANGED: &str = "a message of the saga has arrived or was requeued";
+const MESSAGES_CHANGED: &str = "the saga has had a new or requeued message";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 pub struct RepairFacts {
@@ -29,6 +30,10 @@ pub struct RepairFacts {
     /// The digest of the saga's messages, if a job found it quiet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub messages: Option<String>,
+    /// How often a change had returned one of its messages to a queue. A person may compensate a
+    /// saga whose messages keep moving, but not one that a colleague has decided to continue.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requeue_count: Option<usize>,
     /// Whole sentences, each of which may change the decision.
     pub warnings: Vec<String>,
 }
@@ -160,6 +165,7 @@ impl RepairFacts {
             steps: StepFacts::list(answers),
             probed_at: None,
             messages: None,
+            requeue_count: None,
             warnings: Vec::new(),
         }
     }
@@ -218,10 +224,8 @@ impl RepairFacts {
             return Some(describe_change("the saga's state", then, now));
         }
 
-        if let (Some(then), Some(now)) = (&self.messages, &now.messages)
-            && then != now
-        {
-            return Some(MESSAGES_CHANGED.to_owned());
+        if let Some(change) = self.compare_messages(now.messages.as_deref(), now.requeue_count) {
+            return Some(change.to_owned());
         }
 
         let probes = |facts: &Self| -> Vec<String> {
@@ -233,6 +237,23 @@ impl RepairFacts {
 
         let mut steps = self.steps.iter().zip(&now.steps);
         steps.find_map(|(then, now)| then.describe_change(now))
+    }
+
+    /// Describes what has happened to the saga's messages since, if that matters.
+    pub fn describe_message_change(&self, now: &SagaActivity) -> Option<&'static str> {
+        self.compare_messages(Some(&now.digest()), Some(now.release_times.len()))
+    }
+
+    fn compare_messages(
+        &self,
+        digest: Option<&str>,
+        requeue_count: Option<usize>,
+    ) -> Option<&'static str> {
+        let digests = self.messages.as_deref().zip(digest);
+        let counts = self.requeue_count.zip(requeue_count);
+        let has_changed = digests.is_some_and(|(then, now)| then != now)
+            || counts.is_some_and(|(then, now)| then < now);
+        has_changed.then_some(MESSAGES_CHANGED)
     }
 
     /// Says how to ignore the value that has changed, if it is of a kind that could drift.

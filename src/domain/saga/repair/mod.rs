@@ -16,7 +16,7 @@ use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 pub use self::details::ProbeDetail;
-pub use self::facts::{MESSAGES_CHANGED, RepairFacts, StepAnswer, StepFacts};
+pub use self::facts::{RepairFacts, StepAnswer, StepFacts};
 pub use self::rejection::{RepairRejection, SagaPosition};
 pub use self::sum::CAPTURED;
 use super::call::ProbeAnswer;

@@ -81,7 +81,8 @@ impl RepairFacts {
             return None;
         }
 
-        let (captured, amount) = (self.refund()?, self.money()?);
+        let captured = self.refund()?;
+        let amount = self.money()?;
         Some(format!(
             "{captured} was captured, which is more than its amount of {amount}"
         ))

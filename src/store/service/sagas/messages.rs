@@ -62,21 +62,19 @@ pub struct SagaMessages {
     pub entries: Vec<StreamTimelineEntry>,
     /// What `entries` lacks, each as a noun phrase.
     pub omissions: Vec<String>,
-    /// The streams that were searched, beginning with the saga's own if it has one.
-    pub streams: Vec<Uuid>,
-    /// The streams that have the id of the saga or of one of its items. What happens in them
-    /// concerns the saga, even after the message is gone.
+    /// The streams that have the id of the saga or of one of its items, beginning with the saga's.
+    /// All of their messages belong to the saga, whatever they contain.
     pub own_streams: Vec<Uuid>,
-    /// `None` if all messages of the streams belong to the saga.
-    only_ids: Option<BTreeSet<Uuid>>,
+    /// The messages that name the saga at the configured path.
+    naming_ids: BTreeSet<Uuid>,
+    /// The streams of those messages, which other sagas may share.
+    naming_streams: BTreeSet<Uuid>,
 }
 
 impl SagaMessages {
     fn includes(&self, entry: &StreamTimelineEntry) -> bool {
-        match &self.only_ids {
-            Some(ids) => ids.contains(&entry.message_id),
-            None => self.streams.contains(&entry.key.stream_id),
-        }
+        self.own_streams.contains(&entry.key.stream_id)
+            || self.naming_ids.contains(&entry.message_id)
     }
 }
 
@@ -161,15 +159,20 @@ async fn search(
         }
     }
 
-    let streams = Vec::from_iter(found.iter().flat_map(|saga| saga.streams.clone()));
+    let own_streams = Vec::from_iter(found.iter().flat_map(|saga| saga.own_streams.clone()));
+    let mut entries = Vec::new();
+    if !own_streams.is_empty() {
+        entries = streams::fetch_timeline(tx, &own_streams, None, None, limit + 1).await?;
+    }
+
     let (in_streams, streamless): (Vec<_>, Vec<_>) =
         named.iter().partition(|message| message.stream().is_some());
-    let ids = Vec::from_iter(in_streams.iter().map(|message| message.entry.message_id));
-    let only_ids = matches!(rule, SagaMessageMatch::Path(_)).then_some(ids.as_slice());
-
-    let mut entries = Vec::new();
-    if !streams.is_empty() {
-        entries = streams::fetch_timeline(tx, &streams, only_ids, None, limit + 1).await?;
+    let mut other_streams = BTreeSet::from_iter(named.iter().filter_map(NamingMessage::stream));
+    other_streams.retain(|stream| !own_streams.contains(stream));
+    if !other_streams.is_empty() {
+        let others = Vec::from_iter(other_streams);
+        let ids = Vec::from_iter(in_streams.iter().map(|message| message.entry.message_id));
+        entries.extend(streams::fetch_timeline(tx, &others, Some(&ids), None, limit + 1).await?);
     }
 
     // A stream's timeline already has the dead letters that were sent with that stream.
@@ -254,9 +257,9 @@ fn locate_named(saga: &Saga, named: &[NamingMessage]) -> SagaMessages {
             .filter(|message| spellings.contains(&message.saga_id))
     };
     SagaMessages {
-        streams: Vec::from_iter(BTreeSet::from_iter(own().filter_map(NamingMessage::stream))),
         own_streams: Vec::from_iter(parse_uuid(&saga.saga_id).ok()),
-        only_ids: Some(own().map(|message| message.entry.message_id).collect()),
+        naming_ids: own().map(|message| message.entry.message_id).collect(),
+        naming_streams: own().filter_map(NamingMessage::stream).collect(),
         ..SagaMessages::default()
     }
 }
@@ -274,12 +277,11 @@ async fn locate_streams(
         return Ok(messages);
     };
 
-    messages.streams.push(stream);
+    messages.own_streams.push(stream);
     if *rule == SagaMessageMatch::Items {
         let item_streams = find_item_streams(tx, saga, items, &mut messages).await?;
-        messages.streams.extend(item_streams);
+        messages.own_streams.extend(item_streams);
     }
-    messages.own_streams.clone_from(&messages.streams);
     Ok(messages)
 }
 
@@ -324,9 +326,9 @@ pub async fn fetch_events(
     messages: &SagaMessages,
 ) -> Result<SagaEvents> {
     let mut found = SagaEvents::default();
-    let mut streams = messages.streams.clone();
+    let mut streams = Vec::from_iter(messages.naming_streams.iter().copied());
     let query = if let SagaMessageMatch::Path(path) = rule {
-        found.omissions.push(if messages.entries.is_empty() {
+        found.omissions.push(if messages.naming_ids.is_empty() {
             format!(
                 "its events, because no waiting message or dead letter has its id at {}",
                 path.join(".")
@@ -339,7 +341,7 @@ pub async fn fetch_events(
             .param("value", saga.saga_id.clone())
     } else {
         // The other streams are those of its items.
-        streams.truncate(1);
+        streams.extend(messages.own_streams.first());
         statement(EVENTS)
     };
     if streams.is_empty() || !tx.capabilities().has_table("wh_event_store") {

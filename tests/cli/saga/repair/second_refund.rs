@@ -185,15 +185,11 @@ async fn a_repair_names_the_messages_that_it_does_not_hold() {
     };
 
     let before = warnings(&["--dry-run"]);
-    for message in [
-        format!("RefundPayment in stream {id}"),
-        format!("Voucher in stream {shared}"),
-    ] {
-        assert!(before.contains(&message), "{before}");
-    }
+    let unheld = format!("can still run: Voucher in stream {shared}.");
+    assert!(before.contains(&unheld), "{before}");
+
     let after = warnings(&[]);
-    assert!(
-        after.contains("RefundPayment") && after.contains("Payout"),
-        "{after}"
-    );
+    assert!(after.contains(&format!("Payout in stream {id}")), "{after}");
+    let refunds = "SELECT count(*) FROM wh_outbox WHERE message_type LIKE '%Refund%'";
+    assert_eq!(db.scalar::<i64>(refunds).await, 0, "both are held");
 }
