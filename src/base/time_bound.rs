@@ -65,6 +65,11 @@ impl TimeBound {
             .get_or_init(|| self.input.resolve_clamped(now))
     }
 
+    /// The time that the bound stands for, once it is resolved.
+    pub fn resolved(&self) -> Option<Instant> {
+        self.resolved.get().copied()
+    }
+
     /// Describes how a local time was interpreted. Returns `None` if the bound is not resolved yet
     /// or means the same in every time zone.
     pub fn local_time_note(&self) -> Option<String> {

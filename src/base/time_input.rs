@@ -8,8 +8,8 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use chrono::{
-    DateTime, Datelike, Days, Local, MappedLocalTime, NaiveDate, NaiveDateTime, NaiveTime,
-    TimeDelta, TimeZone,
+    DateTime, Datelike, Days, FixedOffset, Local, MappedLocalTime, NaiveDate, NaiveDateTime,
+    NaiveTime, TimeDelta, TimeZone,
 };
 
 use super::instant::Instant;
@@ -28,8 +28,9 @@ const FORMATS_HINT: &str = "use local time (`22:00`, `yesterday`, `2026-12-22 22
 const SKIPPED_BY_CLOCK_CHANGE: &str =
     "this local time is skipped by a clock change; use another time, or add a UTC offset";
 
-/// Parses a past or future time: RFC 3339 with an offset, `now`, `+2h` (also `in 2h`), `2h ago`, or
-/// a local time such as `2026-12-22 22:00`, `2026-12-22` or `yesterday 22:00`.
+/// Parses a past or future time: `now`, `+2h` (also `in 2h`), `2h ago` (also `now-2h`), or a time
+/// such as `2026-12-22 22:00`, `2026-12-22` or `yesterday 22:00`. That is local, unless it ends with
+/// `Z`, `UTC` or an offset.
 ///
 /// Rejects `infinity`, which never comes, and a bare `22:00`, which could be past or future.
 pub fn parse_time(text: &str, now: Instant) -> Result<Instant, String> {
@@ -58,6 +59,8 @@ pub enum TimeInput {
     Ago(Duration),
     /// A wall-clock time.
     Local(LocalDay, NaiveTime),
+    /// A wall-clock time at an offset from UTC.
+    Zoned(LocalDay, NaiveTime, FixedOffset),
 }
 
 /// The day of a local time.
@@ -83,6 +86,9 @@ impl TimeInput {
         if let Self::Local(day, time) = self {
             return resolve_local(day, time, now);
         }
+        if let Self::Zoned(LocalDay::Unspecified, time, _) = self {
+            return Err(describe_missing_day(time));
+        }
 
         // A saturated time must not reach the database.
         let time = self.resolve_saturating(now);
@@ -98,7 +104,7 @@ impl TimeInput {
         let Self::Local(day, time) = self else {
             return Ok(());
         };
-        match to_local_datetime(day, time, now).map(|local| Local.from_local_datetime(&local)) {
+        match to_datetime(day, time, now, &Local).map(|local| Local.from_local_datetime(&local)) {
             Some(MappedLocalTime::None) => Err(SKIPPED_BY_CLOCK_CHANGE.to_owned()),
             _ => Ok(()),
         }
@@ -114,6 +120,7 @@ impl TimeInput {
     pub fn with_default_day(self, day: LocalDay) -> Self {
         match self {
             Self::Local(LocalDay::Unspecified, time) => Self::Local(day, time),
+            Self::Zoned(LocalDay::Unspecified, time, offset) => Self::Zoned(day, time, offset),
             other => other,
         }
     }
@@ -124,11 +131,16 @@ impl TimeInput {
             Self::At(time) => time,
             Self::Ahead(duration) => now.saturating_add(duration),
             Self::Ago(duration) => now.saturating_sub(duration),
+            Self::Zoned(day, time, offset) => to_datetime(day, time, now, &offset)
+                .and_then(|datetime| offset.from_local_datetime(&datetime).single())
+                .map_or(now, |time| {
+                    Instant::from_unix_micros(time.timestamp_micros())
+                }),
             // When clocks go back, an hour occurs twice and the first is used. A skipped time gets
             // here only if the server and this machine disagree about the date. It then means the
             // first minute after the gap.
             Self::Local(day, time) => {
-                let local = to_local_datetime(day, time, now).unwrap_or_default();
+                let local = to_datetime(day, time, now, &Local).unwrap_or_default();
                 (0..=MINUTES_PER_DAY)
                     .filter_map(|minutes| local.checked_add_signed(TimeDelta::minutes(minutes)))
                     .find_map(|local| Local.from_local_datetime(&local).earliest())
@@ -142,11 +154,8 @@ impl TimeInput {
 
 /// Fails unless the local time denotes exactly one instant.
 fn resolve_local(day: LocalDay, time: NaiveTime, now: Instant) -> Result<Instant, String> {
-    let Some(local) = to_local_datetime(day, time, now) else {
-        let time = time.format("%H:%M");
-        return Err(format!(
-            "ambiguous time; use `today {time}`, `yesterday {time}` or `tomorrow {time}`"
-        ));
+    let Some(local) = to_datetime(day, time, now, &Local) else {
+        return Err(describe_missing_day(time));
     };
 
     match Local.from_local_datetime(&local) {
@@ -160,10 +169,20 @@ fn resolve_local(day: LocalDay, time: NaiveTime, now: Instant) -> Result<Instant
     }
 }
 
+fn describe_missing_day(time: NaiveTime) -> String {
+    let time = time.format("%H:%M");
+    format!("ambiguous time; use `today {time}`, `yesterday {time}` or `tomorrow {time}`")
+}
+
 /// Combines day and time, or returns `None` if no day was given.
-fn to_local_datetime(day: LocalDay, time: NaiveTime, now: Instant) -> Option<NaiveDateTime> {
+fn to_datetime(
+    day: LocalDay,
+    time: NaiveTime,
+    now: Instant,
+    zone: &impl TimeZone,
+) -> Option<NaiveDateTime> {
     let now = DateTime::from_timestamp_micros(now.unix_micros()?)?
-        .with_timezone(&Local)
+        .with_timezone(zone)
         .naive_local();
     let today = now.date();
     let yesterday = today.checked_sub_days(Days::new(1))?;
@@ -205,19 +224,67 @@ impl FromStr for TimeInput {
         if lowercase.ends_with(" ago") {
             return parse_duration(&text[..text.len() - " ago".len()]).map(Self::Ago);
         }
-
-        match DateTime::parse_from_rfc3339(text) {
-            Ok(time) => Ok(Self::At(Instant::from_unix_micros(time.timestamp_micros()))),
-            Err(_) => parse_local(&lowercase)?.ok_or_else(|| correction_hint(text)),
+        if lowercase.starts_with("now-") {
+            return parse_duration(&text["now-".len()..]).map(Self::Ago);
         }
+
+        if let Some(time) = parse_standard(text) {
+            return Ok(Self::At(Instant::from_unix_micros(time.timestamp_micros())));
+        }
+        if let Some((day, time)) = parse_wall_clock(&lowercase)? {
+            return Ok(Self::Local(day, time));
+        }
+        if let Some((wall_clock, offset)) = split_offset(&lowercase)
+            && let Some((day, time)) = parse_wall_clock(wall_clock)?
+        {
+            return Ok(Self::Zoned(day, time, offset));
+        }
+        Err(correction_hint(text))
     }
+}
+
+/// Parses RFC 3339, the dates of HTTP and mail, or the milliseconds since 1970 of Grafana's URLs.
+fn parse_standard(text: &str) -> Option<DateTime<FixedOffset>> {
+    const MILLIS_DIGITS: usize = 13;
+    if text.len() == MILLIS_DIGITS && text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return DateTime::from_timestamp_millis(text.parse().ok()?).map(DateTime::into);
+    }
+
+    // The other names of zones, such as CST, mean different offsets in different countries.
+    let has_clear_zone = text.ends_with("GMT") || text.ends_with(|c: char| c.is_ascii_digit());
+    match DateTime::parse_from_rfc2822(text) {
+        Ok(time) if has_clear_zone => Some(time),
+        _ => DateTime::parse_from_rfc3339(text).ok(),
+    }
+}
+
+/// Splits off a trailing `z`, `utc`, `gmt`, `+02`, `+0200` or `+02:00`.
+fn split_offset(lowercase: &str) -> Option<(&str, FixedOffset)> {
+    let utc_names = ["z", "utc", "gmt"];
+    if let Some(rest) = utc_names
+        .iter()
+        .find_map(|name| lowercase.strip_suffix(name))
+    {
+        return Some((rest.trim_end(), FixedOffset::east_opt(0)?));
+    }
+
+    let (rest, offset) = lowercase.split_at(lowercase.rfind(['+', '-'])?);
+    let offset = match offset.replace(':', "") {
+        hours if hours.len() == "+02".len() => hours + "00",
+        whole if whole.len() == "+0200".len() => whole,
+        _ => return None,
+    };
+
+    // `2026-12-22-05` may be a date with an hour, and `09:00-10:00` a range.
+    let has_day_and_time = rest.contains(':') && parse_time_of_day(rest).is_none();
+    has_day_and_time.then_some((rest.trim_end(), offset.parse().ok()?))
 }
 
 /// Parses `22:00`, `yesterday`, `2026-12-22` or `2026-12-22 22:00`. A bare day means its start.
 /// Fails if ambiguous.
-fn parse_local(lowercase: &str) -> Result<Option<TimeInput>, String> {
+fn parse_wall_clock(lowercase: &str) -> Result<Option<(LocalDay, NaiveTime)>, String> {
     if let Some(time) = parse_time_of_day(lowercase) {
-        return Ok(Some(TimeInput::Local(LocalDay::Unspecified, time)));
+        return Ok(Some((LocalDay::Unspecified, time)));
     }
 
     let day_names = [
@@ -240,13 +307,15 @@ fn parse_local(lowercase: &str) -> Result<Option<TimeInput>, String> {
             .strip_prefix([' ', 't'])
             .and_then(parse_time_of_day)
     };
-    Ok(time.map(|time| TimeInput::Local(day, time)))
+    Ok(time.map(|time| (day, time)))
 }
 
 fn parse_time_of_day(text: &str) -> Option<NaiveTime> {
-    ["%H:%M", "%H:%M:%S%.f"]
+    // log4net writes a comma before the milliseconds.
+    let text = text.trim().replace(',', ".");
+    ["%H:%M", "%H:%M:%S%.f", "%I:%M %p", "%I:%M:%S%.f %p"]
         .iter()
-        .find_map(|format| NaiveTime::parse_from_str(text.trim(), format).ok())
+        .find_map(|format| NaiveTime::parse_from_str(&text, format).ok())
 }
 
 /// Parses a leading date, and returns it with the remaining text.
@@ -312,6 +381,22 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
         .map_err(|_| "not a duration; use a value such as `90s`, `1h 30m` or `2d`".to_owned())
 }
 
+/// If a duration has the unit `M`, which people also type for minutes, spells it as minutes and as
+/// months.
+pub fn spell_out_capital_m(text: &str) -> Option<[String; 2]> {
+    let is_unit = |&at: &usize| {
+        let follows_number = text[..at]
+            .trim_end()
+            .ends_with(|c: char| c.is_ascii_digit());
+        follows_number && !text[at + 1..].starts_with(char::is_alphabetic)
+    };
+    let at = text.match_indices('M').map(|(at, _)| at).find(is_unit)?;
+    if parse_duration(text).is_err() && text.parse::<TimeInput>().is_err() {
+        return None;
+    }
+    Some(["m", "months"].map(|unit| format!("{}{unit}{}", &text[..at], &text[at + 1..])))
+}
+
 fn trim_and_validate(text: &str) -> Result<&str, String> {
     let text = text.trim();
     if text.is_empty() {
@@ -340,6 +425,22 @@ mod tests {
             ("2026-11-30T12:00:00Z", "2026-11-30T12:00:00.000000Z"),
             ("2026-11-30T14:00:00.5+02:00", "2026-11-30T12:00:00.500000Z"),
             ("2026-11-30 12:00:00Z", "2026-11-30T12:00:00.000000Z"),
+            ("2026-11-30 12:00:00.25+00", "2026-11-30T12:00:00.250000Z"),
+            ("2026-11-30 07:00:00-05", "2026-11-30T12:00:00.000000Z"),
+            (
+                "2026-11-30 17:30:00,5 +05:30",
+                "2026-11-30T12:00:00.500000Z",
+            ),
+            ("11/30/2026 1:00:00 PM +0100", "2026-11-30T12:00:00.000000Z"),
+            ("2026-11-30 12:00 UTC", "2026-11-30T12:00:00.000000Z"),
+            ("2026-11-30T12:00Z", "2026-11-30T12:00:00.000000Z"),
+            ("yesterday 23:30 UTC", "2026-11-29T23:30:00.000000Z"),
+            (
+                "Mon, 30 Nov 2026 12:00:00 GMT",
+                "2026-11-30T12:00:00.000000Z",
+            ),
+            ("1796040000000", "2026-11-30T12:00:00.000000Z"),
+            ("now-6h", "2026-11-30T06:00:00.000000Z"),
             ("NOW", "2026-11-30T12:00:00.000000Z"),
             ("+2h", "2026-11-30T14:00:00.000000Z"),
             ("+ 1h 30m", "2026-11-30T13:30:00.000000Z"),
@@ -362,7 +463,11 @@ mod tests {
             ("2h", "use `+2h` or `2h ago`"),
             ("-2h", "use `+2h` or `2h ago`"),
             ("22:00", "use `today 22:00`, `yesterday 22:00`"),
+            ("22:00 UTC", "ambiguous time"),
             ("24:00", "not a time"),
+            ("09:00-10:00", "not a time"),
+            ("2026-12-22-05", "not a time"),
+            ("2026-12-22 10:30 CST", "not a time"),
             (
                 "12/01/2026",
                 "ambiguous time; use `2026-01-12` or `2026-12-01`",
@@ -437,6 +542,22 @@ mod tests {
         assert!(last_occurrence(&after) < NOW);
         assert!(next_occurrence(&before) > NOW);
         assert!(next_occurrence(&after).since(NOW).unwrap().as_secs() < 120);
+    }
+
+    #[test]
+    fn only_the_unit_m_is_spelled_out() {
+        let spellings = ["1h 30m ago", "1h 30months ago"].map(str::to_owned);
+        assert_eq!(spell_out_capital_m("1h 30M ago"), Some(spellings));
+        for text in [
+            "30m",
+            "2months",
+            "3 May 2026",
+            "today 9:30 AM",
+            "9:30 GMT",
+            "PT30M",
+        ] {
+            assert_eq!(spell_out_capital_m(text), None, "{text}");
+        }
     }
 
     #[test]

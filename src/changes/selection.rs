@@ -242,6 +242,7 @@ impl<F: ItemFilter> SelectionArgs<F> {
         }
 
         if ids.is_empty() {
+            filter.messages().refuse_capital_m()?;
             if !all {
                 filter.messages().refuse_empty_text()?;
                 filter.messages().warn_about_mistakes(context.console);

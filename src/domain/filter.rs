@@ -118,6 +118,19 @@ impl MessageFilter {
             .collect()
     }
 
+    /// Says which times the filter admits, once its bounds are resolved.
+    pub fn describe_times(&self) -> Option<String> {
+        let format =
+            |bound: &Option<TimeBound>| Some(bound.as_ref()?.resolved()?.rfc3339_seconds());
+        let range = match (format(&self.newer_than), format(&self.older_than)) {
+            (Some(start), Some(end)) => format!("between {start} and {end}"),
+            (Some(start), None) => format!("after {start}"),
+            (None, Some(end)) => format!("before {end}"),
+            (None, None) => return None,
+        };
+        Some(format!("The filter matches times {range}."))
+    }
+
     /// Whether there is a condition that the database can check. It cannot check signatures and
     /// verdicts.
     pub fn has_sql_conditions(&self) -> bool {

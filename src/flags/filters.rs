@@ -13,6 +13,7 @@ use super::time::parse_bound;
 use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
 use crate::base::ids::parse_uuid;
 use crate::base::json_path::WhereClause;
+use crate::base::time_input::spell_out_capital_m;
 use crate::domain::exclusion::Exclusion;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{AttemptBounds, DeadLetterFilter, MessageFilter, WorkFilter};
@@ -219,11 +220,32 @@ impl MessageFilterArgs {
         )
     }
 
+    /// Refuses a `--since` that selects months although minutes may be meant. The same mistake in
+    /// `--older-than` would only select less.
+    pub fn refuse_capital_m(&self) -> Result<()> {
+        match self.spell_out_capital_m() {
+            Some([minutes, months]) => Err(Error::usage(
+                "a capital M in `--since` or `--newer-than` could mean minutes or months",
+            )
+            .hint(format!("use `{minutes}` or `{months}`"))),
+            None => Ok(()),
+        }
+    }
+
+    fn spell_out_capital_m(&self) -> Option<[String; 2]> {
+        spell_out_capital_m(self.newer_than.as_deref()?)
+    }
+
     /// Warns about values that probably don't mean what they seem to. They are not errors, because
     /// a type can have any name and a list changes nothing.
     pub fn warn_about_mistakes(&self, console: &mut Console) {
         if let Some(flag) = self.empty_text_flag() {
             console.warn(&format!("`{flag}` is empty, so it matches every error"));
+        }
+        if let Some([minutes, _]) = self.spell_out_capital_m() {
+            console.warn(&format!(
+                "a capital M means months; for minutes, use `{minutes}`"
+            ));
         }
 
         for name in self.message_types.iter().map(Glob::to_string) {

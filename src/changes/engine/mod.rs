@@ -65,6 +65,7 @@ use super::{SelectedItems, new_operation_spec, reason_before_preview, resolve_re
 use crate::domain::change::{ChangeAction, ItemOutcome};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::ConfirmedPreview;
+use crate::domain::filter::MessageFilter;
 use crate::domain::no_op::{NoOp, NoOpCounts};
 use crate::error::{Error, Result};
 use crate::flags::reason::{ActionReason, ChangeArgs};
@@ -104,6 +105,8 @@ struct ChangeRun<'a> {
     admitted: Option<AdmittedRows>,
     /// What the filter's exclusions remove, until that is printed.
     excluded: ExclusionCounts,
+    /// The filter of a change that has a preview, until its times are printed.
+    previewed_filter: Option<&'a MessageFilter>,
     foreseen_skips: ForeseenSkips,
 }
 
@@ -238,6 +241,7 @@ impl<'a> ChangeRun<'a> {
             || matches!(mode, RunMode::ApplyConfirmed(Some(_)))
             || !applies_now
             || has_implied_count(verb.action());
+        let has_preview = !applies_now || !flags.yes;
 
         Ok(Self {
             pace,
@@ -256,6 +260,11 @@ impl<'a> ChangeRun<'a> {
             no_op_notes: Vec::new(),
             admitted: None,
             excluded: ExclusionCounts::default(),
+            previewed_filter: if has_preview {
+                chosen.members.message_filter()
+            } else {
+                None
+            },
             foreseen_skips: ForeseenSkips::default(),
         })
     }
@@ -323,7 +332,9 @@ impl<'a> ChangeRun<'a> {
 
     /// Says which matches are ignored. That is done once, below the preview or the result.
     fn note_ignored_matches(&mut self, context: &mut Context<'_>) {
-        for note in self.no_op_notes.drain(..) {
+        let filter = self.previewed_filter.take();
+        let times = filter.and_then(MessageFilter::describe_times);
+        for note in times.into_iter().chain(self.no_op_notes.drain(..)) {
             context.console.note(&note);
         }
         std::mem::take(&mut self.excluded).print(context.console);

@@ -7,6 +7,7 @@
 mod codes;
 mod command_page;
 pub mod examples;
+mod familiar_words;
 mod first_page;
 mod flags;
 mod rare_flags;

@@ -5,6 +5,7 @@ use std::error::Error as _;
 use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
+use super::familiar_words;
 use crate::base::ids::{MalformedId, ShortId};
 use crate::domain::signature::GroupSelector;
 use crate::error::Error;
@@ -14,14 +15,11 @@ use crate::invocation::suggest::{self, command, quote};
 
 const MAX_SUGGESTIONS: usize = 3;
 
-/// Words that people try, with the command that they mean. Similar spelling would suggest a change.
-const SYNONYMS: [(&str, &str); 2] = [("handover", "report"), ("handoff", "report")];
-
 /// Converts a clap error to a usage error with hints.
 pub fn explain(program: &Command, error: &clap::Error) -> Error {
     let explained = match error.kind() {
         ErrorKind::InvalidSubcommand => explain_unknown_command(program, error),
-        ErrorKind::UnknownArgument => explain_unknown_argument(error),
+        ErrorKind::UnknownArgument => explain_unknown_argument(program, error),
         ErrorKind::MissingRequiredArgument => Some(explain_missing_argument(error)),
         ErrorKind::InvalidValue => explain_invalid_value(error),
         ErrorKind::ValueValidation => explain_unparsable_value(error),
@@ -40,14 +38,18 @@ pub fn explain(program: &Command, error: &clap::Error) -> Error {
 fn explain_unknown_command(program: &Command, error: &clap::Error) -> Option<Error> {
     let command = failed_command(error);
     let word = context_value(error, ContextKind::InvalidSubcommand)?;
+    let unknown = Error::usage(format!("unknown command `{command} {word}`"));
+
+    // These come first, because a similar spelling might suggest the opposite change.
+    let hints = familiar_words::explain_command(command.split(' ').nth(1), &word);
+    if !hints.is_empty() {
+        return Some(hints.into_iter().fold(unknown, Error::hint));
+    }
 
     let mut suggestions: Vec<String> = context_values(error, ContextKind::SuggestedSubcommand)
         .into_iter()
         .map(|name| format!("`{command} {name}`"))
         .collect();
-    if let Some((_, name)) = SYNONYMS.iter().find(|(synonym, _)| *synonym == word) {
-        suggestions = vec![format!("`{} {name}`", suggest::program_name())];
-    }
     if suggestions.is_empty() {
         suggestions = suggest_anagrams(program, &command, &word);
     }
@@ -61,10 +63,10 @@ fn explain_unknown_command(program: &Command, error: &clap::Error) -> Option<Err
     } else {
         format!("run `{command} -h` to list its commands")
     };
-    Some(Error::usage(format!("unknown command `{command} {word}`")).hint(hint))
+    Some(unknown.hint(hint))
 }
 
-fn explain_unknown_argument(error: &clap::Error) -> Option<Error> {
+fn explain_unknown_argument(program: &Command, error: &clap::Error) -> Option<Error> {
     let command = failed_command(error);
     let word = context_value(error, ContextKind::InvalidArg)?;
 
@@ -73,9 +75,22 @@ fn explain_unknown_argument(error: &clap::Error) -> Option<Error> {
     } else {
         "got an unexpected argument:"
     };
-    let hint = did_you_mean(error, ContextKind::SuggestedArg)
-        .unwrap_or_else(|| format!("run `{}` to list its flags", full_help_command(&command)));
-    Some(Error::usage(format!("`{command}` {problem} {word}")).hint(hint))
+    let unknown = Error::usage(format!("`{command}` {problem} {word}"));
+
+    let mut hints = find_command(program, &command)
+        .map(|found| familiar_words::explain_flag(found, &command, &word))
+        .unwrap_or_default();
+    if hints.is_empty() {
+        let list_flags = format!("run `{}` to list its flags", full_help_command(&command));
+        hints.push(did_you_mean(error, ContextKind::SuggestedArg).unwrap_or(list_flags));
+    }
+    Some(hints.into_iter().fold(unknown, Error::hint))
+}
+
+/// Finds the definition of a command line such as `whizbang dlq list`.
+fn find_command<'p>(program: &'p Command, line: &str) -> Option<&'p Command> {
+    let mut names = line.split(' ').skip(1);
+    names.try_fold(program, |command, name| command.find_subcommand(name))
 }
 
 /// The command line that lists every flag of `command`, which begins with the program name.
@@ -202,11 +217,7 @@ fn bare_name(argument: &str) -> String {
 /// Finds subcommands of `parent` that are anagrams of `word`, such as `dlq` for `dql`. Clap misses
 /// this typo in short words.
 fn suggest_anagrams(program: &Command, parent: &str, word: &str) -> Vec<String> {
-    let command = parent
-        .split(' ')
-        .skip(1)
-        .try_fold(program, |command, name| command.find_subcommand(name));
-    let Some(command) = command else {
+    let Some(command) = find_command(program, parent) else {
         return Vec::new();
     };
 

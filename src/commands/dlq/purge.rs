@@ -48,6 +48,7 @@ impl DlqPurgeArgs {
         let selection =
             json!({"filter": self.filter.to_audit_json(&context.settings), "finished": true});
         self.filter.messages.refuse_empty_text()?;
+        self.filter.messages.refuse_capital_m()?;
 
         let members =
             MemberSelection::Finished(Box::new(self.filter.into_filter(&context.settings)?));

@@ -58,6 +58,7 @@ impl DlqSweepArgs {
         let selection =
             json!({"filter": self.filter.to_audit_json(&context.settings), "sweep": generation});
         self.filter.messages.refuse_empty_text()?;
+        self.filter.messages.refuse_capital_m()?;
 
         let filter = self.filter.into_filter(&context.settings)?;
         let members = MemberSelection::swept(filter, generation.clone());

@@ -6,7 +6,7 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::domain::circuit_breaker::BreakerLimits;
 use crate::domain::exclusion::Exclusions;
-use crate::domain::filter::{DeadLetterFilter, WorkFilter};
+use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::no_op::NoOp;
 use crate::domain::postponement::{ChangeEffect, PostponementKind};
 use crate::domain::tables::WorkTable;
@@ -160,6 +160,15 @@ impl MemberSelection {
             _ => return None,
         };
         Some(&mut filter.exclusions)
+    }
+
+    pub fn message_filter(&self) -> Option<&MessageFilter> {
+        match self {
+            Self::DeadLetters(matching) => Some(&matching.filter.messages),
+            Self::Finished(filter) => Some(&filter.messages),
+            Self::WorkRows(rows) => Some(&rows.filter.messages),
+            _ => None,
+        }
     }
 
     /// Evaluates the conditions of the filter that SQL cannot, which may take seconds.

@@ -1,0 +1,68 @@
+//! Leads from the flags and commands of other tools to ours. They are not aliases, because none
+//! means quite the same.
+
+use clap::Command;
+
+use crate::invocation::suggest::command;
+
+/// Flags that people try, each with those of ours that it may mean.
+const FLAGS: [(&str, &[&str]); 2] = [
+    ("--until", &["older-than"]),
+    ("--before", &["until", "older-than"]),
+];
+const REMOVAL_VERBS: [&str; 5] = ["delete", "cancel", "discard", "drop", "remove"];
+
+/// The hints for a command that `parent` doesn't have. `parent` is `None` at the top level.
+pub(super) fn explain_command(parent: Option<&str>, word: &str) -> Vec<String> {
+    if matches!(word, "handover" | "handoff") {
+        return vec![format!("did you mean {}?", command!("report"))];
+    }
+    let is_about_messages = matches!(parent, None | Some("dlq" | "message" | "poison"));
+    if !is_about_messages || !REMOVAL_VERBS.contains(&word) {
+        return Vec::new();
+    }
+
+    let mut hints = vec![
+        format!(
+            "to take a message out of its queue, use {}",
+            command!("promote ID")
+        ),
+        format!(
+            "to discard a dead letter, use {}",
+            command!("dlq give-up ID")
+        ),
+    ];
+    if parent.is_none() && word == "cancel" {
+        let cancel = command!("operation cancel ID");
+        hints.push(format!(
+            "to cancel a plan or a running change, use {cancel}"
+        ));
+    }
+    hints
+}
+
+/// The hints for a flag that `command` doesn't have. `line` is the command as it is typed.
+pub(super) fn explain_flag(command: &Command, line: &str, flag: &str) -> Vec<String> {
+    let has_flag = |name: &str| {
+        command
+            .get_arguments()
+            .any(|arg| arg.get_long() == Some(name))
+    };
+
+    if flag == "--limit" && has_flag("max-items") && has_flag("all") {
+        let list = if has_flag("status") { "dlq" } else { "poison" };
+        return vec![
+            format!(
+                "to change only N, pipe in their ids: `{} | {line} -`",
+                command!("{list} list --limit N -o ids").line()
+            ),
+            "to refuse a change of more than N, use `--max-items N`".to_owned(),
+        ];
+    }
+
+    let meanings = FLAGS.iter().filter(|(familiar, _)| *familiar == flag);
+    let ours = meanings
+        .flat_map(|(_, ours)| *ours)
+        .find(|name| has_flag(name));
+    Vec::from_iter(ours.map(|name| format!("did you mean `--{name}`?")))
+}
