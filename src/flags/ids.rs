@@ -78,6 +78,13 @@ impl IdArgs {
         }
 
         warn_about_comments(&list.commented_out_lines, console);
+        for line in &list.title_lines {
+            console.note(&format!("Line {line} is a title, and is ignored."));
+        }
+        if list.has_report_rows {
+            console
+                .note("The list has rows of a table, so only their first column of ids is read.");
+        }
 
         let malformed = std::mem::take(&mut list.malformed);
         let (ids, duplicate_count) = list.into_distinct();

@@ -7,6 +7,7 @@ use uuid::Uuid;
 use super::comments::{block_comment_error, find_block_opener, split_comment};
 use super::ids::{IdEntry, REPORT_ID_FIELDS, for_each_entry};
 use super::limits::MAX_MALFORMED_IDS;
+use super::report_rows::ReportLine;
 use crate::base::ids::parse_uuid;
 use crate::error::{Error, Result};
 
@@ -31,6 +32,10 @@ pub struct IdList {
     pub malformed: Vec<MalformedEntry>,
     /// The lines that have an id in a comment, or struck through.
     pub commented_out_lines: Vec<u64>,
+    /// The titles above the list.
+    pub title_lines: Vec<u64>,
+    /// Whether it has rows of whizbang's own tables, whose other columns are ignored.
+    pub has_report_rows: bool,
 }
 
 /// Text found where an id was expected.
@@ -83,7 +88,16 @@ impl IdList {
         }
 
         match entry {
-            IdEntry::Text(text) => self.add_text(line, text),
+            IdEntry::Text(text) => match ReportLine::parse(text) {
+                Some(ReportLine::Headings) => {}
+                Some(ReportLine::Row(id)) => {
+                    self.has_report_rows = true;
+                    self.add_words(Some(line), id);
+                }
+                Some(ReportLine::RowWithoutId) => self.add_missing_id(line),
+                None => self.add_text(line, text),
+            },
+            IdEntry::Title => self.title_lines.push(line),
             IdEntry::Comment(comment) => self.add_comment(line, comment),
             IdEntry::NoId => self.add_missing_id(line),
         }
@@ -236,6 +250,10 @@ mod tests {
             format!("1. {A}\n2) {B}\n---\n"),
             format!("{upper};{B};\n"),
             format!("* `{A}` | <{B}>."),
+            format!("1.  {A}  {B}"),
+            format!("Failed parcels, 2026-12-21\nid\n{A}\n{B}\n"),
+            format!("sep=;\nid;n\n{A};1\n{B};2\n"),
+            format!("Parcels to replay:\n\n{A}\n{B}\n"),
         ] {
             assert_eq!(
                 read(text.as_bytes()).unwrap(),
@@ -249,6 +267,31 @@ mod tests {
             .flat_map(u16::to_le_bytes)
             .collect();
         assert_eq!(read(&utf16).unwrap(), (vec![a, b], vec![]));
+    }
+
+    #[test]
+    fn a_row_of_our_own_table_gives_only_its_id() {
+        for text in [
+            format!("{A}   2m  SendReceipt  needs a decision  Timeout (caused by {B})"),
+            format!("ID  AGE  BLOCKED BY\n{A}  2m  Invalid: -- Id: {B}\n"),
+            format!("orders  {A}  SendReceipt  {B}"),
+            format!("{A}  Timeout"),
+            format!("> {A}  2m  Timeout (caused by {B})"),
+            format!("| `{A}` | outbox | Timeout (caused by {B}) |"),
+        ] {
+            let expected = (vec![A.parse().unwrap()], vec![]);
+            assert_eq!(read(text.as_bytes()).unwrap(), expected, "{text}");
+        }
+
+        for start in [
+            "456789ab  2m",
+            &format!("7:{A}  2m"),
+            "Receipt",
+            &format!("{A},outbox,"),
+        ] {
+            let text = format!("{start}  Timeout (caused by {B})");
+            assert_eq!(read(text.as_bytes()).unwrap(), (vec![], vec![1]), "{text}");
+        }
     }
 
     #[test]
@@ -305,6 +348,10 @@ mod tests {
             (format!("{A}\n\"\"\n"), vec![2]),
             (format!("[\"{A}\",\n\"\"]"), vec![2]),
             (format!("{A} 12\n3.\n"), vec![1, 2]),
+            (format!("null\n{A}\n"), vec![1]),
+            (format!("replay:  {A}  {A}\n"), vec![1]),
+            (format!("{}\n{A}\n", &A[..35]), vec![1]),
+            (format!("{A} urgent\nsome text\n"), vec![1, 2, 2]),
         ] {
             assert_eq!(
                 read(text.as_bytes()).unwrap(),

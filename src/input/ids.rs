@@ -15,7 +15,8 @@ use super::comments::{
 };
 use super::limits::{MAX_MESSAGE_BYTES, describe_exceeded_limit};
 use super::records::{RecordReader, error_at, read_error};
-use super::table::{TableHeader, is_same_name};
+use super::report_rows::{ReportLine, has_word, mentions_id};
+use super::table::{MAX_TITLE_LINES, TableHeader, is_same_name};
 use super::unicode::utf8_reader;
 use crate::error::{Error, Result};
 
@@ -37,6 +38,8 @@ pub enum IdEntry<'e> {
     NoId,
     /// A line or row that is commented out.
     Comment(&'e str),
+    /// A title above the list, or the `sep=` line of a spreadsheet.
+    Title,
 }
 
 /// Calls `on_entry` with each entry and its line number. `name` identifies the source in errors,
@@ -59,25 +62,68 @@ fn read_any_format(
     let source = utf8_reader(source).map_err(|error| read_error(name, error))?;
     let mut records = RecordReader::new(name, source, MAX_MESSAGE_BYTES)?;
 
-    // The first line that isn't a comment decides the format.
+    // The first line that is neither a comment nor a title decides the format. What follows shows
+    // whether a line is a title.
+    let mut possible_titles = PossibleTitles::default();
     while records.next_line()? {
         let line = records
             .text()
             .map_err(|reason| records.error(None, &reason))?;
 
-        if is_json(line) {
+        if is_json(line) && possible_titles.0.is_empty() {
             return read_json(records, id_fields, on_entry);
         }
         // This comes first, because a header may start with `#` too.
         if let Some((header, id_column)) = TableHeader::parse_with_any_of(line, id_fields) {
+            possible_titles.emit(|_| true, on_entry);
             return read_table(records, &header, id_column, on_entry);
         }
-        if !is_comment(line) {
+
+        if is_comment(line) {
+            on_entry(records.line(), IdEntry::Comment(line));
+        } else if !possible_titles.add(records.line(), line) {
+            // A single word, such as `null`, stands for an id that is missing.
+            let is_above_ids = mentions_id(line);
+            possible_titles.emit(|title| is_above_ids && is_phrase(title), on_entry);
             return read_lines(records, on_entry);
         }
-        on_entry(records.line(), IdEntry::Comment(line));
     }
+
+    possible_titles.emit(|_| false, on_entry);
     Ok(())
+}
+
+/// The first lines of a list, with their numbers, as long as they have words but no id.
+#[derive(Default)]
+struct PossibleTitles(Vec<(u64, String)>);
+
+impl PossibleTitles {
+    /// Returns `false` if the line can't be a title.
+    fn add(&mut self, number: u64, line: &str) -> bool {
+        let may_be_title = self.0.len() < MAX_TITLE_LINES
+            && has_word(line)
+            && !mentions_id(line)
+            && find_block_opener(line).is_none()
+            && ReportLine::parse(line).is_none();
+        if may_be_title {
+            self.0.push((number, line.to_owned()));
+        }
+        may_be_title
+    }
+
+    fn emit(self, is_title: impl Fn(&str) -> bool, on_entry: &mut dyn FnMut(u64, IdEntry<'_>)) {
+        for (number, line) in &self.0 {
+            if is_title(line) {
+                on_entry(*number, IdEntry::Title);
+            } else {
+                on_entry(*number, IdEntry::Text(line));
+            }
+        }
+    }
+}
+
+fn is_phrase(line: &str) -> bool {
+    line.trim().contains([' ', ':', '='])
 }
 
 /// Whether this first line starts JSON rather than an id in braces.

@@ -11,6 +11,7 @@ pub mod id_list;
 pub mod ids;
 pub mod limits;
 pub mod records;
+mod report_rows;
 pub mod table;
 pub mod times;
 pub mod unicode;

@@ -54,7 +54,7 @@ impl Separator {
 }
 
 /// The maximum number of lines before the header.
-const MAX_TITLE_LINES: usize = 20;
+pub(super) const MAX_TITLE_LINES: usize = 20;
 
 /// The header line of a table: its column names, and the format that the rows use.
 #[derive(Clone, Debug, PartialEq, Eq)]

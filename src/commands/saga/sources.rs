@@ -275,7 +275,7 @@ impl SagaIds {
                 for_each_entry(name, text, &["saga_id", "id"], |line, entry| match entry {
                     IdEntry::Text(text) => add(strip_json_quotes(text)),
                     IdEntry::NoId => lines_without_id.push(line),
-                    IdEntry::Comment(_) => comment_lines.push(line),
+                    IdEntry::Comment(_) | IdEntry::Title => comment_lines.push(line),
                 })?;
             }
         }
@@ -284,7 +284,7 @@ impl SagaIds {
         for line in comment_lines {
             context
                 .console
-                .warn(&format!("ignoring the comment on line {line}"));
+                .warn(&format!("ignoring the comment or title on line {line}"));
         }
         for line in lines_without_id {
             context.console.warn(&format!("line {line} has no saga id"));

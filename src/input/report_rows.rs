@@ -1,0 +1,89 @@
+//! Recognizes the lines of whizbang's own tables in a list of ids, as in `dlq list | grep Receipt`.
+//!
+//! The other columns may have ids too, such as that of another message in an error.
+
+use super::comments::split_comment;
+use crate::base::ids::{ShortId, parse_uuid};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ReportLine<'l> {
+    Headings,
+    /// A row, with the cell that identifies it. That may be an abbreviated id.
+    Row(&'l str),
+    /// A row that has ids only within the text of its cells.
+    RowWithoutId,
+}
+
+impl<'l> ReportLine<'l> {
+    /// Returns `None` for any other line.
+    pub fn parse(line: &'l str) -> Option<Self> {
+        // A chat program may have quoted the line.
+        let (content, _) = split_comment(line);
+        let content = content.trim_start_matches(['>', ' ']);
+
+        // This is CSV without its header, so it is unknown which field is the id.
+        let first_word = content.split_whitespace().next()?;
+        if first_word.contains(',') && mentions_id(first_word) && has_word(first_word) {
+            return Some(Self::Row(first_word));
+        }
+
+        let cells = split_cells(content);
+        let is_from_psql = cells.iter().skip(1).any(|cell| cell.starts_with('|'));
+        if cells.len() < 2 || is_from_psql {
+            return None;
+        }
+        if cells.iter().all(|cell| is_heading(cell)) {
+            return Some(Self::Headings);
+        }
+
+        // A label, as in `replay:  ID  ID`, doesn't make a list a table.
+        let is_text = |cell: &&&str| has_word(cell) && !cell.ends_with(':');
+        let whole = cells.iter().find(|cell| parse_uuid(cell).is_ok());
+        match whole.or_else(|| cells.iter().find(|cell| resembles_id(cell))) {
+            Some(id) => cells.iter().find(is_text).map(|_| Self::Row(id)),
+            None => {
+                let has_mention = cells.iter().filter(is_text).any(|cell| mentions_id(cell));
+                has_mention.then_some(Self::RowWithoutId)
+            }
+        }
+    }
+}
+
+/// Splits a line at its bars if it is Markdown, and otherwise wherever it has two spaces.
+fn split_cells(content: &str) -> Vec<&str> {
+    let separator = if content.starts_with('|') { "|" } else { "  " };
+    let cells = content
+        .split(separator)
+        .map(|cell| cell.trim_matches([' ', '`']));
+    Vec::from_iter(cells.filter(|cell| !cell.is_empty()))
+}
+
+fn is_heading(cell: &str) -> bool {
+    cell.bytes()
+        .all(|byte| byte.is_ascii_uppercase() || matches!(byte, b'_' | b' '))
+}
+
+/// Whether a cell is an abbreviated id, or one to which `grep -n` has added a prefix.
+fn resembles_id(cell: &str) -> bool {
+    !cell.contains(' ') && cell.rsplit(':').next().is_some_and(is_id)
+}
+
+fn is_id(word: &str) -> bool {
+    parse_uuid(word).is_ok() || ShortId::parse(word).is_some()
+}
+
+fn split_words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_alphanumeric() && c != '-')
+}
+
+/// Whether a text has a whole or abbreviated id.
+pub(super) fn mentions_id(text: &str) -> bool {
+    // A date is no id, although it has enough digits.
+    let is_date = |word: &str| word.parse::<chrono::NaiveDate>().is_ok();
+    split_words(text).any(|word| is_id(word) && !is_date(word))
+}
+
+/// Whether a text has anything but ids, numbers and punctuation.
+pub(super) fn has_word(text: &str) -> bool {
+    split_words(text).any(|word| word.contains(char::is_alphabetic) && !is_id(word))
+}
