@@ -133,7 +133,7 @@ impl CauseDescriber<'_> {
             is_recent: cause.newest.saturating_add(QUIET_TIME) > self.now,
             count: cause.count,
             error: normalize_error(&self.redactor.redact_text(example)),
-            verdict: main_class(cause).map(|class| class.verdict),
+            class: main_class(cause),
             message_types: message_types.most_frequent_first(),
             tenants: cause.tenants.most_frequent_first(),
             advice: self.advise(cause),

@@ -93,6 +93,10 @@ pub fn verdict_cell(judgement: Option<&Judgement>) -> Cell {
     }
 }
 
+pub fn cause_cell(judgement: Option<&Judgement>) -> Cell {
+    judgement.map(|judgement| judgement.cause.name()).into()
+}
+
 pub fn rule_cell(judgement: Option<&Judgement>) -> Cell {
     judgement.map(|judgement| judgement.rule.clone()).into()
 }
@@ -108,6 +112,17 @@ pub const VERDICT: Column = Column::new(
 )
 .wide_only()
 .requires_lookup(ColumnLookup::Verdict);
+
+pub const CAUSE: Column = Column::new(
+    "cause",
+    "what the error shows: transient, needs-a-fix, rejected, check-first or unknown; null if \
+     nothing has failed",
+)
+.wide_only()
+.requires_lookup(ColumnLookup::Verdict);
+
+/// [`CAUSE`] for the reports whose `cause` is why a row waits.
+pub const ERROR_CAUSE: Column = CAUSE.with_key("error_cause");
 
 /// This is a column of its own because running out of attempts does not change the verdict.
 pub const ATTEMPTS_USED_UP: Column = Column::new(

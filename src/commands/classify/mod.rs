@@ -32,7 +32,9 @@ use crate::output::format::{
 };
 use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::other_ids;
-use crate::reporting::verdicts::{ATTEMPTS_USED_UP, attempts_used_up_cell, rule_cell};
+use crate::reporting::verdicts::{
+    ATTEMPTS_USED_UP, CAUSE, attempts_used_up_cell, cause_cell, rule_cell,
+};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::filters::row_verdicts::{
@@ -639,6 +641,7 @@ pub static KIND: ReportKind<ClassificationRow> = ReportKind {
             &TRIED_RULE_COLUMNS,
         )
         .with_cell(rules_cell),
+        CAUSE.with_cell(|row| cause_cell(row.judgement.as_ref())),
     ],
     id: "message_id",
     shape: ReportShape::Record,

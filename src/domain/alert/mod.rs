@@ -11,7 +11,7 @@ pub use self::decision::{PostDecision, QUIET_TIME, decide};
 pub use self::history::AlertHistory;
 use super::cause::FailedMessages;
 use super::check::CheckState;
-use super::judgement::Verdict;
+use super::judgement::ErrorClass;
 use super::redact::Redactor;
 use super::signature::ErrorGroupKey;
 use crate::base::instant::Instant;
@@ -122,8 +122,8 @@ pub struct AlertCause {
     pub count: i64,
     /// The error, with everything masked that doesn't identify the cause.
     pub error: String,
-    /// The most frequent verdict.
-    pub verdict: Option<Verdict>,
+    /// The most frequent verdict and cause.
+    pub class: Option<ErrorClass>,
     /// The message types with their counts, the most frequent first.
     pub message_types: Vec<(String, i64)>,
     /// The tenants with their counts, the most frequent first.

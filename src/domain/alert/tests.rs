@@ -96,7 +96,7 @@ fn failed(count: i64, errors: &[&str]) -> AlertProblem {
         is_recent: true,
         count: 1,
         error: (*error).to_owned(),
-        verdict: None,
+        class: None,
         message_types: Vec::new(),
         tenants: Vec::new(),
         advice: String::new(),

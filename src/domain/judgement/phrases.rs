@@ -1,5 +1,63 @@
-//! Lower-case message fragments that classify an error when neither its status nor its exception
-//! type does.
+//! Lower-case message fragments that classify an error. They are more specific than a status or an
+//! exception type, so most of them outrank those.
+
+/// An earlier attempt may have succeeded.
+pub(super) const DUPLICATE: &[&str] = &[
+    "duplicate key",
+    "duplicatekey",
+    "duplicate entry",
+    "unique constraint",
+    "unique index violation",
+    "unique index constraint",
+    "entityalreadyexists",
+    "already captured",
+    "already_captured",
+    "already been captured",
+    "already charged",
+    "already been charged",
+    "already paid",
+    "already been paid",
+    "already refunded",
+    "already_refunded",
+    "already been refunded",
+    "already processed",
+    "already been processed",
+];
+
+/// In an answer that refuses a request, these words are enough to suspect a duplicate.
+pub(super) const REFUSED_AS_DUPLICATE: &[&str] = &["already", "duplicate"];
+
+/// The service's own account with a provider has run out of credit.
+pub(super) const NO_CREDIT: &[&str] = &[
+    "insufficient_quota",
+    "no credit left",
+    "no credits",
+    "out of credit",
+    "insufficient credits",
+    "credits exceeded",
+    "credit balance is too low",
+    "billing_hard_limit",
+];
+
+/// These could also be about a customer, unless they come with status 429.
+pub(super) const LOW_BALANCE: &[&str] = &[
+    "insufficient balance",
+    "insufficient credit",
+    "enough credit",
+    "no credit",
+    "billing details",
+];
+
+/// A parser was given something else than its format, such as a gateway's error page. A stored
+/// message is always JSON, so this is not about the message.
+pub(super) const OTHER_FORMAT: &[&str] = &[
+    "'<' is an invalid start",
+    "path: $ | linenumber: 0 | bytepositioninline: 0.",
+    "does not contain any json tokens",
+    "while parsing value: <",
+    "path '', line 0, position 0",
+    "dtd is prohibited",
+];
 
 /// The other side declined the request for a business reason.
 pub(super) const DECLINED: &[&str] = &[

@@ -1,6 +1,9 @@
 //! The built-in classification rules. The first match decides.
 
-use super::transient::{find_mistake, find_transient_evidence};
+use super::transient::{
+    find_exhausted_account, find_mistake, find_transient_evidence, find_transient_text,
+    shows_outage,
+};
 use super::{
     CircuitBreaker, ErrorCause, FailureCase, Judgement, JudgementLimits, TriedRule, Verdict,
     phrases,
@@ -23,7 +26,7 @@ const REPEATED_RULE: &str = "repeated";
 pub static BUILT_IN_RULES: &[BuiltInRule] = &[
     BuiltInRule {
         name: "duplicate",
-        description: "a duplicate isn't poison, because the data may already be stored",
+        description: "a duplicate or a conflict (status 409) may mean that an earlier attempt succeeded",
         evaluate: check_duplicate,
     },
     BuiltInRule {
@@ -43,7 +46,7 @@ pub static BUILT_IN_RULES: &[BuiltInRule] = &[
     },
     BuiltInRule {
         name: "needs-repair",
-        description: "a missing dependency or permission keeps failing until someone fixes it",
+        description: "a missing dependency, permission or credit keeps failing until someone fixes it",
         evaluate: check_needs_repair,
     },
     BuiltInRule {
@@ -84,7 +87,7 @@ pub static BUILT_IN_RULES: &[BuiltInRule] = &[
     },
     BuiltInRule {
         name: "rejected",
-        description: "any other 4xx is a business rejection",
+        description: "any other 4xx is a business rejection, unless it asks for a later attempt",
         evaluate: check_rejected,
     },
     BuiltInRule {
@@ -199,9 +202,23 @@ const UNREADABLE_SQLSTATES: [&str; 3] = ["22", "23502", "23514"];
 const MISSING_SQLSTATES: [&str; 4] = ["28", "3D", "3F", "42"];
 
 fn check_duplicate(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
-    let evidence = case
+    let named = case
         .find_exception(&DUPLICATE_EXCEPTIONS)
-        .or_else(|| case.find_sqlstate(&[UNIQUE_VIOLATION]))?;
+        .or_else(|| case.find_sqlstate(&[UNIQUE_VIOLATION]));
+    let evidence = match named {
+        Some(name) => name.to_owned(),
+        None if case.status == Some(409) => "status 409".to_owned(),
+        // These errors may quote a statement that mentions duplicates.
+        None if case.sqlstate.is_some() || shows_outage(case) => return None,
+        None if matches!(case.status, Some(400 | 402 | 412 | 422)) => {
+            let phrase = case.find_phrase(phrases::REFUSED_AS_DUPLICATE);
+            format!(
+                "`{}`",
+                phrase.or_else(|| case.find_phrase(phrases::DUPLICATE))?
+            )
+        }
+        None => format!("`{}`", case.find_phrase(phrases::DUPLICATE)?),
+    };
     Some((
         Verdict::Probe,
         format!("{evidence}: the data may already be stored"),
@@ -226,6 +243,10 @@ fn check_event_body_missing(
 fn check_unreadable(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let evidence = match case.reason {
         Some(reason) if UNREADABLE_REASONS.contains(&reason) => reason.to_string(),
+        // The parser has failed on an answer, and not on the message.
+        _ if shows_outage(case) || case.find_phrase(phrases::OTHER_FORMAT).is_some() => {
+            return None;
+        }
         _ => case
             .find_exception(&UNREADABLE_EXCEPTIONS)
             .or_else(|| case.find_sqlstate(&UNREADABLE_SQLSTATES))
@@ -240,6 +261,11 @@ fn check_unreadable(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdi
 }
 
 fn check_declined(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+    let may_pass = shows_outage(case) || find_transient_text(case).is_some();
+    if may_pass || find_exhausted_account(case).is_some() {
+        return None;
+    }
+
     let why = if case.status == Some(402) {
         "status 402".to_owned()
     } else {
@@ -257,10 +283,13 @@ fn check_needs_repair(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Ver
     }
 
     let evidence = match case.status {
-        Some(status @ (401 | 403 | 407)) => format!("status {status}"),
+        Some(status @ (401 | 403 | 407)) if find_transient_evidence(case).is_none() => {
+            format!("status {status}")
+        }
         _ => case
             .find_phrase(phrases::BROKEN)
             .or_else(|| case.find_sqlstate(&MISSING_SQLSTATES))
+            .or_else(|| find_exhausted_account(case))
             .map(str::to_owned)
             .or_else(|| find_mistake(case))?,
     };
@@ -347,7 +376,7 @@ fn describe_attempts(case: &FailureCase<'_>, limits: JudgementLimits) -> String 
 
 fn check_repeated(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
     // These statuses describe the receiver's state, so repeats do not make the message poison.
-    if matches!(case.status, Some(404 | 409 | 410)) {
+    if matches!(case.status, Some(404 | 410)) {
         return None;
     }
 
@@ -363,7 +392,10 @@ fn check_repeated(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Ve
 
 fn check_rejected(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let status = case.status.filter(|status| (400..500).contains(status))?;
-    Some((Verdict::Compensate, format!("status {status}")))
+
+    // A job may refund what was rejected, so the answer must be final.
+    let may_change = matches!(status, 423 | 425) || find_transient_text(case).is_some();
+    (!may_change).then(|| (Verdict::Compensate, format!("status {status}")))
 }
 
 fn check_no_outcome(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {

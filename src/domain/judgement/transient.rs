@@ -55,6 +55,28 @@ pub(super) fn is_transient(case: &FailureCase<'_>) -> bool {
     find_transient_evidence(case).is_some()
 }
 
+/// Whether a call timed out, or the other side was unavailable. Whatever else the error says then
+/// is a consequence.
+pub(super) fn shows_outage(case: &FailureCase<'_>) -> bool {
+    matches!(case.status, Some(408 | 502..=504))
+        || case
+            .find_exception(&["TimeoutException", "TimeoutRejectedException"])
+            .is_some()
+}
+
+/// Providers report an account without credit as a rate limit or as a declined payment.
+pub(super) fn find_exhausted_account(case: &FailureCase<'_>) -> Option<&'static str> {
+    if shows_outage(case) {
+        return None;
+    }
+    if case.status == Some(429)
+        && let Some(phrase) = case.find_phrase(phrases::LOW_BALANCE)
+    {
+        return Some(phrase);
+    }
+    case.find_phrase(phrases::NO_CREDIT)
+}
+
 /// The status outranks the exception, and both outrank the reason.
 pub(super) fn find_transient_evidence(case: &FailureCase<'_>) -> Option<String> {
     if let Some(claims) = case.error.and_then(claims_during_outage) {
@@ -66,10 +88,15 @@ pub(super) fn find_transient_evidence(case: &FailureCase<'_>) -> Option<String> 
     if let Some(reply) = find_temporary_smtp_reply(case) {
         return Some(format!("SMTP reply {reply}"));
     }
+    if find_exhausted_account(case).is_some() {
+        return None;
+    }
     match case.status {
+        // The other side doesn't support the request.
+        Some(501 | 505) => return None,
         Some(status @ (408 | 429 | 500..)) => return Some(format!("status {status}")),
-        // AWS throttles with this status.
-        Some(400) => return case.find_phrase(phrases::THROTTLED).map(str::to_owned),
+        // AWS, Google and GitHub throttle with these.
+        Some(400 | 403) => return case.find_phrase(phrases::THROTTLED).map(str::to_owned),
         Some(_) => return None,
         None => {}
     }
@@ -105,7 +132,7 @@ pub(super) fn find_mistake(case: &FailureCase<'_>) -> Option<String> {
     (!has_other_evidence).then(|| format!("{exception} with `{}`", phrase.trim()))
 }
 
-fn find_transient_text<'c>(case: &FailureCase<'c>) -> Option<&'c str> {
+pub(super) fn find_transient_text<'c>(case: &FailureCase<'c>) -> Option<&'c str> {
     case.find_sqlstate(&TRANSIENT_SQLSTATES)
         .or_else(|| case.find_phrase(phrases::TRANSIENT))
         .or_else(|| case.find_phrase(phrases::THROTTLED))

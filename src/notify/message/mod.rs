@@ -296,7 +296,7 @@ mod tests {
                 is_recent: true,
                 count: 1,
                 error: text.clone(),
-                verdict: None,
+                class: None,
                 message_types: tenants.clone(),
                 tenants: tenants.clone(),
                 advice: "Find and fix the cause. After that, replay them:".to_owned(),

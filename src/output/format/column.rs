@@ -87,6 +87,12 @@ impl Column {
         Self { key, ..self }
     }
 
+    /// Renames a shared column for a report in which its key is taken.
+    #[must_use]
+    pub const fn with_key(self, key: &'static str) -> Self {
+        Self { key, ..self }
+    }
+
     /// Lets a terminal abbreviate the column's ids, all of which a search of `space` finds.
     #[must_use]
     pub const fn short_ids(self, space: IdSpace) -> Self {

@@ -197,4 +197,5 @@ async fn a_post_does_not_call_a_message_transient_that_must_run_only_once() {
 
     let post = check(&db, &webhook, &["dead-letters"]).remove(0);
     assert_eq!(post["problems"][0]["causes"][0]["verdict"], "probe");
+    assert_eq!(post["problems"][0]["causes"][0]["cause"], "check-first");
 }

@@ -10,10 +10,16 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_eras!([C]
     an_empty_error_text_is_refused_beside_another_filter,
     a_type_pattern_matches_the_last_part_of_a_name,
+);
+on_eras!([EPlus]
+    a_change_does_not_guess_which_time_is_meant,
+    rows_of_a_table_select_only_their_own_dead_letters,
+    each_report_that_judges_an_error_has_its_cause,
 );
 
 #[tokio::test]
@@ -203,4 +209,70 @@ async fn the_group_without_an_error_text_can_be_selected() {
 
     run(&db, "dlq hold --signature none --reason r --yes").expect_status(0);
     assert_eq!(fetch_held_ids(&db).await, [silent]);
+}
+
+fn run_line(db: &TestDatabase, line: &str) -> Output {
+    Whizbang::new(db).args(shlex::split(line).unwrap()).run()
+}
+
+async fn a_change_does_not_guess_which_time_is_meant(db: TestDatabase) {
+    let mut screens = Screens::new();
+    db.insert(DeadLetter::outbox()).await;
+    let before = db.checksum_wh_tables().await;
+
+    for (line, status) in [
+        ("dlq give-up --since 30M --reason r --yes", 2),
+        ("park --all --newer-than '1M ago' --reason r --yes", 2),
+        ("dlq give-up --older-than 6M --dry-run", 0),
+        ("dlq list --since 30M -o ids", 0),
+        ("dlq list --before 2h", 2),
+        ("audit list --before 2h", 2),
+        ("replay --all --limit 20", 2),
+        ("cancel", 2),
+        ("dlq delete", 2),
+    ] {
+        screens.add(&run_line(&db, line).expect_status(status));
+    }
+    assert_eq!(db.checksum_wh_tables().await, before);
+
+    run_line(&db, "dlq hold --since '2020-12-21 10:30:00+01' --dry-run")
+        .assert_stderr_contains("after 2020-12-21T09:30:00Z");
+}
+
+async fn rows_of_a_table_select_only_their_own_dead_letters(db: TestDatabase) {
+    let refund = db.insert(DeadLetter::outbox()).await;
+    let receipt = DeadLetter::outbox()
+        .message_type("Shop.SendReceipt, Shop")
+        .column("error_text", format!("Shop.MailException: see {refund}"));
+    let receipt = db.insert(receipt).await;
+
+    for list in ["dlq list", "dlq list --wide"] {
+        let table = run_line(&db, list).stdout;
+        let rows = String::from_iter(table.lines().filter(|row| row.contains("SendReceipt")));
+        assert!(rows.contains(&refund.to_string()), "{table}");
+
+        let hold = Whizbang::new(&db).args(["dlq", "hold", "-", "--dry-run", "-o", "ids"]);
+        let held = hold.stdin(rows).run().expect_status(0);
+        assert_eq!(held.stdout.trim(), receipt.to_string());
+    }
+}
+
+async fn each_report_that_judges_an_error_has_its_cause(db: TestDatabase) {
+    let error = "Shop.PayException: This payment has already been captured";
+    let letter = DeadLetter::outbox().column("error_text", error);
+    let letter = db.insert(letter).await;
+    let failed = Row::outbox().attempts(11).failed(error).parked();
+    let row = db.insert(failed).await;
+
+    for (line, field) in [
+        ("dlq list".to_owned(), "cause"),
+        ("dlq groups".to_owned(), "cause"),
+        (format!("dlq show {letter}"), "cause"),
+        (format!("classify {letter}"), "cause"),
+        ("poison list".to_owned(), "cause"),
+        (format!("stream blocked {row}"), "error_cause"),
+    ] {
+        let report = run_line(&db, &format!("{line} -o json")).json();
+        assert_eq!(report["data"][0][field], "check-first", "{line}");
+    }
 }

@@ -23,6 +23,14 @@ fn format_verdicts(group: &SignatureGroup) -> Option<String> {
     }
 }
 
+fn cause_name(group: &SignatureGroup) -> Option<&'static str> {
+    match group.causes()[..] {
+        [] => None,
+        [(cause, _)] => Some(cause.name()),
+        _ => Some("mixed"),
+    }
+}
+
 /// Returns whether the error first appeared in the latest generation, if that is known.
 fn is_new(group: &SignatureGroup) -> Option<bool> {
     group.new_in.is_some().then_some(group.is_new)
@@ -107,6 +115,14 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
         .with_cell(|line| line.error.as_deref().map(headline).into()),
         ACTIVITY.with_cell(|line| line.activity().name().into()),
         ACTIVITY_EVIDENCE.with_cell(|line| line.evidence.map(ActivitySummary::describe).into()),
+        Column::new(
+            "cause",
+            "what the error shows: transient, needs-a-fix, rejected, check-first or unknown, or \
+             mixed if the dead letters differ",
+        )
+        .wide_only()
+        .requires_lookup(ColumnLookup::Verdict)
+        .with_cell(|line| line.dead_letters_cell(cause_name)),
     ],
     id: "signature",
     shape: ReportShape::Table(TABLE),

@@ -31,8 +31,8 @@ use crate::reporting::error_cells::{error_cell, signature_cell};
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::verdicts::{
-    ATTEMPTS_USED_UP, RULE, VERDICT, attempts_used_up_cell, judge_dead_letters, rule_cell,
-    verdict_cell,
+    ATTEMPTS_USED_UP, CAUSE, RULE, VERDICT, attempts_used_up_cell, cause_cell, judge_dead_letters,
+    rule_cell, verdict_cell,
 };
 use crate::session::context::Context;
 use crate::store::operator::bulk::MemberSelection;
@@ -420,6 +420,7 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
         Column::new("tenant", "the message's tenant; null if it has none")
             .requires_lookup(ColumnLookup::Tenant)
             .with_cell(|row| row.tenant.clone().into()),
+        CAUSE.with_cell(|row| cause_cell(row.judgement.as_ref())),
     ],
     id: "dead_letter_id",
     shape: ReportShape::Table(TABLE),

@@ -35,6 +35,7 @@ use crate::reporting::error_cells::{ACTIVITY, ACTIVITY_EVIDENCE, short_headline,
 use crate::reporting::listing::placeholder_cells;
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
+use crate::reporting::verdicts::CAUSE;
 use crate::reporting::verdicts::judge_dead_letters;
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
@@ -77,9 +78,8 @@ struct ServiceDeadLetters {
 }
 
 impl ServiceDeadLetters {
-    /// Reads the facts that only the screen shows. `rules` is `None` if the configured rules for
-    /// verdicts are unknown.
-    async fn read_screen_facts(
+    /// `rules` is `None` if the configured rules for verdicts are unknown.
+    async fn read_tenants_and_causes(
         &mut self,
         tx: &mut ReadTx<'_>,
         rules: Option<&MessageFilter>,
@@ -128,6 +128,7 @@ impl DlqShowArgs {
         let shows_screen = context.console.layout().shows_screen();
         let columns = context.console.layout().select_columns(&KIND)?;
         let needs_activity = shows_screen || columns.needs(ColumnLookup::ErrorActivity);
+        let needs_causes = shows_screen || columns.needs(ColumnLookup::Verdict);
         let rules = verdict_rules(context);
 
         let trace_url = context.settings.trace_url.as_ref();
@@ -140,11 +141,11 @@ impl DlqShowArgs {
                 if needs_activity && !letters.incarnations.is_empty() {
                     letters.recent = Some(recent_errors::fetch(tx).await?);
                 }
-                if shows_screen {
-                    letters.read_screen_facts(tx, rules.as_ref()).await?;
-                    if let Some(template) = &url_template {
-                        letters.read_trace_urls(tx, template).await?;
-                    }
+                if needs_causes {
+                    letters.read_tenants_and_causes(tx, rules.as_ref()).await?;
+                }
+                if shows_screen && let Some(template) = &url_template {
+                    letters.read_trace_urls(tx, template).await?;
                 }
                 Ok(letters)
             })
@@ -215,7 +216,7 @@ pub async fn advise(
     let read = async |tx: &mut ReadTx<'_>| {
         let mut letters = read_dead_letters(tx, ids, false).await?;
         letters.recent = Some(recent_errors::fetch(tx).await?);
-        letters.read_screen_facts(tx, rules.as_ref()).await?;
+        letters.read_tenants_and_causes(tx, rules.as_ref()).await?;
         Ok(letters)
     };
     let mut report = DeadLetterShowReport::default();
@@ -748,6 +749,7 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
         .with_cell(|row| row.payload_cell(row.stored.metadata.as_ref())),
         ACTIVITY.with_cell(|row| row.activity().name().into()),
         ACTIVITY_EVIDENCE.with_cell(|row| row.evidence.map(ActivitySummary::describe).into()),
+        CAUSE.with_cell(|row| row.cause.map(ErrorCause::name).into()),
     ],
     id: "dead_letter_id",
     shape: ReportShape::Record,

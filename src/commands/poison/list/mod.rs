@@ -32,8 +32,8 @@ use crate::reporting::error_cells::{error_cell, signature_cell};
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::verdicts::{
-    ATTEMPTS_USED_UP, RULE, RowJudgement, VERDICT, attempts_used_up_cell, judge_rows, rule_cell,
-    verdict_cell,
+    ATTEMPTS_USED_UP, CAUSE, RULE, RowJudgement, VERDICT, attempts_used_up_cell, cause_cell,
+    judge_rows, rule_cell, verdict_cell,
 };
 use crate::session::context::Context;
 use crate::store::Store;
@@ -609,6 +609,7 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
         VERDICT.with_cell(|row| verdict_cell(row.judged.judgement.as_ref())),
         RULE.with_cell(|row| rule_cell(row.judged.judgement.as_ref())),
         ATTEMPTS_USED_UP.with_cell(|row| attempts_used_up_cell(row.judged.judgement.as_ref())),
+        CAUSE.with_cell(|row| cause_cell(row.judged.judgement.as_ref())),
     ],
     id: "message_id",
     shape: ReportShape::Table(TABLE),

@@ -14,7 +14,7 @@ use crate::output::format::{
     Cell, Column, ColumnLookup, Field, InService, NestedRows, ReportKind, ReportShape,
 };
 use crate::reporting::error_cells::first_line_cell;
-use crate::reporting::verdicts::{rule_cell, verdict_cell};
+use crate::reporting::verdicts::{ERROR_CAUSE, cause_cell, rule_cell, verdict_cell};
 
 /// Selects the remedies worth showing. If the message neither fails nor blocks others, these are
 /// only the ones that make it run sooner.
@@ -397,6 +397,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
         Column::new("error_rule", "rule that decided error_verdict")
             .requires_lookup(ColumnLookup::Verdict)
             .with_cell(|lane| rule_cell(lane.judgement.as_ref())),
+        ERROR_CAUSE.with_cell(|lane| cause_cell(lane.judgement.as_ref())),
     ],
     id: "message_id",
     shape: ReportShape::Record,

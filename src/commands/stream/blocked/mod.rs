@@ -44,7 +44,9 @@ use crate::output::terminal::Console;
 use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
-use crate::reporting::verdicts::{RULE, VERDICT, judge_rows, rule_cell, verdict_cell};
+use crate::reporting::verdicts::{
+    ERROR_CAUSE, RULE, VERDICT, cause_cell, judge_rows, rule_cell, verdict_cell,
+};
 use crate::session::context::Context;
 use crate::store::Store;
 use crate::store::service::health::{self, CheckupExtent};
@@ -618,6 +620,7 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
             .with_cell(|head| head.parked_by().into()),
         VERDICT.with_cell(|head| verdict_cell(head.judgement.as_ref())),
         RULE.with_cell(|head| rule_cell(head.judgement.as_ref())),
+        ERROR_CAUSE.with_cell(|head| cause_cell(head.judgement.as_ref())),
     ],
     id: "message_id",
     shape: ReportShape::Table(table::COLUMNS),

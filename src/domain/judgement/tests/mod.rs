@@ -49,7 +49,7 @@ fn a_status_is_classified_by_its_code_attempts_and_deadline() {
         // A decline is compensated at once, however often it was tried.
         (402, 1, None, Verdict::Compensate, "declined"),
         (402, 6, None, Verdict::Compensate, "declined"),
-        (409, 1, None, Verdict::Compensate, "rejected"),
+        (409, 1, None, Verdict::Probe, "duplicate"),
         (404, 4, None, Verdict::Compensate, "rejected"),
         // These are retried although they are 4xx.
         (408, 1, None, Verdict::Retry, "transient"),

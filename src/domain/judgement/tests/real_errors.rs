@@ -79,8 +79,6 @@ const ERRORS_BY_VERDICT: &[(Verdict, &[&str])] = &[
             "Stripe.StripeException: Your card was declined.",
             "Stripe.StripeException: Your card has insufficient funds.",
             "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
-             409 (Conflict).",
-            "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
              404 (Not Found).",
         ],
     ),
@@ -220,6 +218,63 @@ fn an_error_that_has_repeated_gets_only_the_cause_that_its_text_shows() {
         assert_eq!(judgement.cause, cause, "{text}");
         if cause == Unknown {
             assert_eq!(judgement.verdict, Verdict::Quarantine, "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_type_or_status_does_not_decide_against_the_text() {
+    use ErrorCause::{CheckFirst, NeedsAFix, Transient, Unknown};
+
+    let errors_by_cause: [(ErrorCause, &[&str]); 4] = [
+        (
+            Unknown,
+            &[
+                "Json.JsonException: '<' is an invalid start of a value. Path: $",
+                "Json.JsonException: The input does not contain any JSON tokens.",
+                "Json.JsonReaderException: Unexpected character encountered while parsing value: <.",
+                "Shop.StockException: HTTP 422: stock is being counted, try again later",
+                "Shop.StockException: HTTP 501",
+            ],
+        ),
+        (
+            CheckFirst,
+            &[
+                "Http.HttpRequestException: status 409 (Conflict)",
+                "Mongo.MongoWriteException: E11000 duplicate key error",
+                "Sql.SqlException: Cannot insert duplicate key in object 'dbo.Receipts'.",
+                "MySql.MySqlException: Duplicate entry '7' for key 'PRIMARY'",
+                "Sqlite.SqliteException: UNIQUE constraint failed: receipts.id",
+                "Shop.PayException: HTTP 400: This payment has already been captured",
+                "Shop.PayException: HTTP 500: duplicate key",
+                "Shop.PayException: HTTP 422: ORDER_ALREADY_COMPLETED",
+                "Shop.PayException: HTTP 422: DUPLICATE_INVOICE_ID",
+            ],
+        ),
+        (
+            NeedsAFix,
+            &[
+                "Client.ResultException: HTTP 429 (insufficient_quota)",
+                "Client.ResultException: HTTP 429: Insufficient balance",
+                "Shop.SmsException: HTTP 402: your account is out of credit",
+            ],
+        ),
+        (
+            Transient,
+            &[
+                "Client.ResultException: HTTP 429: quota exceeded for this minute",
+                "Client.ApiException: HTTP 403: API rate limit exceeded",
+                "System.TimeoutException: could not send the payment declined email",
+                "Shop.PayException: Payment declined, try again later",
+                "Client.ApiException: HTTP 503 ---> Json.JsonException: The value is not a Parcel",
+                "System.TimeoutException: INSERT .. ON DUPLICATE KEY UPDATE timed out",
+            ],
+        ),
+    ];
+    for (cause, texts) in errors_by_cause {
+        for text in texts {
+            let judgement = Judge::default().judge(&case(text, 1)).unwrap();
+            assert_eq!(judgement.cause, cause, "{text}");
         }
     }
 }
