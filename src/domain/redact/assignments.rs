@@ -3,6 +3,8 @@
 
 use std::ops::Range;
 
+use serde::de::IgnoredAny;
+
 use super::Redactor;
 use super::explanations::is_explained;
 
@@ -15,6 +17,16 @@ const CREDENTIAL_URL_PARAMETERS: [&str; 4] = ["sig", "signature", "key", "code"]
 const VALUE_TERMINATORS: [&str; 5] = [";", ", ", "\n", "\r", " ---> "];
 /// The sequences that end a cookie header, whose cookies are separated by semicolons or commas.
 const COOKIE_TERMINATORS: [&str; 3] = ["\n", "\r", " ---> "];
+/// The casts in the expression of an index, as in `Key (lower(email::text))=(..)`.
+const SQL_CASTS: [&str; 2] = ["::text)", "::text,"];
+/// What PostgreSQL says after the values of a key.
+const KEY_PREDICATES: [&str; 5] = [
+    ") already exists.",
+    ") is duplicated.",
+    ") is not present in table ",
+    ") is still referenced from table ",
+    ") conflicts with ",
+];
 
 /// If the character at `at` separates a sensitive key from its value, returns the range of the
 /// value.
@@ -30,6 +42,15 @@ pub(super) fn find_sensitive_value(
     let (before, key) = split_key(&text[..at]);
     let rest = text[at + separator.len_utf8()..].trim_start_matches([' ', '\t']);
 
+    let start = text.len() - rest.len();
+    if separator == '='
+        && let Some((columns, values)) = split_database_key(&text[..at], rest)
+    {
+        let mut words = columns.split(|c: char| !is_key_char(c));
+        let is_sensitive = words.any(|word| redactor.is_sensitive(word));
+        return is_sensitive.then_some(start + values.start..start + values.end);
+    }
+
     let in_url = separator == '=' && before.ends_with(['?', '&']);
     let sensitive = match separator {
         // Every full name of a .NET type ends with this attribute.
@@ -42,6 +63,7 @@ pub(super) fn find_sensitive_value(
         '>' => before.ends_with('<') && redactor.is_sensitive(key),
         _ => {
             !is_stack_trace_name(key)
+                && !SQL_CASTS.iter().any(|cast| text[at..].starts_with(cast))
                 && redactor.is_sensitive(key)
                 && !is_explained(before, key, rest)
         }
@@ -56,11 +78,49 @@ pub(super) fn find_sensitive_value(
             let end = rest.find(|c: char| c.is_whitespace() || "&\"'".contains(c));
             0..end.unwrap_or(rest.len())
         }
-        _ => quoted_range(rest).unwrap_or_else(|| 0..unquoted_length(rest, key)),
+        _ => match quoted_range(rest) {
+            Some(inside) => inside,
+            // This JSON is escaped, so the next layer shows where the value ends.
+            None if separator == ':' && text[..at].ends_with("\\\"") => return None,
+            None if separator == ':' && text[..at].trim_end().ends_with('"') => {
+                0..json_value_length(rest).unwrap_or_else(|| unquoted_length(rest, key))
+            }
+            None => 0..unquoted_length(rest, key),
+        },
     };
-
-    let start = text.len() - rest.len();
     Some(start + value.start..start + value.end)
+}
+
+/// Measures the value of a JSON object's member. Returns `None` if it is invalid or cut off.
+fn json_value_length(text: &str) -> Option<usize> {
+    let mut values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
+    values.next()?.ok()?;
+
+    let length = values.byte_offset();
+    let ends_member = text[length..].trim_start().starts_with([',', '}']);
+    ends_member.then_some(length)
+}
+
+/// Recognizes PostgreSQL's `Key (name, shop_id)=(Roe, 7) already exists` from the text before and
+/// after the `=`. Returns the columns, and the range of the values in `after`.
+fn split_database_key<'t>(before: &'t str, after: &str) -> Option<(&'t str, Range<usize>)> {
+    if !before.ends_with(')') || !after.starts_with('(') {
+        return None;
+    }
+
+    let line = before.rsplit('\n').next()?;
+    let (_, columns) = line.rsplit_once("ey (")?;
+
+    // A value may contain parentheses, and the text may be cut off or translated.
+    let detail = &after[..find_next_frame(after)];
+    let ends = KEY_PREDICATES.iter().filter_map(|end| detail.find(end));
+    Some((columns, 1..ends.min().unwrap_or(detail.len())))
+}
+
+/// The offset at which an exception's message ends.
+fn find_next_frame(text: &str) -> usize {
+    let frames = ["\n   at ", " ---> "].map(|marker| text.find(marker));
+    frames.into_iter().flatten().min().unwrap_or(text.len())
 }
 
 /// If a database's description of a rejected row begins at `at`, returns the range of its values.
@@ -71,8 +131,7 @@ pub(super) fn find_failing_row(text: &str, at: usize) -> Option<Range<usize>> {
         .find_map(|opening| text[at..].strip_prefix(opening))?;
 
     // A value may contain line breaks and parentheses, and the text may be truncated.
-    let frames = ["\n   at ", " ---> "].map(|marker| values.find(marker));
-    let detail = &values[..frames.into_iter().flatten().min().unwrap_or(values.len())];
+    let detail = &values[..find_next_frame(values)];
     let ends_line = |&at: &usize| {
         detail[at + 2..]
             .chars()
@@ -90,7 +149,6 @@ pub(super) fn find_failing_row(text: &str, at: usize) -> Option<Range<usize>> {
 /// PostgreSQL's messages, in parentheses.
 fn split_key(text: &str) -> (&str, &str) {
     let text = text.trim_end_matches([' ', '"', '\'', '\\', ')', ']']);
-    let is_key_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');
     let start = text
         .char_indices()
         .rev()
@@ -99,6 +157,10 @@ fn split_key(text: &str) -> (&str, &str) {
         .last()
         .map_or(text.len(), |(at, _)| at);
     text.split_at(start)
+}
+
+fn is_key_char(c: char) -> bool {
+    c.is_alphanumeric() || matches!(c, '_' | '-' | '.')
 }
 
 /// Whether this is a type or file in a stack trace, as in `SecurityTokenException: ..` and

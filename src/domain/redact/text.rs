@@ -122,7 +122,6 @@ mod tests {
                 r#"cut off at {"password": "⟦made⟧"#,
                 "Authorization: ⟦Digest abc⟧\nAccept: text/plain",
                 "Login { Password = ⟦made up⟧, Tries = 3 }",
-                "Key (phone)=⟦(555 0100) already exists.⟧",
                 "<Login><Password>⟦made up⟧</Password></Login>",
                 "A.OuterException: token=⟦abc⟧ ---> A.InnerException: late",
             ],
@@ -161,6 +160,36 @@ mod tests {
                 "Could not verify token: ⟦a1b2c3 has expired⟧",
                 "Could not charge card: ⟦Erika Muster⟧",
                 "Could not find address: ⟦Lindenweg 4 is unknown⟧",
+            ],
+        );
+    }
+
+    #[test]
+    fn json_keeps_its_other_keys_unless_it_is_broken() {
+        assert_redacts(
+            &Redactor::default(),
+            &[
+                r#"{"errors":{"Email":⟦["a]b","c"]⟧,"Quantity":["At most 99."]}}"#,
+                r#"{"cvv":⟦123⟧,"address":⟦{"city":"x"}⟧} was refused"#,
+                r#"body "{\"Email\":⟦[\"a\"]⟧,\"n\":7}""#,
+                r#"{"Email":⟦["a","b⟧"#,
+                r#"body "{\"Email\":⟦[\"a\",\"b⟧"#,
+                r#"{"phone":⟦555 0100,"n":7}⟧"#,
+            ],
+        );
+    }
+
+    #[test]
+    fn a_key_of_postgresql_is_redacted_if_any_column_is_sensitive() {
+        assert_redacts(
+            &Redactor::default(),
+            &[
+                "DETAIL: Key (phone)=(⟦(555) 0100; 2⟧) already exists.",
+                "Key (last_name, shop_id)=(⟦Roe, 7⟧) already exists.",
+                "Key (lower(email::text))=(⟦roe⟧) is not present in table \"users\".",
+                "Key (phone, at)=(⟦1, 2⟧) conflicts with existing key (phone, at)=(⟦1, 3).⟧\n   at A",
+                "Key (last_name, shop_id)=(⟦Roe, ⟧",
+                "Key (order_id, line)=(4711, 2) already exists.",
             ],
         );
     }
