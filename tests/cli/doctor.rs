@@ -1,6 +1,7 @@
 //! `doctor`: each finding with its remedy, each check on its own.
 
 use serde_json::Value;
+use sqlx::Executor;
 use uuid::Uuid;
 
 use crate::support::command::{Output, Whizbang};
@@ -26,6 +27,7 @@ on_eras!([C]
     a_read_only_server_is_noted,
     every_service_of_the_database_is_checked,
 );
+on_eras!([EPlus] a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup);
 on_eras!([D] inbox_rows_without_a_state_row_are_a_problem);
 
 fn run_doctor(db: &TestDatabase, url: &str) -> Output {
@@ -432,4 +434,44 @@ fn a_connection_string_given_as_the_schema_is_not_repeated() {
             assert!(!shown.contains("secret"), "{shown}");
         }
     }
+}
+
+async fn a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup(db: TestDatabase) {
+    // The role of an operator can't see when another role's transaction began.
+    let find_bloat = || {
+        [Whizbang::new(&db), Whizbang::new(&db).by_owner()].map(|program| {
+            let findings = findings_in(&program.args(["doctor", "-o", "json"]).run());
+            findings.into_iter().find(|it| it["check"] == "queue-bloat")
+        })
+    };
+
+    let mut old = db.connect().await;
+    let begin = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT txid_current()";
+    old.execute(begin).await.unwrap();
+    let pid = sqlx::query_scalar::<_, i32>("SELECT pg_backend_pid()");
+    let session = format!("session {} ", pid.fetch_one(&mut old).await.unwrap());
+
+    db.execute("ALTER TABLE wh_outbox SET (autovacuum_enabled = false)")
+        .await;
+    db.execute(
+        "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)
+         SELECT gen_random_uuid(), 'Shop.OrderPlaced', '{}', '{}' FROM generate_series(1, 10000);
+         DELETE FROM wh_outbox",
+    )
+    .await;
+    db.wait_until("SELECT pg_stat_get_dead_tuples('wh_outbox'::regclass) > 0")
+        .await;
+    assert_eq!(find_bloat(), [None, None], "no vacuum has tried yet");
+
+    db.execute("VACUUM ANALYZE wh_outbox").await;
+    for finding in find_bloat() {
+        let text = finding.unwrap().to_string();
+        assert!(
+            text.contains("wh_outbox") && text.contains(&session),
+            "{text}"
+        );
+    }
+
+    old.execute("COMMIT").await.unwrap();
+    assert_eq!(find_bloat(), [None, None]);
 }

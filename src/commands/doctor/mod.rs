@@ -1,5 +1,6 @@
 //! `whizbang doctor`: diagnoses problems with the server, the session and each service.
 
+mod bloat;
 mod finding;
 mod grants;
 mod health;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::finding::{DoctorFinding, DoctorStatus, recover_from_error};
-use super::{grants, health, recovery, roles, visibility};
+use super::{bloat, grants, health, recovery, roles, visibility};
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::diagnosis::{InstanceFacts, ServiceCircumstances};
@@ -152,6 +152,7 @@ impl ServiceChecker<'_> {
         )?;
 
         self.run("health", health::check).await?;
+        self.run(bloat::CHECK, bloat::check).await?;
         self.run("runner", check_runner).await
     }
 

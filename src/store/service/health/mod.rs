@@ -1,6 +1,7 @@
 //! Reads the symptoms of problems in the service itself. A topic is skipped if the tables or
 //! functions that it needs are missing, or if the role may not use them.
 
+pub mod bloat;
 pub mod bulk_runs;
 pub mod doctor;
 pub mod incident;
