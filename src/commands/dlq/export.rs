@@ -93,7 +93,7 @@ impl DlqExportArgs {
             file.finish()?;
         }
 
-        self.print_summary(context, count, &unknown_ids);
+        self.print_summary(context, count, format, &unknown_ids);
         Ok(lookup_status(
             context.list_exit_status(count),
             count > 0,
@@ -116,13 +116,30 @@ impl DlqExportArgs {
         resolve_ids(context, &ids).await
     }
 
-    fn print_summary(&self, context: &mut Context<'_>, count: u64, unknown_ids: &[String]) {
+    fn print_summary(
+        &self,
+        context: &mut Context<'_>,
+        count: u64,
+        format: CopyFormat,
+        unknown_ids: &[String],
+    ) {
         let letters = counted(count, "dead letter", "dead letters");
+        let format_name = match format {
+            CopyFormat::Ndjson => "NDJSON",
+            CopyFormat::Csv => "CSV",
+        };
         let note = match &self.to {
-            Some(path) => format!("Exported {letters} to {}.", path.display()),
+            Some(path) => format!("Exported {letters} to {} as {format_name}.", path.display()),
             None => format!("Exported {letters}."),
         };
         context.console.note(&note);
+
+        let extension = self.to.as_ref().and_then(|path| path.extension());
+        if format != CopyFormat::Csv && extension.is_some_and(|it| it.eq_ignore_ascii_case("csv")) {
+            context
+                .console
+                .warn("the file's name doesn't choose its format; for CSV, add `-o csv`");
+        }
 
         for id in unknown_ids {
             context

@@ -26,7 +26,7 @@ fn dead_letters_can_be_tried_on_staging() {
     for demo in [&production, &staging] {
         demo.run(&["demo", "start"]).expect_status(0);
     }
-    let [export, import, replay] = commands[..] else {
+    let [export, import, replay, promote, replay_again] = commands[..] else {
         panic!("{commands:?}")
     };
 
@@ -48,25 +48,8 @@ fn dead_letters_can_be_tried_on_staging() {
     );
     output.assert_stdout_contains("JsonException");
 
-    // Messages that failed again stay in their queue until they run out of attempts.
-    let promote = [
-        "promote",
-        "--error-contains",
-        "JsonException",
-        "--max-items",
-        "100",
-        "--reason",
-        "r",
-        "--yes",
-    ];
-
-    staging
-        .command(&["--profile", "demo"])
-        .args(promote)
-        .run()
-        .expect_status(0);
-
-    let second = try_build(&replay.replace("@letters.ndjson", "--again --since 1m"));
+    run(&staging, promote).wait().expect_status(0);
+    let second = try_build(&replay_again.replace("--since 1d", "--since 10m"));
     assert!(
         second.stdout.contains("JsonException") && second.stdout.contains("failed again"),
         "{second:#?}"

@@ -10,7 +10,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
+use crate::{on_eras, on_every_era, on_two_eras};
 
 on_two_eras!(
     quick:
@@ -29,6 +29,7 @@ on_two_eras!(
     a_column_added_since_the_export_stays_empty,
 );
 on_every_era!(csv_round_trips_exactly);
+on_eras!([EPlus] the_answers_name_the_format_and_only_what_is_due);
 
 fn export(db: &TestDatabase) -> String {
     export_as(db, "ndjson")
@@ -615,4 +616,28 @@ async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDataba
             .await,
         0
     );
+}
+
+async fn the_answers_name_the_format_and_only_what_is_due(db: TestDatabase) {
+    let due = db.insert(DeadLetter::outbox()).await;
+    db.insert(DeadLetter::outbox().column("recovery_status", 2))
+        .await;
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("letters.csv");
+    let export = Whizbang::new(&db).args(["dlq", "export", "--to", file.to_str().unwrap()]);
+    let exported = export.run();
+    exported.assert_stderr_contains("as NDJSON");
+    exported.assert_stderr_contains("-o csv");
+
+    delete_dead_letters(&db).await;
+    let lines = std::fs::read_to_string(file).unwrap();
+    let imported = import(&db, &lines, &["--as-they-were", "--yes"]).json();
+    for item in imported["data"].as_array().unwrap() {
+        let has_warning = item["warnings"].to_string().contains("immediately");
+        assert_eq!(
+            has_warning,
+            item["dead_letter_id"] == due.to_string(),
+            "{item}"
+        );
+    }
 }

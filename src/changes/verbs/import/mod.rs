@@ -147,10 +147,12 @@ impl ImportVerb {
         let effect = if !candidate.open {
             "It is added unchanged, because it is closed."
         } else if self.as_they_were {
-            warnings.push(Warning::new(
-                "The service may recover it immediately.",
-                "The service may recover them immediately.",
-            ));
+            if candidate.is_due {
+                warnings.push(Warning::new(
+                    "The service may recover it immediately.",
+                    "The service may recover them immediately.",
+                ));
+            }
             "It is added unchanged."
         } else {
             "It is added and put on hold."

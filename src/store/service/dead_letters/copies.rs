@@ -246,6 +246,8 @@ pub struct ImportCandidate {
     pub open: bool,
     /// Whether the service could recover it, perhaps only after a deploy or in a campaign.
     pub may_run: bool,
+    /// Whether the service's next scan would take it.
+    pub is_due: bool,
     /// Its line of the export, if a check needs more than these fields.
     #[sqlx(skip)]
     pub line: Option<String>,

@@ -3,6 +3,7 @@
 SELECT r.dead_letter_id, r.source_table, r.source_id, r.stream_id,
        is_unsettled(r) AS open,
        is_fetchable(r) OR is_in_cohort(r) AS may_run,
+       is_fetchable(r) AND coalesce(r.next_recovery_at, now()) <= now() AS is_due,
        r.recovered_at IS NOT NULL AS recovered,
        CASE WHEN is_collective(r) THEN (r.envelope ->> 'event_id')::uuid END AS collective_event,
        d.dead_letter_id IS NOT NULL AS there,
