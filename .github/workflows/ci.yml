@@ -1,11 +1,11 @@
-# Runs every check on pull requests, on pushes to a branch, and before a release.
+# Runs every check on pull requests, on pushes to main, and before a release.
 name: ci
 
 on:
   pull_request:
   push:
-    # The release workflow calls this one for tags.
-    branches: ["**"]
+    # Any other branch is checked by its pull request. The release workflow calls this one for tags.
+    branches: [main]
   workflow_call:
     inputs:
       skip-windows:
@@ -13,6 +13,11 @@ on:
         default: false
 
 permissions: {}
+
+# A newer commit cancels the checks of the older one. Those of a release always finish.
+concurrency:
+  group: ci-${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.ref_type != 'tag' }}
 
 env:
   # Each release of Rust adds lints, and a warning fails the build. Raise this in a commit of its own.

@@ -4,6 +4,7 @@
 mod approvals;
 mod bulk;
 mod catalog;
+mod expand;
 mod harness;
 mod plans;
 mod queries;

@@ -92,6 +92,15 @@ pub async fn probe_capabilities(db: &TestDatabase) -> Capabilities {
         .unwrap()
 }
 
+/// The search path with which whizbang sends its statements.
+pub fn search_path_of(db: &TestDatabase) -> String {
+    if db.era() == Era::B {
+        format!("pg_catalog, {SCHEMA}, public")
+    } else {
+        format!("pg_catalog, {SCHEMA}")
+    }
+}
+
 /// Prepares each query whose needs the database meets, in all of its forms. Returns those queries,
 /// or panics.
 async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'static str>)> {
@@ -104,17 +113,8 @@ async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'stat
         ..schema.clone()
     };
     let mut connection = db.connect().await;
-    let path = if db.era() == Era::B {
-        format!("{SCHEMA}, public")
-    } else {
-        SCHEMA.to_owned()
-    };
-    connection
-        .execute(AssertSqlSafe(format!(
-            "SET search_path = pg_catalog, {path}"
-        )))
-        .await
-        .unwrap();
+    let set_path = format!("SET search_path = {}", search_path_of(db));
+    connection.execute(AssertSqlSafe(set_path)).await.unwrap();
 
     let mut prepared = BTreeSet::new();
     let mut errors = Vec::new();
