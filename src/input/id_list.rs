@@ -7,7 +7,8 @@ use uuid::Uuid;
 use super::comments::{block_comment_error, find_block_opener, split_comment};
 use super::ids::{IdEntry, REPORT_ID_FIELDS, for_each_entry};
 use super::limits::MAX_MALFORMED_IDS;
-use super::report_rows::ReportLine;
+use super::records::error_at;
+use super::report_rows::{ReportLine, has_word, is_csv_row};
 use crate::base::ids::parse_uuid;
 use crate::error::{Error, Result};
 
@@ -51,17 +52,27 @@ impl IdList {
     /// Adds the ids in `source`. `name` identifies the source in errors.
     pub fn read(&mut self, name: &str, source: impl Read) -> Result<()> {
         let mut block_comment = None;
+        let mut csv_line = None;
         for_each_entry(name, source, REPORT_ID_FIELDS, |line, entry| {
-            if let IdEntry::Text(text) = entry
-                && let Some(opener) = find_block_opener(text)
-            {
-                block_comment.get_or_insert((line, opener));
+            if let IdEntry::Text(text) = entry {
+                if let Some(opener) = find_block_opener(text) {
+                    block_comment.get_or_insert((line, opener));
+                }
+                if is_csv_row(text) {
+                    csv_line.get_or_insert(line);
+                }
             }
             self.add_entry(line, entry);
         })?;
 
         if let Some((line, opener)) = block_comment {
             return Err(block_comment_error(name, line, opener));
+        }
+        // Its rows may span lines, so no line can be trusted.
+        if let Some(line) = csv_line {
+            let problem = "this seems to be CSV without a header, so its column of ids is unknown";
+            return Err(error_at(name, line, None, problem)
+                .hint("keep the header, or list only the ids with `-o ids`"));
         }
         if self.has_too_many_malformed() {
             return Err(Error::usage(format!(
@@ -89,12 +100,15 @@ impl IdList {
 
         match entry {
             IdEntry::Text(text) => match ReportLine::parse(text) {
-                Some(ReportLine::Headings) => {}
+                Some(ReportLine::Headings) => self.has_report_rows = true,
                 Some(ReportLine::Row(id)) => {
                     self.has_report_rows = true;
                     self.add_words(Some(line), id);
                 }
-                Some(ReportLine::RowWithoutId) => self.add_missing_id(line),
+                // Within a table, an id in running text is only a mention.
+                None if self.has_report_rows && has_word(split_comment(text).0) => {
+                    self.add_missing_id(line);
+                }
                 None => self.add_text(line, text),
             },
             IdEntry::Title => self.title_lines.push(line),
@@ -283,13 +297,17 @@ mod tests {
             assert_eq!(read(text.as_bytes()).unwrap(), expected, "{text}");
         }
 
-        for start in [
-            "456789ab  2m",
-            &format!("7:{A}  2m"),
-            "Receipt",
-            &format!("{A},outbox,"),
+        let without_ids = format!("MESSAGE_TYPE  ERROR\nReceipt  Timeout (caused by {B})");
+        assert_eq!(read(without_ids.as_bytes()).unwrap(), (vec![], vec![2]));
+        for csv in [
+            format!("{A},outbox,\"see\n{B}\n\""),
+            format!("see {B} first,{A}"),
         ] {
-            let text = format!("{start}  Timeout (caused by {B})");
+            assert!(read(csv.as_bytes()).is_err(), "{csv}");
+        }
+
+        for start in ["456789ab", &format!("7:{A}")] {
+            let text = format!("{start}  2m  Timeout (caused by {B})");
             assert_eq!(read(text.as_bytes()).unwrap(), (vec![], vec![1]), "{text}");
         }
     }
@@ -349,6 +367,7 @@ mod tests {
             (format!("[\"{A}\",\n\"\"]"), vec![2]),
             (format!("{A} 12\n3.\n"), vec![1, 2]),
             (format!("null\n{A}\n"), vec![1]),
+            (format!("Hi.  Hold {A}.\n"), vec![1, 1]),
             (format!("replay:  {A}  {A}\n"), vec![1]),
             (format!("{}\n{A}\n", &A[..35]), vec![1]),
             (format!("{A} urgent\nsome text\n"), vec![1, 2, 2]),

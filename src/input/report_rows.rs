@@ -10,8 +10,6 @@ pub(super) enum ReportLine<'l> {
     Headings,
     /// A row, with the cell that identifies it. That may be an abbreviated id.
     Row(&'l str),
-    /// A row that has ids only within the text of its cells.
-    RowWithoutId,
 }
 
 impl<'l> ReportLine<'l> {
@@ -20,12 +18,6 @@ impl<'l> ReportLine<'l> {
         // A chat program may have quoted the line.
         let (content, _) = split_comment(line);
         let content = content.trim_start_matches(['>', ' ']);
-
-        // This is CSV without its header, so it is unknown which field is the id.
-        let first_word = content.split_whitespace().next()?;
-        if first_word.contains(',') && mentions_id(first_word) && has_word(first_word) {
-            return Some(Self::Row(first_word));
-        }
 
         let cells = split_cells(content);
         let is_from_psql = cells.iter().skip(1).any(|cell| cell.starts_with('|'));
@@ -39,14 +31,17 @@ impl<'l> ReportLine<'l> {
         // A label, as in `replay:  ID  ID`, doesn't make a list a table.
         let is_text = |cell: &&&str| has_word(cell) && !cell.ends_with(':');
         let whole = cells.iter().find(|cell| parse_uuid(cell).is_ok());
-        match whole.or_else(|| cells.iter().find(|cell| resembles_id(cell))) {
-            Some(id) => cells.iter().find(is_text).map(|_| Self::Row(id)),
-            None => {
-                let has_mention = cells.iter().filter(is_text).any(|cell| mentions_id(cell));
-                has_mention.then_some(Self::RowWithoutId)
-            }
-        }
+        let id = whole.or_else(|| cells.iter().find(|cell| resembles_id(cell)))?;
+        cells.iter().find(is_text).map(|_| Self::Row(id))
     }
+}
+
+/// Whether a line has a field with an id directly beside one with text.
+pub(super) fn is_csv_row(line: &str) -> bool {
+    let (content, _) = split_comment(line);
+    content.split_whitespace().any(|word| {
+        word.split(',').any(|field| parse_uuid(field).is_ok()) && word.split(',').any(has_word)
+    })
 }
 
 /// Splits a line at its bars if it is Markdown, and otherwise wherever it has two spaces.

@@ -33,7 +33,7 @@ pub(super) fn explain_command(parent: Option<&str>, word: &str) -> Vec<String> {
         ),
     ];
     if parent.is_none() && word == "cancel" {
-        let cancel = command!("operation cancel ID");
+        let cancel = command!("operation cancel OPERATION_ID");
         hints.push(format!(
             "to cancel a plan or a running change, use {cancel}"
         ));

@@ -35,7 +35,8 @@ pub(super) const NO_CREDIT: &[&str] = &[
     "out of credit",
     "insufficient credits",
     "credits exceeded",
-    "credit balance is too low",
+    "balance is too low",
+    "balance_insufficient",
     "billing_hard_limit",
 ];
 

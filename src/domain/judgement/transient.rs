@@ -88,7 +88,9 @@ pub(super) fn find_transient_evidence(case: &FailureCase<'_>) -> Option<String> 
     if let Some(reply) = find_temporary_smtp_reply(case) {
         return Some(format!("SMTP reply {reply}"));
     }
-    if find_exhausted_account(case).is_some() {
+    // Payment providers add "try again later" to final declines too.
+    let is_declined = case.find_phrase(phrases::DECLINED).is_some() && !shows_outage(case);
+    if is_declined || find_exhausted_account(case).is_some() {
         return None;
     }
     match case.status {

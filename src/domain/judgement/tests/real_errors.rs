@@ -235,6 +235,7 @@ fn a_type_or_status_does_not_decide_against_the_text() {
                 "Json.JsonReaderException: Unexpected character encountered while parsing value: <.",
                 "Shop.StockException: HTTP 422: stock is being counted, try again later",
                 "Shop.StockException: HTTP 501",
+                "Shop.PayException: Payment declined, try again later",
             ],
         ),
         (
@@ -265,7 +266,6 @@ fn a_type_or_status_does_not_decide_against_the_text() {
                 "Client.ResultException: HTTP 429: quota exceeded for this minute",
                 "Client.ApiException: HTTP 403: API rate limit exceeded",
                 "System.TimeoutException: could not send the payment declined email",
-                "Shop.PayException: Payment declined, try again later",
                 "Client.ApiException: HTTP 503 ---> Json.JsonException: The value is not a Parcel",
                 "System.TimeoutException: INSERT .. ON DUPLICATE KEY UPDATE timed out",
             ],
