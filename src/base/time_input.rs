@@ -29,8 +29,8 @@ const SKIPPED_BY_CLOCK_CHANGE: &str =
     "this local time is skipped by a clock change; use another time, or add a UTC offset";
 
 /// Parses a past or future time: `now`, `+2h` (also `in 2h`), `2h ago` (also `now-2h`), or a time
-/// such as `2026-12-22 22:00`, `2026-12-22` or `yesterday 22:00`. That is local, unless it ends with
-/// `Z`, `UTC` or an offset.
+/// such as `2026-12-22 22:00`, `2026-12-22` or `yesterday 22:00`. That is local, unless it ends
+/// with `Z`, `UTC` or an offset.
 ///
 /// Rejects `infinity`, which never comes, and a bare `22:00`, which could be past or future.
 pub fn parse_time(text: &str, now: Instant) -> Result<Instant, String> {
@@ -86,8 +86,9 @@ impl TimeInput {
         if let Self::Local(day, time) = self {
             return resolve_local(day, time, now);
         }
-        if let Self::Zoned(LocalDay::Unspecified, time, _) = self {
-            return Err(describe_missing_day(time));
+        if let Self::Zoned(LocalDay::Unspecified, ..) = self {
+            let hint = "begin it with `today`, `yesterday` or `tomorrow`";
+            return Err(format!("ambiguous time; {hint}"));
         }
 
         // A saturated time must not reach the database.
@@ -155,7 +156,10 @@ impl TimeInput {
 /// Fails unless the local time denotes exactly one instant.
 fn resolve_local(day: LocalDay, time: NaiveTime, now: Instant) -> Result<Instant, String> {
     let Some(local) = to_datetime(day, time, now, &Local) else {
-        return Err(describe_missing_day(time));
+        let time = time.format("%H:%M");
+        return Err(format!(
+            "ambiguous time; use `today {time}`, `yesterday {time}` or `tomorrow {time}`"
+        ));
     };
 
     match Local.from_local_datetime(&local) {
@@ -167,11 +171,6 @@ fn resolve_local(day: LocalDay, time: NaiveTime, now: Instant) -> Result<Instant
         )),
         MappedLocalTime::None => Err(SKIPPED_BY_CLOCK_CHANGE.to_owned()),
     }
-}
-
-fn describe_missing_day(time: NaiveTime) -> String {
-    let time = time.format("%H:%M");
-    format!("ambiguous time; use `today {time}`, `yesterday {time}` or `tomorrow {time}`")
 }
 
 /// Combines day and time, or returns `None` if no day was given.
@@ -276,8 +275,13 @@ fn split_offset(lowercase: &str) -> Option<(&str, FixedOffset)> {
     };
 
     // `2026-12-22-05` may be a date with an hour, and `09:00-10:00` a range.
-    let has_day_and_time = rest.contains(':') && parse_time_of_day(rest).is_none();
-    has_day_and_time.then_some((rest.trim_end(), offset.parse().ok()?))
+    let is_offset = match rest.matches(':').count() {
+        0 => false,
+        1 => offset.starts_with('+') || rest.ends_with(' '),
+        _ => true,
+    };
+    let has_day = parse_time_of_day(rest).is_none();
+    (is_offset && has_day).then_some((rest.trim_end(), offset.parse().ok()?))
 }
 
 /// Parses `22:00`, `yesterday`, `2026-12-22` or `2026-12-22 22:00`. A bare day means its start.
@@ -466,6 +470,7 @@ mod tests {
             ("22:00 UTC", "ambiguous time"),
             ("24:00", "not a time"),
             ("09:00-10:00", "not a time"),
+            ("yesterday 09:00-10:00", "not a time"),
             ("2026-12-22-05", "not a time"),
             ("2026-12-22 10:30 CST", "not a time"),
             (

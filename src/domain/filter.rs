@@ -123,12 +123,12 @@ impl MessageFilter {
         let format =
             |bound: &Option<TimeBound>| Some(bound.as_ref()?.resolved()?.rfc3339_seconds());
         let range = match (format(&self.newer_than), format(&self.older_than)) {
-            (Some(start), Some(end)) => format!("between {start} and {end}"),
-            (Some(start), None) => format!("after {start}"),
-            (None, Some(end)) => format!("before {end}"),
+            (Some(start), Some(end)) => format!("newer than {start} and older than {end}"),
+            (Some(start), None) => format!("newer than {start}"),
+            (None, Some(end)) => format!("older than {end}"),
             (None, None) => return None,
         };
-        Some(format!("The filter matches times {range}."))
+        Some(format!("The filter selects messages {range}."))
     }
 
     /// Whether there is a condition that the database can check. It cannot check signatures and

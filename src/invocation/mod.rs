@@ -94,12 +94,12 @@ impl Invocation {
             .retain(|option| flags.iter().any(|flag| flag.name() == option.name));
     }
 
-    /// Gives local times an offset, so that they mean the same in another time zone.
+    /// Resolves wall-clock times, so that they mean the same in another time zone and on another day.
     #[must_use]
     pub fn with_absolute_times(mut self, now: Instant) -> Self {
         for option in &mut self.options {
             if let (Some(value), Some(default_day)) = (&mut option.value, option.default_day)
-                && let Ok(time @ TimeInput::Local(..)) = value.parse()
+                && let Ok(time @ (TimeInput::Local(..) | TimeInput::Zoned(..))) = value.parse()
                 && let Ok(time) = time.with_default_day(default_day).resolve(now)
             {
                 *value = time.rfc3339();

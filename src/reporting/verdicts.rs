@@ -122,7 +122,7 @@ pub const CAUSE: Column = Column::new(
 .requires_lookup(ColumnLookup::Verdict);
 
 /// [`CAUSE`] for the reports whose `cause` is why a row waits.
-pub const ERROR_CAUSE: Column = CAUSE.with_key("error_cause");
+pub const ERROR_CAUSE: Column = CAUSE.showing("error_cause");
 
 /// This is a column of its own because running out of attempts does not change the verdict.
 pub const ATTEMPTS_USED_UP: Column = Column::new(

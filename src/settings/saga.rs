@@ -54,8 +54,8 @@ pub(super) struct SagaFile {
     /// `updated_at`.
     #[serde(default, deserialize_with = "deserialize_duration")]
     no_progress: Option<Duration>,
-    /// `stream` if the stream's id is the saga's, or a path to its id, such as `payload.SagaId`.
-    /// Keys are case-sensitive after their first letter.
+    /// `stream` if the stream's id is the saga's, or a path to its id, such as `payload.SagaId`,
+    /// which adds the messages of other streams. Keys are case-sensitive after their first letter.
     #[serde(default, deserialize_with = "deserialize_from_str")]
     messages: Option<SagaMessageMatch>,
     /// A query for the saga `$1` that returns `step`, and optionally `done`, `state` and `at`. The

@@ -8,7 +8,7 @@ use crate::invocation::suggest::command;
 /// Flags that people try, each with those of ours that it may mean.
 const FLAGS: [(&str, &[&str]); 2] = [
     ("--until", &["older-than"]),
-    ("--before", &["until", "older-than"]),
+    ("--before", &["older-than", "until"]),
 ];
 const REMOVAL_VERBS: [&str; 5] = ["delete", "cancel", "discard", "drop", "remove"];
 
@@ -54,7 +54,7 @@ pub(super) fn explain_flag(command: &Command, line: &str, flag: &str) -> Vec<Str
         return vec![
             format!(
                 "to change only N, pipe in their ids: `{} | {line} -`",
-                command!("{list} list --limit N -o ids").line()
+                command!("{list} list FILTER --limit N -o ids").line()
             ),
             "to refuse a change of more than N, use `--max-items N`".to_owned(),
         ];

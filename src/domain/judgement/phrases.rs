@@ -49,7 +49,7 @@ pub(super) const LOW_BALANCE: &[&str] = &[
     "billing details",
 ];
 
-/// A parser was given something else than its format, such as a gateway's error page. A stored
+/// A parser was given input in another format, such as a gateway's error page. A stored
 /// message is always JSON, so this is not about the message.
 pub(super) const OTHER_FORMAT: &[&str] = &[
     "'<' is an invalid start",

@@ -41,7 +41,7 @@ pub static BUILT_IN_RULES: &[BuiltInRule] = &[
     },
     BuiltInRule {
         name: "declined",
-        description: "a decline (status 402 or a decline message) is final, regardless of retries",
+        description: "a decline (status 402 or a decline message) is final, unless it may pass",
         evaluate: check_declined,
     },
     BuiltInRule {
@@ -72,7 +72,7 @@ pub static BUILT_IN_RULES: &[BuiltInRule] = &[
     },
     BuiltInRule {
         name: "transient",
-        description: "timeouts, 408, 429, 5xx and broker errors are transient",
+        description: "timeouts, 408, 429, most 5xx and broker errors are transient",
         evaluate: check_transient,
     },
     BuiltInRule {

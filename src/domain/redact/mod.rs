@@ -26,13 +26,12 @@ pub use text::{redact_credentials, redact_formats};
 pub const REDACTED: &str = "[redacted]";
 
 /// The names that are sensitive unless configured otherwise.
-pub const DEFAULT_KEYS: [&str; 27] = [
+pub const DEFAULT_KEYS: [&str; 26] = [
     "password",
     "passwd",
     "passphrase",
     "pwd",
     "psw",
-    "pin",
     // A validator's answer repeats the value of any field under this key.
     "attempted-value",
     "token",

@@ -69,7 +69,7 @@ fn cause_to_json(cause: &AlertCause) -> Value {
         "count": cause.count,
         "error": to_short_line(&cause.error),
         "verdict": cause.class.map(|class| class.verdict),
-    "cause": cause.class.map(|class| class.cause.name()),
+        "cause": cause.class.map(|class| class.cause.name()),
         "message_types": list(&cause.message_types),
         "tenants": list(&cause.tenants),
         "advice": cause.advice,

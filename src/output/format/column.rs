@@ -80,16 +80,10 @@ impl Column {
         }
     }
 
-    /// Names the field that a [`titled`](Self::titled) column shows. A row that can't be read then
-    /// has that field's placeholder in this column too.
+    /// Sets the key. For a [`titled`](Self::titled) column, that names the field that it shows, so
+    /// that a row that can't be read has that field's placeholder in this column too.
     #[must_use]
     pub const fn showing(self, key: &'static str) -> Self {
-        Self { key, ..self }
-    }
-
-    /// Renames a shared column for a report in which its key is taken.
-    #[must_use]
-    pub const fn with_key(self, key: &'static str) -> Self {
         Self { key, ..self }
     }
 

@@ -34,8 +34,8 @@ impl RepairSession<'_> {
         };
 
         if let Some(need) = SagaNeed::unless_quiet(task.definition.status(task.saga), &activity) {
-            // The message may be gone by the next attempt, and its receiver must get its time too.
-            quiet::restart(context, task.definition, &self.key).await?;
+            // The message may be gone by the next attempt, but its receiver needs the full period.
+            quiet::restart(context, task.definition, self.key).await?;
 
             let show = command!("saga show {}", quote(saga_id));
             let why = format!("the saga needs {}. See {show}", need.summary());

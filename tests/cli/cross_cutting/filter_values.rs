@@ -236,7 +236,7 @@ async fn a_change_does_not_guess_which_time_is_meant(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 
     run_line(&db, "dlq hold --since '2020-12-21 10:30:00+01' --dry-run")
-        .assert_stderr_contains("after 2020-12-21T09:30:00Z");
+        .assert_stderr_contains("newer than 2020-12-21T09:30:00Z");
 }
 
 async fn rows_of_a_table_select_only_their_own_dead_letters(db: TestDatabase) {

@@ -113,11 +113,11 @@ async fn find_curable_failures(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
     admitted: &AdmittedRows,
-    min_failures: u32,
+    min_rows: u32,
     paused_types: Vec<String>,
 ) -> Result<Vec<FailedRow>> {
     let query = bind_work_filter(JUST_FAILED, filter, admitted, tx.now())
-        .param("min_failures", i64::from(min_failures))
+        .param("min_rows", i64::from(min_rows))
         .param("paused_types", paused_types)
         .param("service", tx.service());
     let mut failed: Vec<FailedRow> = tx.fetch_all(ERROR_CONTEXT, query).await?;

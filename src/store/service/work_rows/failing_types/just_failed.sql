@@ -17,4 +17,4 @@
 SELECT f.source_table, f.message_id, f.type, f.tenant, f.error, coalesce(f.tries, 0) AS attempts,
        (first_pause_end_of(f, $service)) IS NOT NULL AS was_paused
 FROM just_failed AS f
-WHERE f.type_count >= $min_failures::bigint OR f.type = ANY ($paused_types::text[])
+WHERE f.type_count >= $min_rows::bigint OR f.type = ANY ($paused_types::text[])
