@@ -27,6 +27,11 @@ jobs:
   check:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        # Without a name, `.ci/run` runs its usual steps.
+        steps: ["", second-eras]
     permissions:
       contents: read
     steps:
@@ -48,8 +53,8 @@ jobs:
           sudo apt-get install -y --no-install-recommends postgresql-common
           sudo /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y
           sudo apt-get install -y --no-install-recommends postgresql-14 postgresql-16 postgresql-18 pgbouncer
-      - name: Run all checks
-        run: .ci/run
+      - name: Run the checks
+        run: .ci/run ${{ matrix.steps }}
         env:
           WHIZBANG_PG_BIN: /usr/lib/postgresql/16/bin
           WHIZBANG_PG_BINS: /usr/lib/postgresql/14/bin:/usr/lib/postgresql/18/bin

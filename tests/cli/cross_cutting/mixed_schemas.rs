@@ -10,6 +10,7 @@ use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
+use crate::support::limit;
 use crate::support::row::Row;
 
 on_eras!([C, EPlus] every_read_command_works_between_two_eras);
@@ -181,6 +182,7 @@ async fn insert_sample_rows(db: &TestDatabase) -> Ids {
 }
 
 fn assert_commands_work(db: &TestDatabase, commands: &[String], ids: &Ids, state: &str) {
+    limit::restart_timeout();
     for command in commands {
         let words: Vec<String> = command.split(' ').map(str::to_owned).collect();
         let arguments: Vec<String> = match command.as_str() {
