@@ -116,10 +116,17 @@ impl Instant {
     /// Like [`Instant::rfc3339`], but with the offset of the local time zone. Years outside
     /// 0001..=9999 stay in UTC.
     pub fn rfc3339_local(self) -> String {
+        self.format_local(SecondsFormat::Micros)
+    }
+
+    /// Like [`Instant::rfc3339_local`], without fractional seconds.
+    pub fn rfc3339_local_seconds(self) -> String {
+        self.format_local(SecondsFormat::Secs)
+    }
+
+    fn format_local(self, precision: SecondsFormat) -> String {
         match self.to_chrono() {
-            Some(time) => time
-                .with_timezone(&Local)
-                .to_rfc3339_opts(SecondsFormat::Micros, false),
+            Some(time) => time.with_timezone(&Local).to_rfc3339_opts(precision, false),
             None => self.rfc3339(),
         }
     }

@@ -2,6 +2,7 @@
 
 use super::parse::ParsedCommand;
 use super::report_kinds::all_report_kinds;
+use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
 use crate::cli::args::TopLevelCommand;
 use crate::commands::{dlq, message};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
@@ -94,6 +95,7 @@ fn preview_change(
     }
     invocation.enable(Flag::DryRun);
     let dry_run_argv = invocation.to_argv();
+    let has_limit = invocation.has_option("expect") || invocation.has_option("max-items");
 
     typed.remove(Flag::DryRun);
     let words = words_to_repeat(typed);
@@ -104,6 +106,15 @@ fn preview_change(
             && let Some(undo_index) = words.iter().position(|word| word == "undo")
         {
             words.insert(undo_index + 1, id.to_string());
+        }
+
+        let matched = previewed.ready + previewed.skipped;
+        if matched > MAX_UNATTENDED_ITEMS && !has_limit {
+            let end_of_flags = words.iter().position(|word| word == "--");
+            words.insert(
+                end_of_flags.unwrap_or(words.len()),
+                format!("--expect {matched}"),
+            );
         }
 
         SuggestedCommand::new(words.join(" "))

@@ -164,9 +164,12 @@ impl Layout {
     /// Formats a time if the user asked for absolute times.
     fn format_absolute(&self, time: Instant) -> Option<String> {
         self.absolute_times.then(|| {
-            if self.local_times {
+            let is_on_terminal = self.width.is_some() && self.shows_screen();
+            if self.local_times && is_on_terminal {
+                time.rfc3339_local_seconds()
+            } else if self.local_times {
                 time.rfc3339_local()
-            } else if self.format == Format::Markdown {
+            } else if is_on_terminal || self.format == Format::Markdown {
                 time.rfc3339_seconds()
             } else {
                 time.rfc3339()

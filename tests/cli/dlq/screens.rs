@@ -7,7 +7,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
-use crate::support::row::time;
+use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 
 const THROTTLED: &str = "Shop.Payments.ThrottledException: 429 Too Many Requests\n   at \
@@ -110,4 +110,44 @@ async fn a_dead_letter_is_explained_with_its_error_and_its_cause() {
     ] {
         screens.add(&incident.show(&line));
     }
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_narrow_terminal_gives_the_room_to_the_error() {
+    let incident = Incident::new().await;
+    let failing = Row::outbox().attempts(1).failed(THROTTLED);
+    incident.db.insert(failing.scheduled_in("1m")).await;
+
+    let groups = incident.show("dlq groups");
+    groups.assert_stdout_contains("The JSON value could not be converted");
+    Screens::new().add(&groups);
+
+    let microseconds = regex_lite::Regex::new(r"\.\d{6}Z").unwrap();
+    let list = incident.show("dlq list --wide");
+    assert!(!microseconds.is_match(&list.stdout), "{list:?}");
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_canary_is_not_suggested_after_one_has_failed() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let letter = |age| {
+        let letter = DeadLetter::outbox_without_stream().at(age);
+        letter.error("Shop.TaxException: The ledger is closed")
+    };
+    let suggests_canary = || {
+        let groups = Whizbang::new(&db).args(["dlq", "groups"]).run();
+        groups.stderr.contains("--canary")
+    };
+    db.insert(letter("-3h").status(2)).await;
+    db.insert(letter("-3h").status(2)).await;
+    assert!(suggests_canary());
+
+    let message = Uuid::now_v7();
+    let replayed = letter("-3h").source(message).status(3);
+    db.insert(replayed.column("recovered_at", time("-2h")))
+        .await;
+    db.insert(letter("-1h").source(message).status(2)).await;
+    assert!(!suggests_canary());
 }

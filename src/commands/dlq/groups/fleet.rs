@@ -1,24 +1,29 @@
 //! `whizbang dlq groups --fleet`: merges the error groups of all services in a fleet.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::json;
 
-use super::table::{COUNT, GROUP, LAST, QUEUED, error_summary_cell};
-use super::{DlqGroupsArgs, ErrorLine, ServiceGroups, fetch_groups};
+use super::suggestions::GroupAdvisor;
+use super::table::{
+    CAUSE, COUNT, GROUP, NOW, QUEUED, TableStyle, activity_cell, describe_failing_groups,
+    error_summary_cell, format_causes,
+};
+use super::{DlqGroupsArgs, ErrorLine, choose_details, fetch_groups, kind};
 use crate::base::instant::Instant;
 use crate::commands::dlq::totals::DecisionCounts;
+use crate::domain::judgement::ErrorCause;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary, Tone,
+    Column, Field, InService, NestedRows, NextStep, ReportKind, ReportShape, Summary, Tone,
 };
 use crate::reporting::columns::{ERROR, TO_DECIDE, decision_count_cell};
-use crate::reporting::error_cells::group_error_cell;
+use crate::reporting::error_cells::{ACTIVITY, group_error_cell};
 use crate::reporting::partial_reads;
 use crate::session::fleet::{self, Fleet, FleetAnswer};
-use crate::store::service::dead_letters::groups::{GroupDetails, SignatureGroup};
+use crate::store::service::dead_letters::groups::SignatureGroup;
 
 /// The occurrences of one error across all services.
 pub struct FleetGroup {
@@ -33,11 +38,17 @@ struct ServiceShare {
     line: ErrorLine,
 }
 
+/// The groups of one database, and what `dlq groups` would suggest there.
+struct ProfileGroups {
+    rows: Vec<InService<ErrorLine>>,
+    steps: Vec<NextStep>,
+}
+
 impl DlqGroupsArgs {
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
         let layout = fleet.console.layout().clone();
-        // Validate `--columns` before connecting.
-        layout.select_columns(&KIND)?;
+        let details = choose_details(&layout, &KIND)?;
+        let style = TableStyle::for_width(&layout);
 
         let answers = fleet.run_on_all(async |context| {
             partial_reads::choose_depth(context, layout.is_human_readable())?;
@@ -45,19 +56,29 @@ impl DlqGroupsArgs {
 
             // An error that is rare in each service may be the most frequent of the fleet, so
             // `--limit` is applied after merging.
-            let details = GroupDetails {
-                first_appearance: true,
-                ..GroupDetails::default()
-            };
             let groups_by_schema =
                 fetch_groups(context, &filter, i64::MAX, self.work, details).await?;
+            let mut rows = Vec::new();
+            for (schema, groups) in groups_by_schema {
+                let lines = groups.into_lines().lines.into_iter();
+                let lines = lines.map(|line| ErrorLine { style, ..line });
+                rows.extend(lines.map(|line| InService::new(&schema, line)));
+            }
+
+            let mut steps = Vec::new();
+            if layout.is_human_readable() {
+                let is_count_exact = false;
+                let advisor = GroupAdvisor::new(&rows, &self.filter, is_count_exact, 0);
+                steps = advisor.suggest(context).await;
+            }
             for note in filter.messages.local_time_notes() {
                 context.console.note(&note);
             }
             partial_reads::warn(context);
-            Ok(groups_by_schema)
+            Ok(ProfileGroups { rows, steps })
         });
 
+        let mut steps = choose_steps(&answers);
         let mut groups = merge_by_signature(answers);
         let group_count = groups.len();
         let total = groups.iter().map(FleetGroup::count).sum::<i64>();
@@ -83,46 +104,63 @@ impl DlqGroupsArgs {
                 .note_omitted_groups((group_count - groups.len()) as u64);
         }
 
+        let undecided = groups
+            .iter()
+            .filter(|group| group.needs_decision() > 0 || style.is_compact());
+        if layout.is_human_readable()
+            && let Some(warning) = describe_failing_groups(undecided.map(FleetGroup::worst_line))
+        {
+            fleet.console.warn(&warning);
+        }
+
         if let Some(signature) = groups
             .first()
             .and_then(|group| group.largest_line().signature)
         {
             let filter_flags = self.filter.format_flags(&["--group", "--signature"]);
-            let steps = [
-                NextStep::new(
-                    &command!("dlq list{filter_flags} --group {signature}"),
-                    "list the first group",
-                ),
-                NextStep::new(
-                    &command!("replay{filter_flags} --group {signature} --dry-run"),
-                    "see what a replay of that group would do",
-                ),
-            ];
-
-            fleet.console.suggest(steps);
+            let list = command!("dlq list{filter_flags} --group {signature}");
+            steps.push(NextStep::new(&list, "list the first group"));
         }
+        fleet.console.suggest(steps);
 
         Ok(fleet.list_exit_status(group_count))
     }
 }
 
+/// Takes the suggestions of the database with the most decisions to make. It skips a database if
+/// one of its errors looks quiet there but still occurs elsewhere.
+fn choose_steps(answers: &[FleetAnswer<ProfileGroups>]) -> Vec<NextStep> {
+    let all_lines = answers.iter().flat_map(|answer| &answer.value.rows);
+    let failing = all_lines.filter(|line| line.activity().calls_for_waiting());
+    let failing = BTreeSet::from_iter(failing.map(|line| line.signature));
+    let is_informed = |line: &InService<ErrorLine>| {
+        line.activity().calls_for_waiting() || !failing.contains(&line.signature)
+    };
+
+    let profiles = answers.iter().map(|answer| &answer.value);
+    profiles
+        .filter(|profile| profile.rows.iter().all(is_informed))
+        .max_by_key(|profile| {
+            profile
+                .rows
+                .iter()
+                .map(|line| line.needs_decision())
+                .sum::<i64>()
+        })
+        .map_or_else(Vec::new, |profile| profile.steps.clone())
+}
+
 /// Merges the groups of all services by signature, largest first.
-fn merge_by_signature(
-    answers: Vec<FleetAnswer<BTreeMap<String, ServiceGroups>>>,
-) -> Vec<FleetGroup> {
+fn merge_by_signature(answers: Vec<FleetAnswer<ProfileGroups>>) -> Vec<FleetGroup> {
     let mut by_signature: BTreeMap<_, Vec<ServiceShare>> = BTreeMap::new();
     for answer in answers {
-        for (service, groups) in answer.value {
-            for line in groups.into_lines().lines {
-                by_signature
-                    .entry(line.signature)
-                    .or_default()
-                    .push(ServiceShare {
-                        profile: answer.profile.clone(),
-                        service: service.clone(),
-                        line,
-                    });
-            }
+        for InService { service, row } in answer.value.rows {
+            let shares = by_signature.entry(row.signature).or_default();
+            shares.push(ServiceShare {
+                profile: answer.profile.clone(),
+                service,
+                line: row,
+            });
         }
     }
 
@@ -139,6 +177,26 @@ impl FleetGroup {
 
     fn largest_line(&self) -> &ErrorLine {
         &self.shares[0].line
+    }
+
+    /// The line of the service that gives the least reason to think that the error is over.
+    fn worst_line(&self) -> &ErrorLine {
+        let rank = |line: &&ErrorLine| {
+            let activity = line.activity();
+            (
+                !activity.calls_for_waiting(),
+                activity.has_passed(),
+                line.newest_age,
+            )
+        };
+        let lines = self.shares.iter().map(|share| &share.line);
+        lines.min_by_key(rank).unwrap_or(self.largest_line())
+    }
+
+    /// Formats the cause that all services have, unless they differ.
+    fn format_cause(&self, format: fn(ErrorCause) -> &'static str) -> Option<&'static str> {
+        let causes = self.dead_letters().flat_map(SignatureGroup::causes);
+        format_causes(causes.map(|(cause, _)| cause), format)
     }
 
     fn dead_letters(&self) -> impl Iterator<Item = &SignatureGroup> {
@@ -198,11 +256,14 @@ impl ServiceShare {
 const TABLE: &[Field<FleetGroup>] = &[
     GROUP.with_cell(|group| group.largest_line().signature_cell().toned(Tone::Muted)),
     COUNT.with_cell(|group| group.count().into()),
-    TO_DECIDE.with_cell(|group| decision_count_cell(group.needs_decision())),
+    TO_DECIDE
+        .low_priority()
+        .with_cell(|group| decision_count_cell(group.needs_decision())),
     QUEUED.with_cell(|group| group.work_rows().into()),
-    LAST.with_cell(|group| group.newest().map(Cell::Age).into()),
+    CAUSE.with_cell(|group| group.format_cause(ErrorCause::label).into()),
+    NOW.with_cell(|group| activity_cell(group.worst_line())),
     Column::titled("Where").with_cell(|group| group.format_service_counts().into()),
-    ERROR.with_cell(|group| error_summary_cell(group.largest_line())),
+    ERROR.with_cell(|group| error_summary_cell(group.worst_line())),
 ];
 
 const SHARE_COLUMNS: &[Field<ServiceShare>] = &[
@@ -264,6 +325,8 @@ pub static KIND: ReportKind<FleetGroup> = ReportKind {
             &SHARE_COLUMNS,
         )
         .with_cell(|group| NestedRows::new(SHARE_COLUMNS, &group.shares).into()),
+        kind::CAUSE.with_cell(|group| group.format_cause(ErrorCause::name).into()),
+        ACTIVITY.with_cell(|group| group.worst_line().activity().name().into()),
     ],
     id: "signature",
     shape: ReportShape::Table(TABLE),

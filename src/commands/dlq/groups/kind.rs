@@ -1,9 +1,10 @@
 //! The report of `dlq groups`.
 
 use super::ErrorLine;
-use super::table::TABLE;
+use super::table::{TABLE, format_causes};
 use crate::domain::error_activity::ActivitySummary;
 use crate::domain::error_text::headline;
+use crate::domain::judgement::ErrorCause;
 use crate::output::format::{Column, ColumnLookup, InService, ReportKind, ReportShape};
 use crate::reporting::error_cells::{ACTIVITY, ACTIVITY_EVIDENCE, group_error_cell};
 use crate::store::service::dead_letters::groups::SignatureGroup;
@@ -23,12 +24,17 @@ fn format_verdicts(group: &SignatureGroup) -> Option<String> {
     }
 }
 
+pub(super) const CAUSE: Column = Column::new(
+    "cause",
+    "what the error shows: transient, needs-a-fix, rejected, check-first or unknown, or mixed if \
+     the dead letters differ",
+)
+.wide_only()
+.requires_lookup(ColumnLookup::Verdict);
+
 fn cause_name(group: &SignatureGroup) -> Option<&'static str> {
-    match group.causes()[..] {
-        [] => None,
-        [(cause, _)] => Some(cause.name()),
-        _ => Some("mixed"),
-    }
+    let causes = group.causes().into_iter().map(|(cause, _)| cause);
+    format_causes(causes, ErrorCause::name)
 }
 
 /// Returns whether the error first appeared in the latest generation, if that is known.
@@ -115,14 +121,7 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
         .with_cell(|line| line.error.as_deref().map(headline).into()),
         ACTIVITY.with_cell(|line| line.activity().name().into()),
         ACTIVITY_EVIDENCE.with_cell(|line| line.evidence.map(ActivitySummary::describe).into()),
-        Column::new(
-            "cause",
-            "what the error shows: transient, needs-a-fix, rejected, check-first or unknown, or \
-             mixed if the dead letters differ",
-        )
-        .wide_only()
-        .requires_lookup(ColumnLookup::Verdict)
-        .with_cell(|line| line.dead_letters_cell(cause_name)),
+        CAUSE.with_cell(|line| line.dead_letters_cell(cause_name)),
     ],
     id: "signature",
     shape: ReportShape::Table(TABLE),

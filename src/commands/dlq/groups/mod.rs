@@ -25,7 +25,7 @@ use crate::domain::signature::{ErrorSignature, signature};
 use crate::domain::status_filter::StatusFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
-use crate::output::format::{Cell, ColumnLookup, Format, InService, Layout, Summary};
+use crate::output::format::{Cell, ColumnLookup, Format, InService, Layout, ReportKind, Summary};
 use crate::reporting::histogram::GroupLimitArgs;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -37,7 +37,9 @@ use crate::store::service::recent_errors;
 use crate::store::service::work_rows::poison;
 
 /// The lines of the screen that are not groups, including the shell's prompts.
-const OTHER_SCREEN_LINES: usize = 17;
+const OTHER_SCREEN_LINES: usize = 14;
+/// How many suggestions those lines include.
+const STEPS_ON_FULL_SCREEN: usize = 2;
 
 #[derive(Args, Clone, Debug)]
 pub struct DlqGroupsArgs {
@@ -86,7 +88,7 @@ impl DlqGroupsArgs {
     /// given. All other formats include closed ones too.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.filter.messages.warn_about_mistakes(context.console);
-        let details = choose_details(context.console.layout())?;
+        let details = choose_details(context.console.layout(), &KIND)?;
         let filter = self.filter.clone().into_filter(&context.settings)?;
 
         let mut list = GroupList::default();
@@ -121,7 +123,11 @@ impl DlqGroupsArgs {
         }
 
         let status = if is_narrowed {
-            list.keep_decisions(self.max_screen_rows(context.console.layout()));
+            let max_rows = self.max_screen_rows(context.console.layout());
+            list.keep_decisions(max_rows);
+            if list.rows.len() + 1 >= max_rows {
+                steps.truncate(STEPS_ON_FULL_SCREEN);
+            }
             list.print_decisions(context, &filter).await?
         } else {
             if shows_decisions && !list.rows.is_empty() && context.store.omissions().is_empty() {
@@ -172,9 +178,9 @@ impl DlqGroupsArgs {
     }
 }
 
-fn choose_details(layout: &Layout) -> Result<GroupDetails> {
+fn choose_details<R>(layout: &Layout, kind: &ReportKind<R>) -> Result<GroupDetails> {
     let for_people = matches!(layout.format, Format::Table | Format::Markdown);
-    let columns = layout.select_columns(&KIND)?;
+    let columns = layout.select_columns(kind)?;
     let needs_verdicts = columns.needs(ColumnLookup::Verdict);
 
     Ok(GroupDetails {
@@ -208,7 +214,7 @@ impl GroupList {
         self.rows.retain(|line| line.needs_decision() > 0);
         self.rows.truncate(max_rows);
         self.group_count = self.groups_to_decide;
-        TableStyle::drop_repeated_counts(&mut self.rows);
+        TableStyle::choose_counts(&mut self.rows);
     }
 
     fn emit(&self, context: &mut Context<'_>) -> Result<ExitStatus> {
@@ -278,8 +284,11 @@ impl GroupList {
         {
             console.warn(&warning);
         }
+        // Every mark needs its explanation, but otherwise only a decision needs the warning.
+        let lines = self.rows.iter().map(|line| &line.row);
+        let lines = lines.filter(|line| line.needs_decision() > 0 || line.style.is_compact());
         if console.layout().is_human_readable()
-            && let Some(warning) = describe_failing_groups(&self.rows)
+            && let Some(warning) = describe_failing_groups(lines)
         {
             console.warn(&warning);
         }

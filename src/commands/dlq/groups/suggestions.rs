@@ -130,7 +130,13 @@ impl<'a> GroupAdvisor<'a> {
             Some((line, group, cause @ (ErrorCause::Unknown, _))) => {
                 let candidates = self.select(ReplayReason::Trial, (line, group), cause);
                 let trial = self.replay(context, candidates).await;
-                if replay.is_empty() && self.is_newest_refused(context, group).await {
+                let newest = self.preview(context, [group.sample_id].into_iter()).await;
+                let harmless = harmless_flag(context.console.is_interactive());
+                if newest.as_ref().is_some_and(has_failed_again) {
+                    [replay, show, vec![self.decide(line, group, cause)]]
+                } else if replay.is_empty()
+                    && newest.is_some_and(|newest| needing_at_most(&newest, &[harmless]).is_empty())
+                {
                     [show, trial, vec![self.decide(line, group, cause)]]
                 } else {
                     [replay, show, trial]
@@ -275,13 +281,6 @@ impl<'a> GroupAdvisor<'a> {
         vec![(command!("replay {selection}{flags}"), purpose)]
     }
 
-    /// Whether a replay would skip the newest dead letter, as it does after a trial has failed.
-    async fn is_newest_refused(&self, context: &mut Context<'_>, group: &SignatureGroup) -> bool {
-        let harmless = harmless_flag(context.console.is_interactive());
-        let previews = self.preview(context, [group.sample_id].into_iter()).await;
-        previews.is_some_and(|previews| needing_at_most(&previews, &[harmless]).is_empty())
-    }
-
     /// The canary of a trial, and the flags without which the replay would be refused.
     fn limits(&self, context: &Context<'_>, reason: ReplayReason, listed_count: i64) -> String {
         let count = (listed_count + self.unlisted_count).unsigned_abs();
@@ -393,6 +392,16 @@ fn needing_at_most<'o>(
         .filter_map(|preview| Some((preview, preview.flags_in_bulk.as_ref()?)))
         .filter(|(preview, flags)| !preview.is_redundant && is_allowed(flags))
         .collect()
+}
+
+/// Whether a message has been requeued and has failed again, which answers what a trial would ask.
+fn has_failed_again(previews: &BTreeMap<Uuid, ReplayPreview>) -> bool {
+    let flags = previews
+        .values()
+        .filter_map(|preview| preview.flags_in_bulk.as_ref());
+    flags
+        .flat_map(SuggestedFlags::iter)
+        .any(|flag| flag.name == MAX_INCARNATIONS)
 }
 
 fn all_flags(letters: &[(&ReplayPreview, &SuggestedFlags)]) -> SuggestedFlags {

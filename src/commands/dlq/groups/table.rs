@@ -5,38 +5,78 @@ use std::collections::BTreeSet;
 use super::ErrorLine;
 use crate::domain::error_activity::ErrorActivity;
 use crate::domain::error_text::brief_headline;
+use crate::domain::judgement::ErrorCause;
 use crate::domain::signature::{ErrorGroupKey, GroupSelector};
-use crate::output::format::{Cell, Column, Field, InService, Layout, Tone, short_type};
+use crate::output::format::{Cell, Column, Field, InService, Layout, Mark, Tone, short_type};
 use crate::reporting::columns::{ERROR, TO_DECIDE, decision_count_cell};
 use crate::reporting::error_cells::group_selector;
 use crate::store::service::dead_letters::groups::SignatureGroup;
+
+/// Below this width, all columns together would leave an error only a few words.
+const FULL_TABLE_WIDTH: usize = 120;
 
 /// The choices that depend on all lines of the table.
 #[derive(Clone, Copy, Default)]
 pub(super) struct TableStyle {
     has_short_keys: bool,
-    /// Whether the number of dead letters that need a decision would only repeat the count.
-    all_need_decision: bool,
+    counts: ShownCounts,
+    /// A compact table has no columns for the activity and the types. It marks the errors that
+    /// still occur with this instead.
+    failing_mark: Option<char>,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum ShownCounts {
+    #[default]
+    Both,
+    Total,
+    ToDecide,
 }
 
 impl TableStyle {
+    pub fn for_width(layout: &Layout) -> Self {
+        let is_narrow = layout.width.is_some_and(|width| width < FULL_TABLE_WIDTH);
+        let is_compact = is_narrow && layout.shows_screen() && !layout.wide;
+        Self {
+            failing_mark: is_compact.then(|| Mark::Warning.to_char(layout)),
+            ..Self::default()
+        }
+    }
+
     pub fn choose(layout: &Layout, rows: &mut [InService<ErrorLine>]) {
         let keys = BTreeSet::from_iter(rows.iter().map(|line| ErrorGroupKey(line.signature)));
         let shown = BTreeSet::from_iter(keys.iter().map(|&key| group_selector(layout, key)));
+        let style = Self {
+            has_short_keys: layout.ids.is_enabled() && shown.len() == keys.len(),
+            ..Self::for_width(layout)
+        };
 
         for line in &mut *rows {
-            line.row.style.has_short_keys = layout.ids.is_enabled() && shown.len() == keys.len();
+            line.row.style = style;
         }
-        Self::drop_repeated_counts(rows);
+        Self::choose_counts(rows);
     }
 
-    pub fn drop_repeated_counts(rows: &mut [InService<ErrorLine>]) {
+    /// Leaves out a count that would repeat the other, or for which there is no room.
+    pub fn choose_counts(rows: &mut [InService<ErrorLine>]) {
         let is_repeated = rows
             .iter()
             .all(|line| line.needs_decision() == line.count());
+        let are_all_to_decide = rows.iter().all(|line| line.needs_decision() > 0);
         for line in rows {
-            line.row.style.all_need_decision = is_repeated;
+            let style = &mut line.row.style;
+            style.counts = if is_repeated {
+                ShownCounts::Total
+            } else if style.is_compact() && are_all_to_decide {
+                ShownCounts::ToDecide
+            } else {
+                ShownCounts::Both
+            };
         }
+    }
+
+    pub fn is_compact(self) -> bool {
+        self.failing_mark.is_some()
     }
 }
 
@@ -56,39 +96,55 @@ pub(super) const GROUP: Column = Column::titled("Group").no_truncate();
 pub(super) const COUNT: Column = Column::titled("Count").align_right();
 /// The failed messages that are still in their queues, with `--work`.
 pub(super) const QUEUED: Column = Column::titled("Queued").align_right();
-pub(super) const LAST: Column = Column::titled("Last").align_right().low_priority();
+pub(super) const CAUSE: Column = Column::titled("Cause").medium_priority();
+pub(super) const NOW: Column = Column::titled("Now").medium_priority();
 
 pub(super) const TABLE: &[Field<InService<ErrorLine>>] = &[
     GROUP.with_cell(|line| Cell::from(line.selector().to_string()).toned(Tone::Muted)),
-    COUNT.with_cell(|line| line.count().into()),
+    COUNT.with_cell(|line| {
+        let is_shown = line.style.counts != ShownCounts::ToDecide;
+        is_shown.then(|| line.count()).into()
+    }),
     TO_DECIDE.with_cell(|line| {
-        let is_shown = !line.style.all_need_decision;
+        let is_shown = line.style.counts != ShownCounts::Total;
         is_shown
             .then(|| decision_count_cell(line.needs_decision()))
             .into()
     }),
     QUEUED.with_cell(|line| line.work_rows.into()),
-    Column::titled("Cause")
-        .medium_priority()
-        .with_cell(|line| line.dead_letters_cell(cause)),
-    Column::titled("Now")
-        .medium_priority()
-        .with_cell(|line| activity_cell(line)),
-    Column::titled("Message")
-        .low_priority()
-        .with_cell(|line| line.dead_letters_cell(message_types)),
+    CAUSE.with_cell(|line| line.dead_letters_cell(cause)),
+    NOW.with_cell(|line| activity_cell(line)),
+    Column::titled("Message").low_priority().with_cell(|line| {
+        let is_shown = !line.style.is_compact();
+        is_shown
+            .then(|| line.dead_letters_cell(message_types))
+            .into()
+    }),
     ERROR.with_cell(|line| error_summary_cell(line)),
 ];
 
 pub fn cause(group: &SignatureGroup) -> Option<&'static str> {
-    match group.causes()[..] {
-        [] => None,
-        [(cause, _)] => Some(cause.label()),
+    let causes = group.causes().into_iter().map(|(cause, _)| cause);
+    format_causes(causes, ErrorCause::label)
+}
+
+/// Formats the one cause that there is, or says that there are several.
+pub(super) fn format_causes(
+    causes: impl Iterator<Item = ErrorCause>,
+    format: fn(ErrorCause) -> &'static str,
+) -> Option<&'static str> {
+    let mut causes = BTreeSet::from_iter(causes);
+    match causes.len() {
+        0 | 1 => causes.pop_first().map(format),
         _ => Some("mixed"),
     }
 }
 
-fn activity_cell(line: &ErrorLine) -> Cell {
+pub(super) fn activity_cell(line: &ErrorLine) -> Cell {
+    if line.style.is_compact() {
+        return Cell::None;
+    }
+
     let activity = line.activity();
     let tone = match activity {
         ErrorActivity::Occurring { .. } | ErrorActivity::Untried { .. } => Tone::Warning,
@@ -118,21 +174,31 @@ pub(super) fn error_summary_cell(line: &ErrorLine) -> Cell {
         .is_some_and(SignatureGroup::came_with_deploy);
 
     if headline.is_empty() {
-        Cell::Absent("(no error text)")
-    } else if is_new {
-        format!("(new) {headline}").into()
-    } else {
-        headline.into()
+        return Cell::Absent("(no error text)");
     }
+
+    let activity = match line.style.failing_mark {
+        Some(mark) if line.activity().calls_for_waiting() => format!("{mark} "),
+        Some(_) if line.activity().has_passed() => "(passed) ".to_owned(),
+        _ => String::new(),
+    };
+    let novelty = if is_new { "(new) " } else { "" };
+    format!("{activity}{novelty}{headline}").into()
 }
 
 /// Advises waiting for the errors that still occur.
-pub(super) fn describe_failing_groups(rows: &[InService<ErrorLine>]) -> Option<String> {
-    let mut failing = rows
-        .iter()
-        .filter(|line| line.needs_decision() > 0 && line.activity().calls_for_waiting());
-    let group = failing.next()?.selector();
+pub(super) fn describe_failing_groups<'l>(
+    lines: impl Iterator<Item = &'l ErrorLine>,
+) -> Option<String> {
+    let mut failing = lines.filter(|line| line.activity().calls_for_waiting());
+    let first = failing.next()?;
+    if let Some(mark) = first.style.failing_mark {
+        return Some(format!(
+            "the errors marked {mark} have just occurred. Wait before you replay those."
+        ));
+    }
 
+    let group = first.selector();
     Some(match failing.count() {
         0 => format!(
             "messages have just failed with the error of group {group}. Wait before you replay it."

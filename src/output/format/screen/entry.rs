@@ -33,18 +33,29 @@ impl Mark {
         self.symbol(is_last, layout)
     }
 
+    /// The symbol without its colour, for use within a text.
+    pub fn to_char(self, layout: &Layout) -> char {
+        let is_last = true;
+        self.glyph(is_last, layout).0
+    }
+
     fn symbol(self, is_last: bool, layout: &Layout) -> String {
+        let (glyph, tone) = self.glyph(is_last, layout);
+        layout.paint(tone, &glyph.to_string())
+    }
+
+    fn glyph(self, is_last: bool, layout: &Layout) -> (char, Tone) {
         let (unicode, ascii, tone) = match self {
-            Self::Critical => ("●", "*", Tone::Urgent),
-            Self::Warning => ("▲", "!", Tone::Warning),
-            Self::Unknown => ("?", "?", Tone::Warning),
-            Self::Done => ("✓", "+", Tone::Good),
-            Self::Failed => ("✗", "x", Tone::Urgent),
-            Self::Bullet => ("•", "-", Tone::Muted),
-            Self::Waiting if is_last => ("└", "`", Tone::Muted),
-            Self::Waiting => ("├", "|", Tone::Muted),
+            Self::Critical => ('●', '*', Tone::Urgent),
+            Self::Warning => ('▲', '!', Tone::Warning),
+            Self::Unknown => ('?', '?', Tone::Warning),
+            Self::Done => ('✓', '+', Tone::Good),
+            Self::Failed => ('✗', 'x', Tone::Urgent),
+            Self::Bullet => ('•', '-', Tone::Muted),
+            Self::Waiting if is_last => ('└', '`', Tone::Muted),
+            Self::Waiting => ('├', '|', Tone::Muted),
         };
-        layout.paint(tone, if layout.is_ascii { ascii } else { unicode })
+        (if layout.is_ascii { ascii } else { unicode }, tone)
     }
 }
 

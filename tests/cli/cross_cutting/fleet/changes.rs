@@ -223,3 +223,18 @@ async fn on_a_terminal_it_asks_nothing() {
     terminal.expect("whizbang replay --all --profile orders --reason r");
     terminal.finish().expect_status(5);
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn the_command_for_a_large_change_runs_as_it_is_printed() {
+    let shop = Shop::new().await;
+    for _ in 0..101 {
+        shop.orders.insert(DeadLetter::outbox()).await;
+    }
+
+    let preview = shop.run("dlq hold --all --fleet shop --reason r --yes");
+    let line = preview.stdout.lines().last().unwrap();
+    assert!(line.contains("--expect 101"), "{line}");
+    shop.run(line.strip_prefix("whizbang ").unwrap())
+        .expect_status(0);
+}

@@ -300,15 +300,27 @@ async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in
 
     let table = shop.run("dlq groups --fleet broken").expect_status(3);
     table.assert_stdout_contains("orders 2, payments 2");
+    assert_eq!(report["data"][0]["cause"], "transient");
 
-    let preview = table
-        .next_steps()
-        .into_iter()
-        .find(|command| command.contains("--dry-run"))
-        .unwrap();
+    let run_groups = |filter: &str| shop.run(&format!("dlq groups --fleet shop {filter}"));
+    let suggests_replay = |filter: &str| {
+        let groups = run_groups(filter);
+        let steps = groups.next_steps();
+        steps.iter().any(|step| step.contains("replay"))
+    };
+    for db in [&shop.orders, &shop.payments] {
+        db.execute("UPDATE wh_dead_letters SET recovery_status = 2")
+            .await;
+    }
+    run_groups("--cause rejected").assert_stdout_contains("rejected");
+    assert!(!suggests_replay("--cause rejected"));
+    assert!(suggests_replay("--cause transient"));
 
-    shop.run(&preview.replace("broken", "shop"))
-        .expect_status(0);
+    // One service shows that the other's error isn't over.
+    let failing = Row::outbox().attempts(1).failed(TIMEOUT).scheduled_in("1m");
+    shop.payments.insert(failing).await;
+    run_groups("--cause transient").assert_stdout_contains("still failing");
+    assert!(!suggests_replay("--cause transient"));
 }
 
 #[tokio::test]
