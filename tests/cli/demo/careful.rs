@@ -47,6 +47,13 @@ fn the_answer_stays_in_view_and_the_advice_is_the_same_everywhere() {
     assert!(position("OrderPlaced") < position("ParcelPacked"));
     assert!(position("ParcelPacked") < position("PaymentConfirmed"));
 
+    // Only the other system knows whether the payout was made.
+    let payout = on_terminal(&demo, "stream blocked 38f81d1b");
+    assert!(
+        payout.next_steps()[0].contains("message show"),
+        "{payout:?}"
+    );
+
     let blocked = on_terminal(&demo, "stream blocked 5f8c9d1b");
     assert_eq!(blocked.next_steps()[0], "audit show 183af034");
 

@@ -356,7 +356,14 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
     }
 
     let park = deliberate_park(lane);
-    let read_reason = park.map(read_reason_step);
+    let may_have_run = at_most_once_row(lane);
+    let first_look = park.map(read_reason_step).or_else(|| {
+        let show = command!("message show {} --payload", may_have_run?.message_id);
+        Some(NextStep::new(
+            &show,
+            "see what to look for in the other system",
+        ))
+    });
     let remedies = useful_remedies(lane)
         // Parking the head would usually just keep its followers waiting longer.
         .filter(|remedy| remedy.name != "park" || !lane.is_blocked || lane.suggests_park)
@@ -364,6 +371,8 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
             let purpose = match (park, remedy.name) {
                 (Some(_), "promote") => "dead-letter it, once that is agreed",
                 (Some(_), "retry") => "run it again, once that is agreed",
+                (None, "promote") if may_have_run.is_some() => "dead-letter it, if it took effect",
+                (None, "retry") if may_have_run.is_some() => "run it again, if it didn't",
                 _ => remedy.purpose,
             };
             Some(NextStep {
@@ -371,7 +380,14 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
                 purpose: purpose.to_owned(),
             })
         });
-    read_reason.into_iter().chain(remedies).collect()
+    first_look.into_iter().chain(remedies).collect()
+}
+
+/// The lane's first message, if it has failed and must not run twice. Only the other system knows
+/// what to do with it.
+pub fn at_most_once_row(lane: &LaneDiagnosis) -> Option<&WorkRow> {
+    let (facts, cause) = lane.subject.as_ref()?;
+    matches!(cause, WaitCause::AtMostOnce { .. }).then_some(&facts.row)
 }
 
 fn read_reason_step(park: &ParkedBy) -> NextStep {

@@ -11,7 +11,7 @@ use super::selection::Selection;
 use crate::base::ids::IdSpace;
 use crate::commands::saga::list::SagaRow;
 use crate::commands::saga::show::SagaDetails;
-use crate::commands::stream::blocked::queue::deliberate_park;
+use crate::commands::stream::blocked::queue::{at_most_once_row, deliberate_park};
 use crate::domain::diagnosis::LaneDiagnosis;
 use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
 use crate::domain::judgement::ErrorCause;
@@ -131,6 +131,7 @@ impl SelectionFacts {
                 match lane.and_then(|lane| lane.remedies.first()) {
                     // Whoever parked it has to agree first.
                     _ if lane.and_then(deliberate_park).is_some() => &[],
+                    _ if lane.and_then(at_most_once_row).is_some() => &[],
                     Some(best) if best.name == "retry" => &[Run, Promote],
                     _ if message.row.tries() == 0 && lane.is_none() => &[],
                     None if is_transient => &[Run, Promote],
