@@ -171,6 +171,16 @@ impl Context<'_> {
         self.console.suggest([NextStep::new(command, purpose)]);
     }
 
+    /// Call this before waiting for the service, because the demo's doesn't run by itself.
+    pub fn note_if_demo_is_idle(&mut self) {
+        if self.settings.is_demo() {
+            let work = command!("demo work");
+            let note =
+                format!("The demo's messages run only while {work} runs in another terminal.");
+            self.console.note(&note);
+        }
+    }
+
     /// Returns the exit status for a list of `count` rows: 0, or 4 if it is empty and
     /// `--fail-if-empty` was given.
     pub fn list_exit_status(&self, count: u64) -> ExitStatus {

@@ -95,16 +95,32 @@ pub(super) async fn run(
 fn draw(tally: &WorkerTally) -> Screen {
     let processed = counted(tally.processed, "message", "messages");
     let counts = [
-        (tally.replayed, "of them had been dead letters"),
-        (tally.retried, "of them had failed before"),
-        (tally.failed, "other attempts failed"),
-        (tally.dead_lettered, "new dead letters were created"),
+        (
+            tally.replayed,
+            "had been a dead letter",
+            "had been dead letters",
+        ),
+        (tally.retried, "had failed before", "had failed before"),
+        (
+            tally.failed,
+            "other attempt failed",
+            "other attempts failed",
+        ),
+        (
+            tally.dead_lettered,
+            "new dead letter was created",
+            "new dead letters were created",
+        ),
     ];
 
     let mut screen = Screen::with_headline(format!("The worker processed {processed}."));
     screen.indented(|details| {
-        let counts = counts.into_iter().filter(|(count, _)| *count > 0);
-        details.entries(counts.map(|(count, what)| Entry::counted(count, what)));
+        let counts = counts.into_iter().filter(|(count, ..)| *count > 0);
+        details.entries(
+            counts.map(|(count, one, many)| {
+                Entry::counted(count, if count == 1 { one } else { many })
+            }),
+        );
     });
     screen
 }

@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::remaining;
 use super::show::{fetch_open_operation, inherit_reason, repeat_warnings};
 use crate::base::ids::parse_uuid;
+use crate::base::text::counted;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::bulk::pace::{BulkPace, PaceArgs};
 use crate::changes::engine::bulk::{self, PlanOptions};
@@ -19,9 +20,10 @@ use crate::commands::saga;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::{AuditPosition, Baseline};
 use crate::domain::operation::OLD_PLAN_AGE;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
+use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::bulk::OperationProgress;
@@ -97,7 +99,13 @@ impl OperationApplyArgs {
             (confirmed.and_then(|seen| seen.previewed_at), None)
         };
         match preview {
-            Some(preview) => change = change.screen(preview),
+            Some(items) if items.are_all_skipped => {
+                context.console.show(&items.screen)?;
+                let cancel = command!("operation cancel {}", self.id);
+                return Err(Error::conflict("nothing was changed")
+                    .hint(format!("to close the operation, run {cancel}")));
+            }
+            Some(items) => change = change.screen(items.screen),
             None => repeat_warnings(context, &operation, &plan),
         }
 
@@ -161,6 +169,12 @@ impl OperationApplyArgs {
         // The dead letters could not be reserved until the plan was approved.
         if run.options.reserve && run.operation.decision.is_some() {
             bulk::reserve(context, spec).await?;
+        }
+
+        if tally.done > 0 && context.console.is_interactive() {
+            let items = counted(tally.done, "item", "items");
+            let note = format!("Earlier runs changed {items}, which the result includes.");
+            context.console.note(&note);
         }
 
         bulk::apply(

@@ -85,7 +85,8 @@ impl OperationDecideArgs {
 
         // Previewing the items takes time, so it is done only for someone who has yet to decide.
         let preview = if will_prompt || self.change.dry_run {
-            remaining::draw(context, self.id, &operation, PreviewScreen::dry_run).await
+            let items = remaining::draw(context, self.id, &operation, PreviewScreen::dry_run).await;
+            items.map(|items| items.screen)
         } else {
             remaining::draw_repair(&operation, context.console.layout())
         };

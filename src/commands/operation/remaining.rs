@@ -18,6 +18,12 @@ use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::bulk::OperationProgress;
 
+pub(super) struct RemainingItems {
+    pub screen: Screen,
+    /// Whether there are items left, and every one of them would be skipped.
+    pub are_all_skipped: bool,
+}
+
 /// Draws the remaining items as they are now. Returns `None` if the operation has no preview, or
 /// with a warning if its items can't be previewed.
 pub(super) async fn draw(
@@ -25,10 +31,13 @@ pub(super) async fn draw(
     id: Uuid,
     operation: &OperationProgress,
     style: fn(ChangeAction) -> PreviewScreen,
-) -> Option<Screen> {
+) -> Option<RemainingItems> {
     let action = operation.action()?;
     if action.is_repair() {
-        return draw_repair(operation, context.console.layout());
+        return Some(RemainingItems {
+            screen: draw_repair(operation, context.console.layout())?,
+            are_all_skipped: false,
+        });
     }
     // The items of an import are in a file on the planner's machine.
     if action == ChangeAction::Import {
@@ -36,7 +45,10 @@ pub(super) async fn draw(
     }
 
     match read_preview(context, id, action, operation).await {
-        Ok(preview) => Some(style(action).draw_with_warnings(&preview, context.console.layout())),
+        Ok(preview) => Some(RemainingItems {
+            screen: style(action).draw_with_warnings(&preview, context.console.layout()),
+            are_all_skipped: preview.member_count > 0 && preview.ready_if_confirmed() == 0,
+        }),
         Err(error) => {
             context.console.warn(&format!(
                 "could not preview the items, so only the recorded plan is shown: {}",

@@ -69,6 +69,9 @@ impl OperationWatchArgs {
                 });
             }
 
+            if last_progress.is_empty() {
+                context.note_if_demo_is_idle();
+            }
             let progress = describe_progress(&operation, &items);
             if progress != last_progress {
                 context.console.note(&progress);

@@ -16,6 +16,7 @@ on_two_eras!(
 on_eras!([C]
     a_plan_is_found_by_when_and_by_whom_it_was_applied,
     a_new_rule_of_the_policy_applies_to_a_stored_plan,
+    nobody_is_asked_about_a_plan_that_can_change_nothing,
 );
 
 fn run_as(db: &TestDatabase, actor: &str, args: &[&str]) -> Output {
@@ -214,4 +215,13 @@ async fn a_plan_with_an_unknown_action_is_left_alone(db: TestDatabase) {
             .await,
         "planned"
     );
+}
+
+async fn nobody_is_asked_about_a_plan_that_can_change_nothing(db: TestDatabase) {
+    let plan = plan_hold(&db).await;
+    db.execute("DELETE FROM wh_dead_letters").await;
+
+    let resume = Whizbang::new(&db).args(["operation", "resume", &plan]);
+    let refused = resume.run_on_terminal().expect_status(6);
+    refused.assert_stdout_contains("operation cancel");
 }

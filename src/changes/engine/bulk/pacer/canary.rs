@@ -134,6 +134,7 @@ impl Pacer {
                 "canary: running {size} first; the rest follow once the canary is processed or \
                  fails again (timeout: {timeout})"
             ));
+            context.note_if_demo_is_idle();
             Instant::now()
         });
 
