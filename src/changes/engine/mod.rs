@@ -241,7 +241,8 @@ impl<'a> ChangeRun<'a> {
             || matches!(mode, RunMode::ApplyConfirmed(Some(_)))
             || !applies_now
             || has_implied_count(verb.action());
-        let has_preview = !applies_now || !flags.yes;
+        // The triage screen adds a time of its own, which would only crowd its dialog.
+        let shows_times = (!applies_now || !flags.yes) && context.console.host().is_none();
 
         Ok(Self {
             pace,
@@ -260,7 +261,7 @@ impl<'a> ChangeRun<'a> {
             no_op_notes: Vec::new(),
             admitted: None,
             excluded: ExclusionCounts::default(),
-            previewed_filter: if has_preview {
+            previewed_filter: if shows_times {
                 chosen.members.message_filter()
             } else {
                 None

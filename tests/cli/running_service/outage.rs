@@ -15,6 +15,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::housekeeping::advance_clock;
+use crate::support::limit;
 use crate::support::message::{Message, MessageKind};
 use crate::support::screens::Screens;
 use crate::support::terminal::Terminal;
@@ -106,6 +107,7 @@ impl Outage {
 
     async fn drain(&mut self) {
         while self.send_batch().await {}
+        limit::restart_timeout();
     }
 
     /// Runs a command while the service claims rows and scans its dead letters.
