@@ -22,7 +22,8 @@ use crate::support::terminal::Terminal;
 use crate::support::worker::{RowOutcome, Worker};
 
 // In era B, a message's retries start again with each dead letter, so the service never stops.
-on_eras!([C, D, E, EPlus] the_suggestions_clear_a_large_outage_with_an_approver);
+// Each era takes minutes, so this runs only on the oldest and the newest of the others.
+on_eras!([C, EPlus] the_suggestions_clear_a_large_outage_with_an_approver);
 on_eras!([EPlus]
     the_screens_describe_only_what_needs_a_decision_and_what_will_change,
     an_unattended_replay_needs_the_suggested_limit,
@@ -145,6 +146,7 @@ async fn die_twice(db: &TestDatabase, worker: &mut Worker, messages: &[Message],
     }
 
     for _ in 0..2 {
+        limit::restart_timeout();
         die(worker, messages, error).await;
         advance_clock(db, "7 hours").await;
         worker.scan(10_000).await.unwrap();
