@@ -144,6 +144,8 @@ async fn die_twice(db: &TestDatabase, worker: &mut Worker, messages: &[Message],
     for message in messages {
         message.send(db).await;
     }
+    // Without statistics, a claim of the newest era takes seconds, and autovacuum may come late.
+    db.execute("ANALYZE wh_outbox, wh_event_store").await;
 
     for _ in 0..2 {
         limit::restart_timeout();
