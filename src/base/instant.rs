@@ -108,6 +108,13 @@ impl Instant {
         let is_soon = self <= now.saturating_add(Duration::from_hours(12));
         match self.to_chrono() {
             Some(time) if is_soon => time.format("%H:%M UTC").to_string(),
+            _ => self.date_and_time(),
+        }
+    }
+
+    /// Formats as `2026-12-31 03:40 UTC`, for a sentence that may be read on another day.
+    pub fn date_and_time(self) -> String {
+        match self.to_chrono() {
             Some(time) => time.format("%Y-%m-%d %H:%M UTC").to_string(),
             None => self.rfc3339(),
         }

@@ -124,6 +124,16 @@ impl FromStr for WhereClause {
     }
 }
 
+/// Parses a path without a value.
+pub fn parse_path(text: &str) -> Result<Vec<String>, InvalidWhere> {
+    let clause: WhereClause = format!("{text}=").parse()?;
+    if clause.value.is_empty() {
+        Ok(clause.path)
+    } else {
+        Err(InvalidWhere::Unexpected('='))
+    }
+}
+
 /// Parses a key after its opening quote. Returns the key and the remaining text.
 fn parse_quoted_key(text: &str) -> Result<(String, &str), InvalidWhere> {
     let mut key = String::new();

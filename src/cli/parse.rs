@@ -10,8 +10,10 @@ use crate::commands::overview::OverviewArgs;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::global::GlobalArgs;
-use crate::invocation::{CommandId, Invocation};
+use crate::invocation::{CommandId, Flag, Invocation};
 use crate::reporting::partial_reads;
+use crate::reporting::payload_columns::PayloadColumns;
+use crate::reporting::view_log::ViewReasonArgs;
 use crate::session::context::Context;
 
 /// A command in both of its forms: the arguments that it runs with, and the description that other
@@ -58,8 +60,19 @@ impl ParsedCommand {
             partial_reads::choose_depth(context, is_human_readable)?;
         }
 
-        match Box::pin(self.args.run(context)).await {
+        let view_reason = ViewReasonArgs {
+            reason: self.invocation.value(Flag::Reason).map(str::to_owned),
+            ticket: self.invocation.value(Flag::Ticket).map(str::to_owned),
+        };
+        let payload_columns = PayloadColumns::begin(context, &view_reason)?;
+        let result = Box::pin(self.args.run(context)).await;
+        let report = context.console.take_withheld_report();
+
+        match result {
             Ok(conclusion) => {
+                if let Some((columns, report)) = payload_columns.zip(report) {
+                    columns.print(context, report).await?;
+                }
                 partial_reads::warn(context);
                 Ok(conclusion)
             }

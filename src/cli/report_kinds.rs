@@ -8,6 +8,7 @@ pub fn all_report_kinds() -> Vec<ReportOutline> {
         crate::commands::audit::export::KIND.outline(),
         crate::commands::audit::list::KIND.outline(),
         crate::commands::audit::show::KIND.outline(),
+        crate::commands::audit::affected::KIND.outline(),
         crate::commands::audit::verify::KIND.outline(),
         crate::commands::backlog::KIND.outline(),
         crate::changes::report::PLAN.outline(),

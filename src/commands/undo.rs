@@ -4,6 +4,7 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
+use super::operation::describe::OperationFacts;
 use super::operation::show::fetch_operation;
 use crate::base::ids::IdSpace;
 use crate::base::ids::parse_uuid;
@@ -11,7 +12,7 @@ use crate::base::text::counted;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::engine::declined::HOLD_KEY;
 use crate::changes::verbs::guards::rerun::RerunGuard;
-use crate::changes::verbs::undo::{UndoSettings, UndoVerb, check_undoable, format_item_count};
+use crate::changes::verbs::undo::{UndoSettings, UndoVerb, check_undoable};
 use crate::changes::{self, SelectedItems};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::conclusion::Conclusion;
@@ -20,6 +21,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::output::terminal::Console;
 use crate::session::context::{ChangeRoute, Context};
 use crate::store::ReadTx;
@@ -115,6 +117,17 @@ impl UndoArgs {
         let mut conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
         if let Some(previewed) = &mut conclusion.preview_counts {
             previewed.last_change = self.id.is_none().then_some(id);
+        }
+
+        if !self.change.dry_run
+            && matches!(
+                conclusion.status,
+                ExitStatus::Partial | ExitStatus::Conflict
+            )
+        {
+            let affected = command!("audit show {id}");
+            let step = NextStep::new(&affected, "see what became of the messages");
+            context.console.suggest_first(step);
         }
 
         if !self.change.dry_run
@@ -225,21 +238,17 @@ impl UndoArgs {
         } else {
             context
                 .console
-                .note(&format!("Undoing operation {id}, {description}."));
+                .note(&format!("This undoes operation {id}, {description}."));
         }
         Ok(())
     }
 }
 
+/// Describes an operation in a clause that follows its name.
 fn describe(operation: &OperationProgress, context: &Context<'_>) -> String {
-    format!(
-        "the {action} of {done} by {actor} {when} (\"{reason}\")",
-        action = operation.action,
-        done = format_item_count(operation.tally().done),
-        when = operation.ran_at.ago(context.now()),
-        actor = operation.ran_by,
-        reason = operation.reason,
-    )
+    let headline = OperationFacts::from(operation).headline(context.console.layout());
+    let event = headline.trim_end_matches('.');
+    format!("in which {event} (\"{}\")", operation.reason)
 }
 
 /// Finds the current actor's last change. Fails if a job made it, because then the person probably
@@ -261,6 +270,7 @@ async fn find_own_last_change(
         context.store.read(read).await
     };
     let (last, change) = find(context, true).await?;
+    context.update_layout();
 
     if let (Some(job), Some((step, operation))) = (&last.job, &change) {
         let (_, own) = find(context, false).await?;

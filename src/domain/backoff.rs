@@ -83,7 +83,7 @@ impl ScheduledWait {
                     failed_at.relative_to(now)
                 )
             }
-            Self::Planned => "scheduled, but not by the retry backoff".to_owned(),
+            Self::Planned => "scheduled for later".to_owned(),
         }
     }
 }

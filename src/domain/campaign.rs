@@ -90,7 +90,8 @@ impl HeldCohort {
             return None;
         }
 
-        let (one, many) = if is_probe && campaign.verdict == CampaignVerdict::Pending {
+        let is_testing = is_probe && campaign.verdict == CampaignVerdict::Pending;
+        let (one, many) = if is_testing {
             (
                 "The service is using it to test whether this error is over, and a replay may \
                  skew the result.",
@@ -99,26 +100,25 @@ impl HeldCohort {
             )
         } else {
             (
-                "The service is testing whether this error is over, and may requeue it itself.",
-                "The service is testing their errors, and may requeue them itself.",
+                "The service is retrying dead letters with this error, and may requeue it itself.",
+                "The service is retrying dead letters with these errors, and may requeue them \
+                 itself.",
             )
         };
 
         let see = format!("See {}.", command!("dlq campaigns"));
-        Some(Warning::new(
-            format!("{one} {see}"),
-            format!("{many} {see}"),
-        ))
+        let warning = Warning::new(format!("{one} {see}"), format!("{many} {see}"));
+        Some(if is_testing { warning } else { warning.minor() })
     }
 
     /// Describes the campaign's state and its next step, in whole sentences.
     pub fn describe(&self) -> String {
         let Some(campaign) = &self.campaign else {
-            return "The service will retry a sample when a new generation starts.".to_owned();
+            return "A new version of the service will retry a few of them.".to_owned();
         };
 
         let next_step = match campaign.verdict {
-            CampaignVerdict::Pending => "The service is still retrying the sample.".to_owned(),
+            CampaignVerdict::Pending => "The service is still retrying the others.".to_owned(),
             CampaignVerdict::Unknown(number) => format!("Its verdict, {number}, is unknown."),
             _ if self.held_count == 0 => "None are still held.".to_owned(),
             CampaignVerdict::Pass => format!(

@@ -300,7 +300,7 @@ impl ActivitySummary {
                 failed.to_subject()
             ),
             (ErrorActivity::Untried { waiting }, has_several) => format!(
-                "{} recently failed with {}, and no retry has shown whether it has passed.",
+                "{} recently failed with {}, so it may not be over.",
                 waiting.to_subject(),
                 if has_several {
                     "one of these errors"
@@ -328,24 +328,18 @@ impl ActivitySummary {
                     quiet_for: Some(age),
                 },
                 false,
-            ) => format!(
-                "This error was last seen {}. Nothing shows whether it has passed.",
-                format_past(age)
-            ),
+            ) => format!("This error was last seen {}.", format_past(age)),
             (
                 ErrorActivity::Unknown {
                     quiet_for: Some(age),
                 },
                 true,
-            ) => format!(
-                "These errors were last seen {}. Nothing shows whether they have passed.",
-                format_past(age)
-            ),
+            ) => format!("These errors were last seen {}.", format_past(age)),
             (ErrorActivity::Unknown { quiet_for: None }, false) => {
-                "Nothing shows whether this error has passed.".to_owned()
+                "Can't tell whether this error is over.".to_owned()
             }
             (ErrorActivity::Unknown { quiet_for: None }, true) => {
-                "Nothing shows whether all of these errors have passed.".to_owned()
+                "Can't tell whether all of these errors are over.".to_owned()
             }
         }
     }
@@ -404,7 +398,7 @@ mod tests {
     fn only_a_run_after_the_last_failure_shows_that_an_error_has_passed() {
         assert_eq!(
             describe(&recent(&[45]), &["a"]),
-            "This error was last seen 40m ago. Nothing shows whether it has passed."
+            "This error was last seen 40m ago."
         );
 
         let mut recent = recent(&[45, 9, 8]);
@@ -412,10 +406,10 @@ mod tests {
             describe(&recent, &["a"]),
             "2 messages that had this error have since run, the latest 8m ago."
         );
-        assert!(describe(&recent, &["a", "b"]).starts_with("Nothing shows whether all"));
+        assert!(describe(&recent, &["a", "b"]).starts_with("Can't tell whether all"));
 
         evidence_of_a(&mut recent).queued_failure_by = Some(minutes_ago(7));
-        assert!(describe(&recent, &["a"]).starts_with("Nothing shows"));
+        assert!(describe(&recent, &["a"]).starts_with("Can't tell"));
 
         evidence_of_a(&mut recent).failing_count = 12;
         assert_eq!(
@@ -455,9 +449,9 @@ mod tests {
         let mut recent = recent(&[8]);
         recent.horizon = Some(minutes_ago(30));
         assert!(describe(&recent, &["a"]).starts_with("At least 1 message"));
-        assert!(describe(&recent, &["b"]).starts_with("Nothing shows"));
+        assert!(describe(&recent, &["b"]).starts_with("Can't tell"));
 
         recent.has_all_queued = false;
-        assert!(describe(&recent, &["a"]).starts_with("Nothing shows"));
+        assert!(describe(&recent, &["a"]).starts_with("Can't tell"));
     }
 }

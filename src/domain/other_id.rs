@@ -123,7 +123,7 @@ impl OtherId {
                     "{id} is a service instance ({liveness}) on host {host_name}, last seen at {}. \
                      Commands don't accept instance ids, but {} shows how many instances are \
                      running.",
-                    last_heartbeat_at.rfc3339(),
+                    last_heartbeat_at.date_and_time(),
                     in_service(command!("overview"))
                 )
             }

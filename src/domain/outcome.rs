@@ -1,6 +1,10 @@
 //! Determines what happened to a message after an operation let it run, and the evidence for that.
 
+use std::collections::BTreeMap;
 use std::fmt;
+
+use crate::base::sentences::list_in_prose;
+use crate::base::text::counted;
 
 /// The outcome for a message that an operation let run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
@@ -74,6 +78,84 @@ impl MessageFate {
 impl fmt::Display for MessageFate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
+    }
+}
+
+/// What people are told about a message of an operation, the worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum PlainOutcome {
+    FailedAgain,
+    MaybeDeleted,
+    NeedsDecision,
+    GivenUp,
+    Deleted,
+    OnHold,
+    Promoted,
+    Parked,
+    WillBeRetried,
+    Waiting,
+    /// The message is gone, and the operation didn't let it run.
+    NotFound,
+    /// The message is gone, as after a success, but nothing shows that it ran.
+    Gone,
+    Ran,
+}
+
+impl PlainOutcome {
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::FailedAgain => "failed again",
+            Self::MaybeDeleted | Self::NotFound | Self::Gone => "unknown",
+            Self::NeedsDecision => "needs a decision",
+            Self::GivenUp => "given up",
+            Self::Deleted => "deleted",
+            Self::OnHold => "on hold",
+            Self::Promoted => "promoted",
+            Self::Parked => "parked",
+            Self::WillBeRetried => "will be retried",
+            Self::Waiting => "waiting",
+            Self::Ran => "ran",
+        }
+    }
+
+    const fn predicate(self, count: usize) -> &'static str {
+        let (one, many) = match self {
+            Self::FailedAgain | Self::WillBeRetried => return self.label(),
+            Self::MaybeDeleted => return "left the queue but may not have run",
+            Self::Gone => return "left the queue without a new failure",
+            Self::NotFound => ("has an unknown outcome", "have an unknown outcome"),
+            Self::NeedsDecision => ("needs a decision", "need a decision"),
+            Self::GivenUp => ("was given up", "were given up"),
+            Self::Deleted => ("was deleted", "were deleted"),
+            Self::OnHold => ("is on hold", "are on hold"),
+            Self::Promoted => ("is a dead letter", "are dead letters"),
+            Self::Parked => ("is parked", "are parked"),
+            Self::Waiting => ("is still waiting", "are still waiting"),
+            Self::Ran => ("has run", "have run"),
+        };
+        if count == 1 { one } else { many }
+    }
+
+    /// Counts outcomes in a sentence: `8 messages have run and 2 failed again.` Returns `None` if
+    /// there are none.
+    pub fn summarize(outcomes: impl IntoIterator<Item = Self>) -> Option<String> {
+        let mut counts = BTreeMap::<Self, usize>::new();
+        for outcome in outcomes {
+            *counts.entry(outcome).or_default() += 1;
+        }
+
+        let (best, count) = counts.pop_last()?;
+        let subject = match count {
+            _ if !counts.is_empty() => counted(count, "message", "messages"),
+            1 => "The message".to_owned(),
+            2 => "Both messages".to_owned(),
+            _ => format!("All {count} messages"),
+        };
+        let mut clauses = vec![format!("{subject} {}", best.predicate(count))];
+        for (outcome, count) in counts.into_iter().rev() {
+            clauses.push(format!("{count} {}", outcome.predicate(count)));
+        }
+        Some(format!("{}.", list_in_prose(&clauses)))
     }
 }
 
@@ -257,6 +339,23 @@ mod tests {
         assert_eq!(
             OutcomeEvidence::default().fate(),
             (MessageFate::Settled, None)
+        );
+    }
+
+    #[test]
+    fn a_summary_counts_each_outcome_once() {
+        use PlainOutcome::{FailedAgain, Gone, Ran, Waiting};
+        let summarize = |outcomes: &[PlainOutcome]| PlainOutcome::summarize(outcomes.to_vec());
+
+        assert_eq!(summarize(&[]), None);
+        assert_eq!(summarize(&[Ran]).unwrap(), "The message has run.");
+        assert_eq!(
+            summarize(&[Gone; 3]).unwrap(),
+            "All 3 messages left the queue without a new failure."
+        );
+        assert_eq!(
+            summarize(&[FailedAgain, Ran, Waiting, Ran]).unwrap(),
+            "2 messages have run, 1 is still waiting and 1 failed again."
         );
     }
 

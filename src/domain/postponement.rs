@@ -240,7 +240,7 @@ impl Postponement {
             (until, ..) => (None, Some(("until", until))),
         };
         let ago = ago.map(|ago| format!(" {ago}")).unwrap_or_default();
-        let when = when.map(|(word, time)| format!(" {word} {}", time.rfc3339_seconds()));
+        let when = when.map(|(word, time)| format!(" {word} {}", time.date_and_time()));
         let when = when.unwrap_or_default();
 
         Some(match self.kind.postponer() {
@@ -248,7 +248,7 @@ impl Postponement {
             Postponer::Application => Warning::new(
                 format!(
                     "The application has scheduled it for {}.",
-                    self.until.rfc3339_seconds()
+                    self.until.date_and_time()
                 ),
                 "The application has scheduled them for later.",
             ),

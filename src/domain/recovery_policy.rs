@@ -41,8 +41,7 @@ const FORCED_SCAN_INTERVAL: Duration = Duration::from_secs(70 * MINUTE);
 pub const AT_NEXT_SCAN: &str = "when it is next idle";
 
 /// Explains [`AT_NEXT_SCAN`].
-pub const BUSY_SERVICE_NOTE: &str = "One blocked message is enough to keep the service busy, and it \
-    then retries only 20 dead letters in 70 minutes.";
+pub const BUSY_SERVICE_NOTE: &str = "Automatic retries will be slow while any stream is blocked.";
 
 /// How long a service that is never idle needs to reach the last of `count` due dead letters.
 pub fn longest_wait_if_busy(count: u64) -> Duration {

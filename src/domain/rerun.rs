@@ -167,7 +167,7 @@ pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection>
 pub fn purged_objection(StreamPurge { stream_id, at }: StreamPurge) -> Objection {
     let message = format!(
         "Its stream was purged at {}. Run {} to delete the remaining data.",
-        at.rfc3339(),
+        at.date_and_time(),
         command!("stream erase {stream_id}")
     );
     Objection::new(ObjectionCode::StreamPurged, message)
@@ -268,7 +268,7 @@ fn closed_stream_objection(evidence: &RerunEvidence) -> Option<Objection> {
     if is_appended && let Some(sealed_at) = stream.sealed_at {
         let message = format!(
             "Its stream was sealed at {}, and accepts no more events.",
-            sealed_at.rfc3339()
+            sealed_at.date_and_time()
         );
         return Some(Objection::new(ObjectionCode::StreamSealed, message));
     }

@@ -28,7 +28,8 @@ pub struct OutputArgs {
         value_name = "FORMAT"
     )]
     pub format: Format,
-    /// Show these columns, in this order
+    /// Show these columns, in this order. A list of messages also takes paths, such as
+    /// `payload.OrderNumber`
     #[arg(long, value_delimiter = ',', global = true, value_name = "KEY,..")]
     pub columns: Option<Vec<String>>,
     /// Show all columns, full text and absolute times

@@ -177,13 +177,32 @@ pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
 }
 
 pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {
-    let count = vitals.postponed_saga_count;
-    (count > 0).then(|| {
-        counted(
+    let sagas = vitals.postponed_sagas;
+    if sagas.count == 0 {
+        return None;
+    }
+
+    let mut problems = Vec::new();
+    if let count @ 1.. = sagas.failed_compensation_count {
+        problems.push(counted(
             count,
-            "stuck saga waits for a message on hold",
-            "stuck sagas wait for messages on hold",
-        )
+            "failed compensation",
+            "failed compensations",
+        ));
+    }
+    if let count @ 1.. = sagas.finding_count {
+        problems.push(counted(count, "open finding", "open findings"));
+    }
+
+    let waiting = counted(
+        sagas.count,
+        "stuck saga waits for a message on hold",
+        "stuck sagas wait for messages on hold",
+    );
+    Some(if problems.is_empty() {
+        waiting
+    } else {
+        format!("{waiting}, with {}", problems.join(" and "))
     })
 }
 

@@ -87,12 +87,22 @@ pub struct ServiceCache {
     pub invariant_gaps: InvariantGaps,
     /// The blocked messages that keep the service busy, if the `stopped-queue` check found any.
     pub busy_cause: Option<BusyCause>,
+    /// How many open findings the `invariants` check has attributed to postponed sagas.
+    pub postponed_finding_count: i64,
     has_looked_for_outage: bool,
     sagas: CacheEntry<SagaCounts>,
     pub states: CacheEntry<WorkCountsByTable>,
     pub circumstances: CacheEntry<ServiceCircumstances>,
     pub streams: CacheEntry<BlockedLanes>,
     pub dead_letters: CacheEntry<DeadLetterVitals>,
+}
+
+/// The stuck sagas that the overview lists as postponed, and what it then leaves out of its problems.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct PostponedSagas {
+    pub count: usize,
+    pub failed_compensation_count: usize,
+    pub finding_count: i64,
 }
 
 impl ServiceCache {
@@ -102,6 +112,7 @@ impl ServiceCache {
             partial_tables: Vec::new(),
             invariant_gaps: InvariantGaps::default(),
             busy_cause: None,
+            postponed_finding_count: 0,
             has_looked_for_outage: false,
             sagas: CacheEntry::Empty,
             states: CacheEntry::Empty,
@@ -123,11 +134,18 @@ impl ServiceCache {
         self.sagas.get()
     }
 
-    /// How many sagas wait for a message on hold, if a check has looked for them.
-    pub fn postponed_saga_count(&self) -> usize {
-        match &self.sagas {
-            CacheEntry::Loaded(sagas) => sagas.postponed.len(),
-            _ => 0,
+    /// The sagas that wait for a message on hold, if a check has looked for them.
+    pub fn postponed_sagas(&self) -> PostponedSagas {
+        let CacheEntry::Loaded(sagas) = &self.sagas else {
+            return PostponedSagas::default();
+        };
+
+        let keys = sagas.postponed.iter();
+        let failed = keys.filter(|key| sagas.failed_compensations.contains_key(key));
+        PostponedSagas {
+            count: sagas.postponed.len(),
+            failed_compensation_count: failed.count(),
+            finding_count: self.postponed_finding_count,
         }
     }
 

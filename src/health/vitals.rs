@@ -4,6 +4,7 @@
 //! unreadable, the rest is still reported.
 
 use super::attention::unknown_results;
+use super::cache::PostponedSagas;
 use super::checks::InvariantGaps;
 use crate::base::instant::Instant;
 use crate::domain::claim_window::BusyCause;
@@ -37,7 +38,7 @@ pub struct ServiceVitals {
     pub invariant_gaps: InvariantGaps,
     pub busy_cause: Option<BusyCause>,
     /// How many stuck sagas wait for a message on hold.
-    pub postponed_saga_count: usize,
+    pub postponed_sagas: PostponedSagas,
     /// The errors for the data that could not be read, including those of [`Self::try_read`].
     pub errors: Vec<Error>,
 }
@@ -116,7 +117,7 @@ impl ServiceVitals {
             service: round.service,
             now: round.now,
             check_results: round.results,
-            postponed_saga_count: round.cache.postponed_saga_count(),
+            postponed_sagas: round.cache.postponed_sagas(),
             invariant_gaps: round.cache.invariant_gaps,
             busy_cause: round.cache.busy_cause,
             partial_tables: round.cache.partial_tables,

@@ -2,6 +2,7 @@
 
 use super::activity;
 use crate::domain::invariant::RepairPolicy;
+use crate::domain::judgement::ErrorCause;
 use crate::domain::saga::activity::SagaActivity;
 use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
 use crate::domain::saga::need::{NeedKind, SagaNeed};
@@ -125,6 +126,11 @@ pub fn command_for_message(need: &SagaNeed) -> Option<(SuggestedCommand, &'stati
             command!("replay {id} {INCLUDE_CLOSED_SAGAS}"),
             "run the message again, if the saga still expects it",
         ),
+        (NeedKind::Decision, _)
+            if need.is_for_dead_tick() && message.cause == Some(ErrorCause::Transient) =>
+        {
+            (command!("replay {id}"), "restart its watchdog")
+        }
         (_, Some(_)) => (command!("dlq show {id}"), "look at the dead letter"),
         (_, None) => (command!("stream blocked {id}"), "see why the message waits"),
     })

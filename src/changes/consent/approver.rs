@@ -28,8 +28,7 @@ impl ApprovalNeed {
             Self::Certain => "This change needs an approver, so it will wait for one.",
             Self::Likely => "A change of this size needs an approver, and will wait for one.",
             Self::IfRiskIsAccepted => {
-                "If you choose all, the change needs an approver. If you choose only those that \
-                 stay in order, it doesn't."
+                "Changing all of them needs an approver. Changing only those in order doesn't."
             }
         }
     }

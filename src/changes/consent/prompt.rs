@@ -123,6 +123,7 @@ fn describe_safe_items(preview: &Preview) -> Option<String> {
     preview
         .has_safe_part()
         .then(|| match preview.ready_at_most() {
+            _ if preview.overrides_order() => "those that you have allowed".to_owned(),
             _ if !preview.covers_all_members() => "those in order".to_owned(),
             1 => "the 1 in order".to_owned(),
             count => format!("the {count} in order"),
@@ -136,26 +137,29 @@ fn ask_which_items(
 ) -> Result<RiskAnswer> {
     let all = count_all(preview);
     let safe_items = describe_safe_items(preview);
-    let only = safe_items
-        .as_ref()
-        .map(|safe_items| format!(" [o]nly {safe_items},"))
-        .unwrap_or_default();
-
-    let choices = format!("[a]ll {all},{only} or [n]one");
-    let question = match action {
-        ChangeAction::Replay => format!("Replay {choices}?"),
-        _ => format!("Continue with {choices}?"),
+    let verb = match action {
+        ChangeAction::Replay => "Replay",
+        _ => "Continue with",
     };
+    let (question, hint) = match &safe_items {
+        Some(safe_items) => (
+            format!("{verb} [a]ll {all}, [o]nly {safe_items}, or [n]one?"),
+            "n, ? explains",
+        ),
+        None => (format!("{verb} all {all}?"), "y/N, ? explains"),
+    };
+
     loop {
-        match terminal::ask_for_word(&question, "n, ? explains")?.as_str() {
+        match terminal::ask_for_word(&question, hint)?.as_str() {
             "?" | "h" | "help" => {
                 context.console.show_before_prompt(&order::draw_help());
                 context.console.prepare_prompt();
             }
             "a" | "all" => return Ok(RiskAnswer::Accepted),
+            "y" | "yes" if safe_items.is_none() => return Ok(RiskAnswer::Accepted),
             "o" | "only" if safe_items.is_some() => return Ok(RiskAnswer::Avoided),
             "" | "n" | "no" | "none" => return Err(terminal::declined_error()),
-            // A yes could mean either, so it is not taken for an answer.
+            // With three answers, a yes could mean either of two.
             _ => context
                 .console
                 .warn("answer with one of the letters in brackets"),

@@ -9,7 +9,8 @@ use super::any_verb::AnyVerb;
 use super::interference::GuardedVerb;
 use super::preview::RiskOffer;
 use crate::base::text::counted;
-use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::changes::report::wording::ActionWording;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::{Baseline, ConfirmedPreview};
 use crate::error::ExitStatus;
@@ -87,7 +88,7 @@ impl Consent {
     /// Leaves those items out. A plan then neither counts nor reserves them.
     pub fn decline(&mut self, offer: RiskOffer) {
         let declined = |id: &Uuid| {
-            let message = "It may arrive after newer messages of its stream.";
+            let message = "It may run after newer messages of its stream.";
             ItemOutcome::new(id.to_string(), ItemResult::Skipped, message)
         };
         self.left_out.extend(offer.ids.iter().map(declined));
@@ -144,16 +145,18 @@ pub(super) struct OmittedItems {
 
 impl OmittedItems {
     /// Reports the items as if they had been skipped.
-    pub fn report(self, console: &mut Console, conclusion: Conclusion) -> Conclusion {
+    pub fn report(
+        self,
+        console: &mut Console,
+        action: ChangeAction,
+        conclusion: Conclusion,
+    ) -> Conclusion {
         if self.refused_count + self.vanished_count == 0 {
             return conclusion;
         }
 
         if self.refused_count > 0 {
-            console.note(&format!(
-                "Left out {}, as the preview showed or you chose.",
-                counted(self.refused_count, "item", "items")
-            ));
+            console.note(&ActionWording::of(action).omission(self.refused_count));
         }
         if self.vanished_count > 0 {
             let items = counted(

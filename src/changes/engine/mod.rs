@@ -393,7 +393,7 @@ impl<'a> ChangeRun<'a> {
                     vanished_count: self.count_vanished(consent, result.tally().matched()),
                 };
                 let conclusion = self.report(context, &result, consent)?;
-                Ok(omitted.report(context.console, conclusion))
+                Ok(omitted.report(context.console, self.action(), conclusion))
             }
             DirectResult::TooLarge(plan) => self.apply_plan(context, &plan, consent).await,
             DirectResult::NeedsApprover if !self.action().can_be_planned() => {

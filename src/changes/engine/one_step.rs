@@ -467,7 +467,7 @@ impl OneStepChange {
         } else {
             context.console.show_before_prompt(&self.draw_preview());
             let outcomes = self.listed_outcomes();
-            report::print_item_warnings(context.console, outcomes, ReportStage::Preview);
+            report::print_item_warnings(context.console, outcomes);
         }
         if context.console.is_interactive() {
             context.console.prepare_prompt();

@@ -83,9 +83,15 @@ impl ChangeRun<'_> {
                 .console
                 .note("To get a command for the rest, repeat this dry run with --cause transient.");
         } else if in_order > 0 {
+            // With an override, those that are ready may be out of order.
+            let which = if prompt.overrides_order() {
+                format!("{about}{in_order} with the same risks")
+            } else {
+                format!("the {about}{in_order} in order")
+            };
             let step = NextStep {
                 line: self.format_unattended(context, &flags, prompt.member_count),
-                purpose: format!("replay the {about}{in_order} in order, without a prompt"),
+                purpose: format!("replay {which}, without a prompt"),
             };
             context.console.suggest([step]);
         }
@@ -138,7 +144,7 @@ fn describe_prompt(prompt: &Preview) -> String {
     match expected.changed() - in_order {
         0 => format!("{start} {about}{in_order}, including those that failed during an outage."),
         at_risk => format!(
-            "{start} {about}{in_order} that stay in order, and {at_risk} that may arrive after \
+            "{start} {about}{in_order} in order, and {at_risk} that may run after \
              newer messages."
         ),
     }

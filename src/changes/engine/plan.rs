@@ -57,7 +57,10 @@ impl ChangeRun<'_> {
     ) -> Result<Conclusion> {
         let stored = self.store_plan(context, consent).await?;
         let conclusion = self.apply_plan(context, &stored.plan, consent).await?;
-        Ok(stored.draft.omitted.report(context.console, conclusion))
+        Ok(stored
+            .draft
+            .omitted
+            .report(context.console, self.action(), conclusion))
     }
 
     /// Freezes the members as a plan.
@@ -172,7 +175,7 @@ impl ChangeRun<'_> {
         preview: Option<&Preview>,
         overrides: &[&'static str],
     ) -> Value {
-        let warnings = preview.map(|preview| preview.warning_lines(usize::MAX));
+        let warnings = preview.map(Preview::warning_lines);
         let plan_options = PlanOptions {
             reserve: self.bulk.reserve,
             warnings: warnings.unwrap_or_default(),

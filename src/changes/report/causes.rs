@@ -95,12 +95,12 @@ impl CauseWording {
             ErrorCause::NeedsAFix => Self {
                 singular: "needs a fix",
                 plural: "need a fix",
-                advice: "Unless that is deployed, another attempt will fail too.",
+                advice: "Until one is deployed, a retry will fail too.",
             },
             ErrorCause::Rejected => Self {
                 singular: "was rejected",
                 plural: "were rejected",
-                advice: "Another attempt will probably fail too.",
+                advice: "A retry will probably fail too.",
             },
             ErrorCause::CheckFirst => Self {
                 singular: "may have taken effect",

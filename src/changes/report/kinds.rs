@@ -81,7 +81,7 @@ const ITEM_COLUMNS: &[Field<ChangeItemRow>] = &[
         }),
     Column::new(
         "warnings",
-        "warnings about the item (printed to standard error with table output)",
+        "warnings about the item; table output prints the important ones to standard error",
     )
     .wide_only()
     .with_cell(|item| {

@@ -124,23 +124,15 @@ fn is_changed(outcome: &ItemOutcome) -> bool {
     matches!(outcome.result, ItemResult::Done | ItemResult::Pending)
 }
 
-/// Prints the warnings of the items that are, or would be, changed.
-///
-/// A preview has all of them, because the rarest, such as a colleague's note, may be the one that
-/// changes the decision.
-pub(super) fn print_item_warnings(
-    console: &mut Console,
-    outcomes: &[ItemOutcome],
-    stage: ReportStage,
-) {
+/// Lists the warnings of the items that are, or would be, changed.
+fn list_item_warnings(outcomes: &[ItemOutcome]) -> Vec<String> {
     let changed = outcomes.iter().filter(|outcome| is_changed(outcome));
 
     // With a single item, there is no need to say which one is meant.
     if outcomes.len() == 1 {
-        for warning in changed.flat_map(|outcome| &outcome.warnings) {
-            console.warn(&as_clause(&warning.about_one.to_string()));
-        }
-        return;
+        let warnings = changed.flat_map(|outcome| &outcome.warnings);
+        let warnings = warnings.filter(|warning| !warning.is_minor);
+        return warnings.map(|it| it.about_one.to_string()).collect();
     }
 
     let total = changed.clone().count() as u64;
@@ -148,11 +140,11 @@ pub(super) fn print_item_warnings(
     for outcome in changed {
         warnings.add(&outcome.requested_id, &outcome.warnings);
     }
-    let lines = match stage {
-        ReportStage::Preview => warnings.format_lines(total),
-        ReportStage::Result => warnings.format_first_lines(total),
-    };
-    for line in lines {
+    warnings.format_lines(total)
+}
+
+pub(super) fn print_item_warnings(console: &mut Console, outcomes: &[ItemOutcome]) {
+    for line in list_item_warnings(outcomes) {
         console.warn(&as_clause(&line));
     }
 }
@@ -252,11 +244,7 @@ impl<'a> ItemReport<'a> {
             self.emit(console, &reported)
         };
         if console.layout().is_human_readable() {
-            print_item_warnings(
-                console,
-                &self.without_previewed_warnings(outcomes),
-                self.stage,
-            );
+            print_item_warnings(console, &self.without_previewed_warnings(outcomes));
         }
 
         if needs_totals_line(console.layout()) || write_result.is_err() {
@@ -415,7 +403,9 @@ pub(super) fn report_run(
     // Machine-readable formats have the warnings in the summary.
     let console = &mut *context.console;
     if console.layout().is_human_readable() {
-        for line in remarks.warnings.format_first_lines(stored_tally.done) {
+        let is_known = |key: &str, count| console.has_shown(key, count);
+        let news = remarks.warnings.clone().without(is_known);
+        for line in news.format_lines(stored_tally.done) {
             console.warn(&as_clause(&line));
         }
     }
@@ -448,6 +438,16 @@ pub async fn report_recorded(
     print_groups(context, Some(operation), action, groups, tally, None)
 }
 
+/// Counts the items of a recorded operation that were not changed, with the reasons.
+pub fn draw_unchanged(action: &str, groups: &[ResultGroup]) -> Screen {
+    let mut groups = groups.to_vec();
+    groups.retain(|group| group.result != ItemResult::Done.name());
+    if groups.is_empty() {
+        return Screen::default();
+    }
+    result_screen::draw_groups(ActionWording::of_recorded(action), &groups, None)
+}
+
 /// Prints grouped results. Their totals also go to standard error, if that is needed.
 fn print_groups(
     context: &mut Context<'_>,
@@ -463,11 +463,8 @@ fn print_groups(
 
     let shows_screen = is_default_human_layout(context.console.layout());
     let write_result = if shows_screen {
-        let wording = action
-            .parse()
-            .map_or(ActionWording::UNKNOWN, ActionWording::of);
         context.console.show(&result_screen::draw_groups(
-            wording,
+            ActionWording::of_recorded(action),
             &groups,
             remarks.map(|remarks| &remarks.skips),
         ))

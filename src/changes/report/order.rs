@@ -13,7 +13,7 @@ use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
 const MAX_LATE_TYPES: usize = 12;
 const TYPES_WIDTH: usize = 70;
 
-/// Counts the items that stay in order, and names the types that the operator has to judge.
+/// Counts the items in order, and names the types that the operator has to judge.
 pub(super) fn draw_for_many(preview: &Preview, layout: &Layout) -> Screen {
     let expected = preview.expected_counts();
     let width = expected.changed().to_string().len();
@@ -21,10 +21,7 @@ pub(super) fn draw_for_many(preview: &Preview, layout: &Layout) -> Screen {
         let count = expected.of(prospect);
         (count > 0).then(|| (format!("{count:>width$}"), count == 1))
     };
-    let plain = |prospect, one: &str, many: &str| {
-        let (count, is_one) = count(prospect)?;
-        Some(Entry::new(count).cell(if is_one { one } else { many }))
-    };
+    let plain = |prospect, words: &str| Some(Entry::new(count(prospect)?.0).cell(words));
 
     let max_types = if layout.wide {
         usize::MAX
@@ -37,25 +34,29 @@ pub(super) fn draw_for_many(preview: &Preview, layout: &Layout) -> Screen {
         } else {
             "their streams"
         };
-        let words = format!("may arrive after newer messages of {streams}:");
+        let words = format!("may run after newer messages of {streams}:");
         let types = list_types(preview, ItemProspect::AtRisk, max_types);
         Entry::marked(Mark::Warning, Text::from(count).toned(Tone::Warning))
             .cell(Text::from(words).toned(Tone::Warning))
             .details(break_at_commas(&types).into_iter().map(Text::data))
     });
 
+    let blockers = match expected.of(ItemProspect::AtRisk) {
+        1 => "can't run before that one".to_owned(),
+        count => format!("can't run before those {count}"),
+    };
+    let ready = if preview.overrides_order() {
+        "will run, with the risks that you have allowed"
+    } else {
+        "will run in order"
+    };
     let entries = [
-        plain(ItemProspect::Ready, "stays in order", "stay in order"),
+        plain(ItemProspect::Ready, ready),
         late,
-        plain(
-            ItemProspect::BehindRisk,
-            "waits for those",
-            "wait for those",
-        ),
+        plain(ItemProspect::BehindRisk, &blockers),
     ];
     let mut screen = Screen::default();
     screen.entries(entries.into_iter().flatten());
-    screen.gap().lines(advise(preview, layout.now));
     screen
 }
 
@@ -71,12 +72,12 @@ fn break_at_commas(list: &str) -> Vec<String> {
     lines
 }
 
-/// Explains the risk below a list of the items.
-pub(super) fn draw_for_few(preview: &Preview, layout: &Layout) -> Screen {
+/// States the risk above a list of the items.
+pub(super) fn draw_for_few(preview: &Preview) -> Screen {
     let offer = &preview.offer;
     let risk = match offer.count - offer.follower_count {
         _ if preview.member_count == 1 => {
-            "It may arrive after newer messages of its stream.".to_owned()
+            "It may run after newer messages of its stream.".to_owned()
         }
         count => {
             let types = list_types(preview, ItemProspect::AtRisk, MAX_LATE_TYPES);
@@ -90,13 +91,13 @@ pub(super) fn draw_for_few(preview: &Preview, layout: &Layout) -> Screen {
             } else {
                 types
             };
-            format!("{subject} may arrive after newer messages of {streams}.")
+            format!("{subject} may run after newer messages of {streams}.")
         }
     };
 
     let risk = Entry::marked(Mark::Warning, Text::from(risk).toned(Tone::Warning));
     let mut screen = Screen::default();
-    screen.entries([risk.details(advise(preview, layout.now))]);
+    screen.entries([risk]);
     screen
 }
 
@@ -124,22 +125,17 @@ pub fn draw_help() -> Screen {
     screen
 }
 
-fn advise(preview: &Preview, now: Instant) -> Vec<String> {
-    let advice = if preview.has_safe_part() {
-        "A late message can overwrite newer data. If you aren't sure, choose only those that stay \
-         in order."
+/// Says how to decide about the messages that may be late, if there are any.
+pub(super) fn advise(preview: &Preview) -> Option<&'static str> {
+    (preview.offer.count > 0).then_some(if preview.has_safe_part() {
+        "A late message can overwrite newer data. If in doubt, take only those in order."
     } else {
-        "A late message can overwrite newer data. If you aren't sure, stop and ask the receiver's \
-         team."
-    };
-
-    let mut sentences = vec![advice.to_owned()];
-    sentences.extend(describe_automatic_retry(preview, now));
-    sentences
+        "A late message can overwrite newer data. If in doubt, ask its owners."
+    })
 }
 
 /// Says that leaving the items out doesn't avoid the risk, if the service retries them anyway.
-fn describe_automatic_retry(preview: &Preview, now: Instant) -> Option<String> {
+pub(super) fn describe_automatic_retry(preview: &Preview, now: Instant) -> Option<String> {
     let offer = &preview.offer;
     let is_exact = preview.covers_all_members();
     let whom = match offer.retried_anyway.len() as u64 {
@@ -153,7 +149,7 @@ fn describe_automatic_retry(preview: &Preview, now: Instant) -> Option<String> {
     let wait = offer.last_retry_at?.since(now).unwrap_or_default();
     let wait = format_coarse(Duration::from_secs(wait.as_secs() / 60 * 60) + SCAN_INTERVAL);
     Some(format!(
-        "Unless you hold what you leave out, the service is due to retry {whom} within about \
-         {wait} (later if it is busy), with the same risk."
+        "The service would retry {whom} by itself in about {wait} or later, with the same risk. A \
+         hold prevents that."
     ))
 }

@@ -4,10 +4,10 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::kinds::{PLAN, PlanRow};
-use super::preview_screen::{PreviewScreen, print_warnings};
+use super::preview_screen::show_dry_run;
 use super::{
-    ItemReport, ReportStage, abbreviate_ids, is_default_human_layout, needs_totals_line,
-    preview_counts, should_list_items,
+    ItemReport, ReportStage, is_default_human_layout, needs_totals_line, preview_counts,
+    should_list_items,
 };
 use crate::changes::engine::preview::Preview;
 use crate::domain::change::{ChangeAction, ItemResult};
@@ -84,12 +84,7 @@ impl PreviewReport<'_> {
     }
 
     fn show_screen(&self, console: &mut Console) -> Result<()> {
-        abbreviate_ids(console, self.action, &self.preview.items);
-        let screen = PreviewScreen::dry_run(self.action).draw(self.preview, console.layout());
-        console.show(&screen)?;
-        let max_lines = console.layout().abridged_length();
-        print_warnings(console, self.preview, max_lines);
-
+        show_dry_run(console, self.action, self.preview)?;
         if needs_totals_line(console.layout()) {
             console.note(&self.format_totals());
         }

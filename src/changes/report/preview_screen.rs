@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 use super::causes::CauseSummary;
 use super::order;
 use super::wording::ActionWording;
-use super::{ReportStage, abbreviate_ids, is_changed, print_item_warnings, should_list_items};
+use super::{abbreviate_ids, is_changed, list_item_warnings, should_list_items};
 use crate::base::sentences::{Sentences, as_clause, as_sentence, capitalize};
-use crate::base::text::counted;
 use crate::changes::consent::approver::ApprovalNeed;
 use crate::changes::engine::preview::{ItemProspect, Preview, SkipReason, error_headline};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
@@ -40,9 +39,7 @@ pub fn show_before_prompt(
         screen.gap().line(approval.describe());
     }
     console.show_before_prompt(&screen);
-
-    // The rarest warning may matter most, and this is the last chance to read it.
-    print_warnings(console, preview, usize::MAX);
+    console.mark_as_shown(preview.warning_counts());
 }
 
 /// Shows why a change has nothing to ask about.
@@ -52,14 +49,35 @@ pub fn show_refusal(console: &mut Console, action: ChangeAction, preview: &Previ
     console.show(&screen)
 }
 
-pub(super) fn print_warnings(console: &mut Console, preview: &Preview, max_lines: usize) {
-    let wide = console.layout().wide;
-    if should_list_items(preview, wide) {
-        print_item_warnings(console, &preview.items, ReportStage::Preview);
-    } else if preview.offer.count == 0 {
-        for line in preview.warning_lines(max_lines) {
+/// Shows a dry run. Without a terminal, its warnings go to standard error, where a script's log has
+/// them.
+pub(super) fn show_dry_run(
+    console: &mut Console,
+    action: ChangeAction,
+    preview: &Preview,
+) -> Result<()> {
+    abbreviate_ids(console, action, &preview.items);
+    let style = PreviewScreen {
+        draws_warnings: console.layout().width.is_some(),
+        ..PreviewScreen::dry_run(action)
+    };
+    console.show(&style.draw(preview, console.layout()))?;
+
+    if !style.draws_warnings {
+        for line in list_warnings(preview, console.layout()) {
             console.warn(&as_clause(&line));
         }
+    }
+    Ok(())
+}
+
+/// Lists all warnings, because the rarest, such as a colleague's note, may be the one that changes
+/// the decision.
+fn list_warnings(preview: &Preview, layout: &Layout) -> Vec<String> {
+    if should_list_items(preview, layout.wide) {
+        list_item_warnings(&preview.items)
+    } else {
+        preview.warning_lines()
     }
 }
 
@@ -76,6 +94,7 @@ pub fn draw_warnings(warnings: impl IntoIterator<Item = String>) -> Screen {
 pub struct PreviewScreen {
     wording: ActionWording,
     is_dry_run: bool,
+    draws_warnings: bool,
 }
 
 impl PreviewScreen {
@@ -83,91 +102,77 @@ impl PreviewScreen {
         Self {
             wording: ActionWording::of(action),
             is_dry_run: false,
+            draws_warnings: true,
         }
     }
 
     pub fn dry_run(action: ChangeAction) -> Self {
         Self {
-            wording: ActionWording::of(action),
             is_dry_run: true,
+            ..Self::before_prompt(action)
         }
     }
 
+    /// Draws the decision and its risks, then the details, and last the advice on how to answer.
     pub fn draw(self, preview: &Preview, layout: &Layout) -> Screen {
-        let screen = self.draw_everything(preview, layout);
-        let may_abridge = self.is_dry_run
-            && !layout.wide
-            && preview.offer.count > 0
-            && !should_list_items(preview, layout.wide);
-        if may_abridge && !layout.has_room_for(&screen, DRY_RUN_NOTE_LINES) {
-            return self.draw_briefly(preview, layout);
-        }
-        screen
-    }
-
-    /// Draws the summary and the question of order, and only counts the rest.
-    fn draw_briefly(self, preview: &Preview, layout: &Layout) -> Screen {
-        let skipped_count = preview.expected_counts().of(ItemProspect::Skipped);
-        let warning_count = preview.warning_lines(usize::MAX).len();
-        let omitted = format!(
-            "Use --wide to see {} and {}.",
-            counted(skipped_count, "skipped item", "skipped items"),
-            counted(warning_count, "warning", "warnings")
-        );
-
-        let mut screen = self.draw_summary(preview, &CauseSummary::of(preview), layout);
-        screen.entries([Entry::marked(Mark::Warning, omitted)]);
-        screen.gap().append(order::draw_for_many(preview, layout));
-        screen
-    }
-
-    fn draw_everything(self, preview: &Preview, layout: &Layout) -> Screen {
-        let items = &preview.items;
-        let subjects = &preview.description.subjects;
         let causes = CauseSummary::of(preview);
+        let lists_items = should_list_items(preview, layout.wide);
+        let (items, subjects) = (&preview.items, &preview.description.subjects);
 
-        let (mut screen, skipped) = if should_list_items(preview, layout.wide) {
-            let screen = self.draw_ready_items(items, subjects, &causes);
-            (screen, self.draw_skipped_items(items, subjects))
+        let mut top = if lists_items {
+            self.begin_list(items, subjects, &causes)
         } else {
-            let skipped = self.draw_skip_reasons(preview, layout.wide);
-            (self.draw_summary(preview, &causes, layout), skipped)
+            self.begin_summary(preview, &causes)
         };
-        screen.gap().append(skipped);
-
-        // The greatest risk comes last, next to the question, and has the only colour.
-        if preview.offer.count > 0 && should_list_items(preview, layout.wide) {
-            screen.gap().append(order::draw_for_few(preview, layout));
+        if preview.offer.count > 0 && lists_items {
+            top.append(order::draw_for_few(preview));
         } else if preview.offer.count > 0 {
-            for warning in preview.warning_lines(usize::MAX) {
-                let sentences = Sentences::split(&warning);
-                let count = if layout.is_short() && !layout.wide {
-                    1
-                } else {
-                    usize::MAX
-                };
-                screen.line(Sentences::from_iter(sentences.iter().take(count)).to_string());
-            }
-            screen.gap().append(order::draw_for_many(preview, layout));
+            top.gap()
+                .append(order::draw_for_many(preview, layout))
+                .gap();
         }
-        screen
-    }
+        if self.draws_warnings {
+            top.append(draw_warnings(list_warnings(preview, layout)));
+        }
 
-    /// Draws the change with its warnings, for a screen that continues below them.
-    pub fn draw_with_warnings(self, preview: &Preview, layout: &Layout) -> Screen {
-        let mut screen = self.draw(preview, layout);
-        if preview.offer.count == 0 || should_list_items(preview, layout.wide) {
-            let warnings = preview.warning_lines(layout.abridged_length());
-            screen.gap().append(draw_warnings(warnings));
+        // The details are indented, and must not look like part of a warning.
+        if top.render(&Layout::default()).len() > 1 {
+            top.gap();
         }
+
+        let (details, skipped) = if lists_items {
+            let details = self.draw_ready_items(items, subjects);
+            (details, self.draw_skipped_items(items, subjects))
+        } else {
+            let details = draw_members(preview, layout);
+            (details, self.draw_skip_reasons(preview, layout.wide))
+        };
+        let automatic_retry = order::describe_automatic_retry(preview, layout.now);
+
+        let mut screen = top.clone();
+        screen.append(details).gap().append(skipped).gap();
         screen
+            .lines(order::advise(preview))
+            .lines(automatic_retry.clone());
+
+        let may_abridge = self.is_dry_run && !lists_items && !layout.wide;
+        if !may_abridge || layout.has_room_for(&screen, DRY_RUN_NOTE_LINES) {
+            return screen;
+        }
+
+        // The decision and its risks must not scroll away.
+        let mut omitted = Sentences::from_iter(self.count_skipped(preview));
+        omitted.push("Use --wide to see the details.");
+        top.lines(automatic_retry).line(omitted.to_string());
+        top
     }
 
     /// Draws the previewed outcomes of items that have no type or error.
     pub fn draw_items(self, items: &[ItemOutcome]) -> Screen {
         let subjects = ItemSubjects::new();
-        let mut screen = self.draw_ready_items(items, &subjects, &CauseSummary::default());
+        let mut screen = self.begin_list(items, &subjects, &CauseSummary::default());
         screen
+            .append(self.draw_ready_items(items, &subjects))
             .gap()
             .append(self.draw_skipped_items(items, &subjects));
         screen
@@ -227,12 +232,21 @@ impl PreviewScreen {
         )
     }
 
-    fn draw_ready_items(
+    fn begin_list(
         self,
         items: &[ItemOutcome],
         subjects: &ItemSubjects,
         causes: &CauseSummary,
     ) -> Screen {
+        let ready = Vec::from_iter(items.iter().filter(|item| is_changed(item)));
+        match ready[..] {
+            [] => self.begin_without_changes(items.len() as u64),
+            [only] => self.begin(&self.name(only, subjects), causes),
+            _ => self.begin(&self.wording.count(ready.len() as u64), causes),
+        }
+    }
+
+    fn draw_ready_items(self, items: &[ItemOutcome], subjects: &ItemSubjects) -> Screen {
         let details = |item: &ItemOutcome| -> Vec<Text> {
             let subject = subjects.get(&item.requested_id);
             let error = subject.and_then(error_headline);
@@ -252,11 +266,7 @@ impl PreviewScreen {
         };
 
         let ready: Vec<&ItemOutcome> = items.iter().filter(|item| is_changed(item)).collect();
-        let mut screen = match ready[..] {
-            [] => self.begin_without_changes(items.len() as u64),
-            [only] => self.begin(&self.name(only, subjects), causes),
-            _ => self.begin(&self.wording.count(ready.len() as u64), causes),
-        };
+        let mut screen = Screen::default();
         screen.indented(|list| {
             match ready[..] {
                 [only] => list.lines(details(only)),
@@ -280,20 +290,19 @@ impl PreviewScreen {
         screen
     }
 
-    /// Describes the items by their types, their errors and the effect that they share.
-    fn draw_summary(self, preview: &Preview, causes: &CauseSummary, layout: &Layout) -> Screen {
+    fn begin_summary(self, preview: &Preview, causes: &CauseSummary) -> Screen {
         let matched = preview.member_count;
         let all_matches = self.wording.count(matched);
         let is_estimated = preview.is_estimated();
 
-        let mut screen = match preview.expected_counts().changed() {
+        match preview.expected_counts().changed() {
             0 if is_estimated => {
                 let headline = format!("Probably few or none of {all_matches} can be changed.");
                 let mut screen = Screen::with_headline(headline);
                 screen.append(draw_warnings(causes.warning()));
                 screen
             }
-            0 => return self.begin_without_changes(matched),
+            0 => self.begin_without_changes(matched),
             _ if preview.has_unsampled_stream_ends || preview.checked_count == 0 => {
                 self.begin(&format!("up to {all_matches}"), causes)
             }
@@ -303,23 +312,27 @@ impl PreviewScreen {
             ready if is_estimated => self.begin(&format!("about {ready} of {all_matches}"), causes),
             ready if ready == matched => self.begin(&all_matches, causes),
             ready => self.begin(&format!("{ready} of {all_matches}"), causes),
-        };
-        screen.indented(|summary| {
-            summary.entries(describe_members(preview, layout.abridged_length()));
-            if preview.canary_size > 0 {
-                summary.line(format!("A canary of {} runs first.", preview.canary_size));
+        }
+    }
+
+    fn count_skipped(self, preview: &Preview) -> Option<String> {
+        let skipped_count = preview.expected_counts().of(ItemProspect::Skipped);
+        let items = self.wording.count(skipped_count);
+        Some(match skipped_count {
+            0 => return None,
+            _ if preview.covers_all_members() => format!("Skipping {items}."),
+            _ if preview.has_unsampled_stream_ends => {
+                format!("Skipping about {items}, and possibly many more.")
             }
-            summary.lines(explain_sample(preview));
-        });
-        screen
+            _ => format!("Skipping about {items}."),
+        })
     }
 
     fn draw_skip_reasons(self, preview: &Preview, show_all: bool) -> Screen {
         let mut screen = Screen::default();
-        let skipped_count = preview.expected_counts().of(ItemProspect::Skipped);
-        if skipped_count == 0 {
+        let Some(title) = self.count_skipped(preview) else {
             return screen;
-        }
+        };
 
         let mut reasons = preview.expected_skip_reasons();
         if !show_all && reasons.len() > MAX_REASONS {
@@ -336,14 +349,6 @@ impl PreviewScreen {
         }
         let entries = reasons.into_iter().filter_map(reason_entry);
 
-        let items = self.wording.count(skipped_count);
-        let title = if preview.covers_all_members() {
-            format!("Skipping {items}.")
-        } else if preview.has_unsampled_stream_ends {
-            format!("Skipping about {items}, and possibly many more.")
-        } else {
-            format!("Skipping about {items}.")
-        };
         screen.entries([Entry::marked(Mark::Warning, title)]);
         screen.indented(|list| {
             list.entries(entries);
@@ -352,20 +357,35 @@ impl PreviewScreen {
     }
 }
 
+/// Describes the items by their types, their errors and the effect that they share.
+fn draw_members(preview: &Preview, layout: &Layout) -> Screen {
+    let mut screen = Screen::default();
+    if preview.expected_counts().changed() == 0 && !preview.is_estimated() {
+        return screen;
+    }
+
+    screen.indented(|summary| {
+        summary.entries(describe_members(preview, layout.abridged_length()));
+        summary.lines(describe_shared_effects(preview));
+        if preview.canary_size > 0 {
+            summary.line(format!("A canary of {} runs first.", preview.canary_size));
+        }
+        summary.lines(explain_sample(preview));
+    });
+    screen
+}
+
 /// Says what the numbers rest on, if not every item was checked.
 fn explain_sample(preview: &Preview) -> Vec<String> {
     let mut sentences = match preview.checked_count {
         _ if preview.covers_all_members() => Vec::new(),
         0 => vec!["They were not checked individually.".to_owned()],
-        count => vec![
-            format!("The numbers are estimates from a sample of {count}."),
-            "The change itself checks every item.".to_owned(),
-        ],
+        _ => vec!["The numbers are estimates, but the change checks every item.".to_owned()],
     };
 
     if preview.has_unsampled_stream_ends {
         let caveat = "Long streams were checked only at their start. Many more may be skipped.";
-        sentences.insert(1, caveat.to_owned());
+        sentences.push(caveat.to_owned());
     }
     sentences
 }
@@ -400,8 +420,7 @@ pub(super) fn list_types(preview: &Preview, prospect: ItemProspect, max_lines: u
     list_counts(counts, 0, "of other types", max_lines).join(", ")
 }
 
-/// Lists the types and errors of the items that would be changed, and the effects that all of them
-/// share.
+/// Lists the types and errors of the items that would be changed.
 fn describe_members(preview: &Preview, max_lines: usize) -> Vec<Entry> {
     let description = &preview.description;
 
@@ -416,7 +435,6 @@ fn describe_members(preview: &Preview, max_lines: usize) -> Vec<Entry> {
         max_lines,
     );
     let errors = errors.iter().map(|error| Text::data(error).one_line());
-    let effects = shared_effects(preview).into_iter().map(Text::from);
 
     let labelled = |label: &str, lines: Vec<Text>| {
         let mut lines = lines.into_iter();
@@ -429,17 +447,16 @@ fn describe_members(preview: &Preview, max_lines: usize) -> Vec<Entry> {
     [
         labelled("Types", Vec::from_iter(types)),
         labelled("Errors", errors.collect()),
-        labelled("For each", effects.collect()),
     ]
     .into_iter()
     .flatten()
     .collect()
 }
 
-/// The sentences that are true of every item that would be changed, if all of those are known.
-fn shared_effects(preview: &Preview) -> Vec<String> {
+/// Says what is true of every item that would be changed, if all of those are known.
+fn describe_shared_effects(preview: &Preview) -> Option<String> {
     if preview.items.len() as u64 != preview.member_count {
-        return Vec::new();
+        return None;
     }
 
     let ready = preview
@@ -453,5 +470,12 @@ fn shared_effects(preview: &Preview) -> Vec<String> {
     };
 
     let candidates = effects.first().into_iter().flat_map(Sentences::iter);
-    candidates.filter(is_shared).map(str::to_owned).collect()
+    let shared = Sentences::from_iter(candidates.filter(is_shared)).to_string();
+
+    // The sentences are about one item, so they need a subject that stands for all.
+    match shared.strip_prefix("It ") {
+        Some(predicate) => Some(format!("Each one {predicate}")),
+        None if shared.is_empty() => None,
+        None => Some(format!("The same applies to each one. {shared}")),
+    }
 }

@@ -97,11 +97,19 @@ pub(super) fn draw_items(
             }
             _ => {
                 section.begin(&mut screen, wording, &wording.count(items.len() as u64));
-                let entries = items.iter().filter_map(|item| {
-                    let news = news(item).to_string();
-                    (!news.is_empty())
-                        .then(|| Entry::new(Text::muted(&item.requested_id)).cell(news))
-                });
+                let news = Vec::from_iter(items.iter().map(|item| news(item).to_string()));
+                let ids = items.iter().map(|item| item.requested_id.as_str());
+                let entries = match &news[..] {
+                    [first, ..] if !first.is_empty() && news.iter().all(|it| it == first) => {
+                        let ids = Vec::from_iter(ids).join(", ");
+                        vec![Entry::new(Text::muted(ids)), Entry::new(first.as_str())]
+                    }
+                    _ => ids
+                        .zip(&news)
+                        .filter(|(_, news)| !news.is_empty())
+                        .map(|(id, news)| Entry::new(Text::muted(id)).cell(news.as_str()))
+                        .collect(),
+                };
                 screen.indented(|details| {
                     details.entries(entries);
                 });

@@ -5,15 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
-use crate::base::text::counted;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::objection::Warning;
 use crate::domain::replay::restore::DEFAULTED_COLUMNS;
 
 /// How many kinds of warning a plan records.
 const MAX_RECORDED_KINDS: usize = 8;
-/// How many kinds of warning are printed with a result.
-const MAX_PRINTED_KINDS: usize = 3;
 
 /// The warnings about a set of items, counted by kind.
 #[derive(Clone, Debug, Default)]
@@ -89,9 +86,26 @@ impl ItemWarnings {
         kinds
     }
 
+    fn for_people(&self) -> impl Iterator<Item = &WarningKind> {
+        let kinds = self.most_frequent_first().into_iter();
+        kinds.filter(|kind| !kind.first.is_minor)
+    }
+
+    /// The key of each kind, and how many items have it.
+    pub fn counts(&self) -> impl Iterator<Item = (String, u64)> {
+        let kinds = self.kinds.iter();
+        kinds.map(|(key, kind)| (key.clone(), kind.count))
+    }
+
+    /// Removes the kinds for whose key and count `is_known` is true.
+    pub fn without(mut self, is_known: impl Fn(&str, u64) -> bool) -> Self {
+        self.kinds.retain(|key, kind| !is_known(key, kind.count));
+        self
+    }
+
     /// Formats each kind, the most frequent first. `total` is the number of changed items.
     pub fn format_lines(&self, total: u64) -> Vec<String> {
-        let kinds = self.most_frequent_first().into_iter();
+        let kinds = self.for_people();
         kinds.map(|kind| kind.format_line(total)).collect()
     }
 
@@ -101,21 +115,7 @@ impl ItemWarnings {
             let count = (kind.count as f64 * scale).round();
             format!("(about {count}) {}", kind.first.about_many)
         };
-        let kinds = self.most_frequent_first().into_iter();
-        kinds.map(format_line).collect()
-    }
-
-    /// Like [`format_lines`](Self::format_lines), but only counts the rarer kinds.
-    pub fn format_first_lines(&self, total: u64) -> Vec<String> {
-        let mut lines = self.format_lines(total);
-        let omitted_count = lines.len().saturating_sub(MAX_PRINTED_KINDS);
-        lines.truncate(MAX_PRINTED_KINDS);
-
-        if omitted_count > 0 {
-            let others = counted(omitted_count, "other warning is", "other warnings are");
-            lines.push(format!("{others} not shown, but `-o json` has them all."));
-        }
-        lines
+        self.for_people().map(format_line).collect()
     }
 
     pub fn to_json(&self) -> Value {
@@ -215,5 +215,14 @@ mod tests {
         assert_eq!(warnings.format_lines(2)[0], "They recur.");
         assert_eq!(warnings.format_estimates(20.0)[0], "(about 40) They recur.");
         assert_eq!(warnings.to_json()[0]["count"], 2);
+    }
+
+    #[test]
+    fn only_scripts_get_a_minor_warning() {
+        let mut warnings = ItemWarnings::default();
+        warnings.add("a", &[Warning::general("It is an event.").minor()]);
+
+        assert!(warnings.format_lines(1).is_empty() && warnings.format_estimates(2.0).is_empty());
+        assert_eq!(warnings.to_json()[0]["message"], "It is an event.");
     }
 }

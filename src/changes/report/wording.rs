@@ -19,8 +19,11 @@ const DEAD_LETTER: &str = "dead letter";
 const SAGA: &str = "saga";
 
 impl ActionWording {
-    /// The wording for an action of a newer version.
-    pub const UNKNOWN: Self = Self::new("Change", "Changed", "item");
+    /// The wording for an action in the audit log, which may be from a newer version.
+    pub fn of_recorded(action: &str) -> Self {
+        let unknown = Self::new("Change", "Changed", "item");
+        action.parse().map_or(unknown, Self::of)
+    }
 
     const fn new(imperative: &'static str, past: &'static str, noun: &'static str) -> Self {
         Self {
@@ -39,6 +42,16 @@ impl ActionWording {
         } else {
             format!("Nothing has been done to {items} yet.")
         }
+    }
+
+    /// The sentence for items that the operator or the preview has kept out of a change.
+    pub fn omission(self, count: u64) -> String {
+        let verb = if count == 1 { "was" } else { "were" };
+        format!("{} {verb} left unchanged.", self.count(count))
+    }
+
+    pub fn is_about_messages(self) -> bool {
+        self.noun == MESSAGE || self.noun == DEAD_LETTER
     }
 
     const fn ending(self, ending: &'static str) -> Self {

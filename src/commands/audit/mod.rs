@@ -1,5 +1,6 @@
 //! `whizbang audit`: subcommands that read, verify and prune the audit log.
 
+pub mod affected;
 pub mod export;
 pub mod list;
 pub mod prune;

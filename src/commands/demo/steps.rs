@@ -73,6 +73,12 @@ pub(super) const STEPS: &[TourStep] = &[
         subject: None,
         consent: StepConsent::Unnecessary,
     },
+    TourStep {
+        explanation: "See what is left.",
+        command: "overview",
+        subject: None,
+        consent: StepConsent::Unnecessary,
+    },
 ];
 
 impl TourStep {

@@ -100,8 +100,8 @@ impl DlqCampaignsArgs {
         if context.console.layout().shows_screen() && rows.iter().any(|row| row.campaign.is_none())
         {
             context.console.note(
-                "When a new generation starts, the service retries a few dead letters of each \
-                 error (the probes). If they succeed, it releases the rest.",
+                "A new version of the service first retries a few dead letters of each error \
+                 (the probes). If they succeed, it releases the rest.",
             );
         }
 

@@ -80,7 +80,7 @@ fn headline(problem_count: usize, warning_count: usize) -> String {
     let warnings = counted(warning_count, "warning", "warnings");
     match (problem_count, warning_count) {
         (0, 0) => "No problems found.".to_owned(),
-        (0, _) => format!("Found {warnings}, but no problems."),
+        (0, _) => format!("Found {warnings}."),
         (_, 0) => format!("Found {problems}."),
         _ => format!("Found {problems} and {warnings}."),
     }

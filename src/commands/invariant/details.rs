@@ -97,7 +97,10 @@ fn currency(row: &Map<String, Value>) -> Option<&str> {
 fn format_value(value: &Value) -> String {
     match value {
         Value::Null => "-".to_owned(),
-        Value::String(text) => text.clone(),
+        Value::String(text) => match chrono::DateTime::parse_from_rfc3339(text) {
+            Ok(time) => time.to_rfc3339_opts(chrono::SecondsFormat::Secs, true),
+            Err(_) => text.clone(),
+        },
         Value::Array(values) if values.is_empty() => "-".to_owned(),
         Value::Array(values) => values
             .iter()

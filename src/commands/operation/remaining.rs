@@ -45,10 +45,14 @@ pub(super) async fn draw(
     }
 
     match read_preview(context, id, action, operation).await {
-        Ok(preview) => Some(RemainingItems {
-            screen: style(action).draw_with_warnings(&preview, context.console.layout()),
-            are_all_skipped: preview.member_count > 0 && preview.ready_if_confirmed() == 0,
-        }),
+        Ok(preview) => {
+            let console = &mut *context.console;
+            console.mark_as_shown(preview.warning_counts());
+            Some(RemainingItems {
+                screen: style(action).draw(&preview, console.layout()),
+                are_all_skipped: preview.member_count > 0 && preview.ready_if_confirmed() == 0,
+            })
+        }
         Err(error) => {
             context.console.warn(&format!(
                 "could not preview the items, so only the recorded plan is shown: {}",

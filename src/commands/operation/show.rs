@@ -13,6 +13,7 @@ use crate::base::sentences::as_clause;
 use crate::changes::engine::bulk::PlanOptions;
 use crate::changes::engine::bulk::pace::runs_messages;
 use crate::changes::report;
+use crate::commands::audit::affected;
 use crate::commands::audit::list::steps_to_finish;
 use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::TimeOrder;
@@ -20,6 +21,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::input::audit_text::AuditText;
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::audit::{self, OperationFilter};
@@ -56,13 +58,12 @@ impl OperationShowArgs {
             show_runbook(context, id, &operation).await?;
         } else {
             report::report_recorded(context, id, &operation.action, operation.tally()).await?;
-            if operation.is_open() {
-                let facts = OperationFacts::from(&operation);
-                let is_active = operation.wait.is_some() || operation.is_busy;
-                let steps = steps_to_finish(id, facts.state, is_active, !operation.is_in_effect);
-                context.console.suggest(steps);
+            context.console.suggest(steps_if_open(id, &operation));
+            if context.console.layout().shows_screen() {
+                affected::show_summary(context, id, &operation).await?;
+            } else {
+                note_outcomes(context, id, &operation).await;
             }
-            print_outcomes(context, id, &operation).await?;
         }
 
         note_changed_paces(context, id, &operation).await?;
@@ -85,6 +86,22 @@ impl OperationShowArgs {
         }
         Ok(())
     }
+}
+
+/// The commands that finish an operation, unless it has ended.
+pub fn steps_if_open(id: Uuid, operation: &OperationProgress) -> Vec<NextStep> {
+    if !operation.is_open() {
+        return Vec::new();
+    }
+
+    let state = OperationFacts::from(operation).state;
+    let is_active = operation.wait.is_some() || operation.is_busy;
+    Vec::from_iter(steps_to_finish(
+        id,
+        state,
+        is_active,
+        !operation.is_in_effect,
+    ))
 }
 
 /// Shows the results of a runbook's steps, and their changes. A run that was killed has recorded
@@ -173,20 +190,15 @@ fn print_heading(context: &mut Context<'_>, id: Uuid, operation: &OperationProgr
 pub const MAX_DEFAULT_OUTCOMES: u64 = 2_000;
 
 /// Summarizes the outcomes of the messages that the operation made runnable.
-async fn print_outcomes(
-    context: &mut Context<'_>,
-    id: Uuid,
-    operation: &OperationProgress,
-) -> Result<()> {
+async fn note_outcomes(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) {
     let done_count = operation.tally().done;
     if done_count == 0 || !operation.action().is_some_and(runs_messages) {
-        return Ok(());
+        return;
     }
 
     if done_count > MAX_DEFAULT_OUTCOMES {
         let show_outcomes = command!("operation show {id} --outcomes");
-        context.suggest(&show_outcomes, "see whether the messages succeeded");
-        return Ok(());
+        return context.suggest(&show_outcomes, "see whether the messages succeeded");
     }
 
     let items = context
@@ -198,13 +210,12 @@ async fn print_outcomes(
 
     match items {
         Ok(items) if items.is_empty() => context.console.note("It was undone later."),
-        Ok(items) => outcomes::print_below_results(context.console, id, &items)?,
+        Ok(items) => outcomes::note_beside_report(context.console, id, &items),
         // The requested report is already printed, so this is not an error.
         Err(error) => context
             .console
             .warn(&format!("could not determine message outcomes: {error}")),
     }
-    Ok(())
 }
 
 /// Like [`fetch_operation`], but fails with a conflict if the operation is not open.

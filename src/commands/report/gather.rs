@@ -15,6 +15,7 @@ use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
 use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::commands::audit::list::format_item_counts;
+use crate::commands::operation::describe::terms;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::ChangeAction;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
@@ -431,6 +432,8 @@ impl IncidentReader<'_> {
             command: command!("audit show {}", operation.operation_id)
                 .for_service(self.service)
                 .line(),
+            filter: terms::describe_filter_for_sharing(&operation.selection),
+            accepted_risks: terms::list_overrides(&operation.parameters),
             operation_id: operation.operation_id,
             started_at: operation.ran_at(),
             actor: operation.ran_by().to_owned(),

@@ -99,6 +99,10 @@ pub struct ReportedChange {
     pub done: i64,
     pub undone: Option<i64>,
     pub approval_skipped: bool,
+    /// The flags that selected the items, without the values that may be personal.
+    pub filter: Option<String>,
+    /// The overrides that were given, or granted at the prompt.
+    pub accepted_risks: Vec<String>,
     pub reason: String,
     pub ticket: Option<String>,
     pub command: String,
@@ -204,6 +208,7 @@ impl Incident {
         for change in self.changes.iter_mut().flatten() {
             texts.extend([&mut change.actor, &mut change.reason]);
             texts.extend(&mut change.ticket);
+            texts.extend(&mut change.filter);
         }
         for problem in self.problems.iter_mut().flatten() {
             texts.extend([&mut problem.text, &mut problem.command]);

@@ -212,6 +212,13 @@ const CHANGE_COLUMNS: &[Field<ReportedChange>] = &[
     Column::new("ticket", "the incident ticket").with_cell(|row| row.ticket.clone().into()),
     Column::new("command", "the command that shows the operation")
         .with_cell(|row| row.command.clone().into()),
+    Column::new(
+        "filter",
+        "the flags that selected the items, without the values of `--where` and of text searches",
+    )
+    .with_cell(|row| row.filter.clone().into()),
+    Column::new("accepted_risks", "the overrides that were in effect")
+        .with_cell(|row| row.accepted_risks.clone().into()),
 ];
 
 const PROBLEM_COLUMNS: &[Field<ReportedProblem>] = &[

@@ -143,6 +143,15 @@ fn change_row(change: &ReportedChange, zone: ReportZone) -> Vec<String> {
         remarks.push(format!("{undone} since undone"));
     }
 
+    let mut action = text(&change.action);
+    if let Some(filter) = &change.filter {
+        action = format!("{action} {}", code(filter));
+    }
+    if !change.accepted_risks.is_empty() {
+        let flags = code(&change.accepted_risks.join(" "));
+        action = format!("{action}, accepting the risk of {flags}");
+    }
+
     let reason = match &change.ticket {
         Some(ticket) => format!("{} ({ticket})", change.reason),
         None => change.reason.clone(),
@@ -150,7 +159,7 @@ fn change_row(change: &ReportedChange, zone: ReportZone) -> Vec<String> {
 
     vec![
         zone.format_short(change.started_at),
-        text(&change.action),
+        action,
         text(&change.actor),
         text(&remarks.join("; ")),
         text(&reason),

@@ -524,6 +524,9 @@ fn change_row(change: &ReportedChange, zone: ReportZone) -> Html {
     if change.approval_skipped {
         tags.push(tag("critical", "approval skipped"));
     }
+    for flag in &change.accepted_risks {
+        tags.push(tag("warning", &format!("risk accepted: {flag}")));
+    }
     if let Some(undone) = change.undone {
         tags.push(tag("unknown", &format!("{undone} since undone")));
     }
@@ -531,13 +534,17 @@ fn change_row(change: &ReportedChange, zone: ReportZone) -> Html {
         tags.push(tag("unknown", ticket));
     }
 
+    let filter = change.filter.iter();
+    let filter = filter.map(|flags| html!(" <code>{}</code>", flags));
+
     html!(
         "<li><div class='small'>{}</div>\
-         <div><p><b>{}</b> by <bdi>{}</bdi>: {}{}</p>\
+         <div><p><b>{}</b>{} by <bdi>{}</bdi>: {}{}</p>\
          <blockquote dir='auto'>{}</blockquote>\
          <code class='command quiet'>{}</code></div></li>\n",
         zone.format_short(change.started_at),
         change.action,
+        Html::from_iter(filter),
         change.actor,
         change.result,
         Html::from_iter(tags),

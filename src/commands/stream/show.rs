@@ -23,7 +23,8 @@ use crate::flags::filters::with_tenant;
 use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, ColumnSelection, Field, InService, ReportKind, ReportShape, TimedStatus, Tone,
+    Cell, Column, ColumnSelection, Field, InService, PayloadSource, ReportKind, ReportShape,
+    TimedStatus, Tone,
 };
 use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell, queue_name};
 use crate::reporting::error_cells::{error_cell, first_line_cell};
@@ -570,8 +571,10 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
             "message_id",
             "message id (event_work_id for a perspective event)",
         )
+        .locates_payload(PayloadSource::Service)
         .with_cell(|row| row.message_id().into()),
         Column::new("dead_letter_id", "dead letter id, if it is a dead letter")
+            .locates_payload(PayloadSource::Service)
             .with_cell(|row| row.dead_letter_id().into()),
         Column::new("message_type", "message type")
             .strip_namespace()

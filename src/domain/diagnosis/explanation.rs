@@ -209,7 +209,7 @@ fn forecast_takeover(freed_by: Instant, now: Instant) -> String {
 fn explain_at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> Vec<String> {
     let occurrence = facts.occurrence.clone().unwrap_or_default();
     let schedule = match &occurrence.schedule_key {
-        Some(key) => format!("'{key}' ({schedule})"),
+        Some(key) => format!("'{key}'"),
         None => schedule.to_owned(),
     };
     let fired = occurrence
@@ -263,7 +263,7 @@ fn explain_dead_lease(
 
             vec![
                 describe_silence(*instance_id, circumstances),
-                format!("its lease keeps other instances from the message, and {lease_end}"),
+                format!("its lease blocks the message, and {lease_end}"),
             ]
         }
         DeadLease::NotReclaimed { instance_id, .. } => {

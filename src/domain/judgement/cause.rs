@@ -55,11 +55,11 @@ impl ErrorCause {
     /// Says what the cause means for running the message again.
     pub fn advice(self) -> &'static str {
         match self {
-            Self::Transient => "The error looks transient, so another attempt may succeed.",
-            Self::NeedsAFix => "The error needs a fix, or another attempt would fail again.",
-            Self::Rejected => "The request was rejected, so another attempt would fail again.",
+            Self::Transient => "The error looks transient, so a retry may succeed.",
+            Self::NeedsAFix => "Retries will fail until this error is fixed.",
+            Self::Rejected => "The request was rejected, so a retry would fail too.",
             Self::CheckFirst => {
-                "The step may have taken effect. Check the other system before another attempt."
+                "The step may have taken effect. Check the other system before you retry it."
             }
             Self::Unknown => "The cause is unknown. Read the error, and then try a few messages.",
         }

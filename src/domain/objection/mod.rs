@@ -226,6 +226,8 @@ impl fmt::Display for SuggestedFlags {
 pub struct Warning {
     pub about_one: Sentences,
     pub about_many: String,
+    /// Whether only scripts get it.
+    pub is_minor: bool,
 }
 
 impl Warning {
@@ -233,6 +235,17 @@ impl Warning {
         Self {
             about_one: about_one.into(),
             about_many: about_many.into(),
+            is_minor: false,
+        }
+    }
+
+    /// Keeps the warning off the screen, because it wouldn't change the decision. This never
+    /// applies to one about loss, duplication, order, money or a colleague's decision.
+    #[must_use]
+    pub fn minor(self) -> Self {
+        Self {
+            is_minor: true,
+            ..self
         }
     }
 

@@ -194,7 +194,7 @@ fn repeats_handover(facts: &ReplayFacts, rules: ReplayRules) -> bool {
 fn already_recovered_objection(facts: &ReplayFacts) -> Objection {
     let table = facts.table.map_or("work table", WorkTable::name);
     let when = match facts.choice.chosen.letter.recovered_at {
-        Some(at) => format!("at {}", at.rfc3339()),
+        Some(at) => format!("at {}", at.date_and_time()),
         None => "before".to_owned(),
     };
     let outcome = if facts.details.refused_row_remains {
@@ -426,9 +426,8 @@ fn repeated_failure_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option
         return None;
     }
 
-    let generation = &facts.choice.chosen.letter.generation;
     let message =
-        format!("It failed {count} times with the same error in generation {generation}.");
+        format!("It has failed {count} times in the same way on one version of the service.");
     let higher_limit = SuggestedFlag {
         name: MAX_INCARNATIONS,
         value: Some(count + 1),

@@ -26,7 +26,7 @@ pub fn warnings(
 
     warnings.extend(postponement_warning(details));
     if is_kind_assumed {
-        warnings.push(assumed_kind_warning(facts));
+        warnings.push(assumed_kind_warning(facts).minor());
     }
     warnings.extend(closed_dead_letters_warning(facts));
     warnings.extend(changed_position_warning(facts));
@@ -44,7 +44,7 @@ pub fn warnings(
             "Its dead letter has no body, so the body comes from the event store.",
             "Their dead letters have no bodies, so those come from the event store.",
         );
-        warnings.push(warning);
+        warnings.push(warning.minor());
     }
     warnings.extend(observations_warning(details, rules));
     warnings.extend(unrecovered_copies_warning(facts));
@@ -54,7 +54,7 @@ pub fn warnings(
             "It is assumed to have the same flags as other events of its type.",
             "They are assumed to have the same flags as other events of their types.",
         );
-        warnings.push(warning);
+        warnings.push(warning.minor());
     }
 
     warnings
@@ -119,7 +119,7 @@ fn former_delay_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<W
     let delay = match details.scheduled_for {
         _ if details.was_coalescing => "It was waiting to be grouped".to_owned(),
         Some(Instant::Infinity) => "It was parked".to_owned(),
-        Some(time) if time > rules.now => format!("It was scheduled for {}", time.rfc3339()),
+        Some(time) if time > rules.now => format!("It was scheduled for {}", time.date_and_time()),
         _ => return None,
     };
 
@@ -177,8 +177,7 @@ fn projection_warnings(details: &ReplayDetails) -> Vec<Warning> {
         }
         CursorPosition::On => warnings.push(Warning::new(
             "Its projection's cursor is already at this event, so the event may have been applied.",
-            "Their projections' cursors are already at their events, so those may have been \
-             applied.",
+            "Their projections may already have applied their events.",
         )),
         CursorPosition::Before | CursorPosition::Missing => {}
     }

@@ -58,7 +58,7 @@ impl RecordedCompensation {
             actor,
             ..
         } = self;
-        let time = self.started_at.rfc3339();
+        let time = self.started_at.date_and_time();
         let event = if self.is_confirmed {
             format!("Its saga ({saga} {saga_id}) was compensated by {actor} at {time}.")
         } else if self.may_have_effect {
@@ -152,8 +152,8 @@ impl MessageSaga {
 
         Some(match stop {
             MessageStop::Hold => Warning::new(
-                format!("Its saga ({saga}) waits for it, and no job refunds it meanwhile."),
-                "Their sagas wait for them, and no job refunds those meanwhile.",
+                format!("Its saga ({saga}) will wait for it, and won't be refunded automatically."),
+                "Their sagas will wait for them, and won't be refunded automatically.",
             ),
             MessageStop::GiveUp if is_repaired_by_job => Warning::new(
                 format!("`reconcile --apply` may then cancel and refund its saga ({saga})."),

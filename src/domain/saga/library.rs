@@ -163,8 +163,8 @@ fn state_reason(why: String, since: Option<Instant>) -> StuckReason {
     }
 }
 
-/// Suggests what to do about a stuck saga.
-pub fn stuck_advice(saga: &Saga) -> &'static str {
+/// Suggests what to do about a stuck saga. `has_dead_tick` is false if that is unknown.
+pub fn stuck_advice(saga: &Saga, has_dead_tick: bool) -> &'static str {
     let has_total = SagaItemCounts::from_row(&saga.other_columns).total > 0;
 
     match WatchdogState::of(saga) {
@@ -194,6 +194,9 @@ pub fn stuck_advice(saga: &Saga) -> &'static str {
         WatchdogState::Watching => {
             "Its watchdog should have ended it by now. Check whether its messages or the \
              watchdog's tick are blocked."
+        }
+        WatchdogState::Absent if has_dead_tick => {
+            "Its watchdog has stopped, because its tick was dead-lettered. Replay the tick."
         }
         WatchdogState::Absent => {
             "It needs a new tick. Replay its tick if that is a dead letter. Otherwise, the library \

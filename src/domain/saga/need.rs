@@ -4,6 +4,7 @@ use uuid::Uuid;
 
 use super::activity::{SagaActivity, SagaMessage, SagaMessageState};
 use super::aftermath::AFTER_COMPENSATION;
+use super::library::TICK_TYPE_SUFFIX;
 use super::stuck::StuckCriterion;
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::instant::Instant;
@@ -176,6 +177,13 @@ impl SagaNeed {
     /// The id of its message or dead letter.
     pub fn message_id(&self) -> Option<Uuid> {
         self.message.as_ref().map(SagaMessage::id)
+    }
+
+    /// Whether one of the library's sagas waits for its watchdog's tick, which is a dead letter.
+    pub fn is_for_dead_tick(&self) -> bool {
+        self.message.as_ref().is_some_and(|message| {
+            message.dead_letter_id.is_some() && message.name.contains(TICK_TYPE_SUFFIX)
+        })
     }
 
     /// Whether a person has already chosen to let the saga wait.

@@ -7,7 +7,7 @@ use uuid::Uuid;
 use super::MessageTrace;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
-use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain_wait};
+use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, ScheduledWait, explain_wait};
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::overtaking::PROJECTION_CAVEAT;
@@ -203,8 +203,8 @@ impl MessageTrace {
 
     fn unleased_outlook(&self, row: &WorkRow, now: Instant) -> QueueOutlook {
         let is_out_of_attempts = self.keeps_dead_letters && row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
-        let last_claim = "The service will dead-letter it without running it, unless it allows \
-                          more attempts.";
+        let last_claim = "The service will dead-letter it without running it, unless its limit \
+                          of attempts is above the default.";
 
         if let Some(time) = row.scheduled_for.filter(|time| *time > now) {
             let wait = explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now);
@@ -213,11 +213,13 @@ impl MessageTrace {
             } else {
                 "is scheduled"
             };
-            let forecast = format!(
-                "It is due {} ({}).",
-                time.relative_exactly(now),
-                wait.describe(row.tries(), now)
-            );
+            let due = time.relative_exactly(now);
+            let forecast = match wait {
+                ScheduledWait::BackOff { failed_at, .. } => {
+                    format!("It last failed {}, and is due {due}.", failed_at.ago(now))
+                }
+                _ => format!("It is due {due}."),
+            };
 
             let mut outlook = QueueOutlook::new(state, forecast);
             outlook

@@ -295,8 +295,8 @@ fn add_receptor(receptor: &ReceptorRun, entries: &mut Vec<TimelineEntry>) {
 fn cursor_entry(cursor: &TracedCursor, event_id: Option<Uuid>) -> TimelineEntry {
     let position = match (cursor.last_event_id, event_id) {
         (None, _) => "hasn't applied any events from the stream",
-        (Some(last), Some(event)) if last == event => "is at this event",
-        (Some(last), Some(event)) if last > event => "is past this event",
+        (Some(last), Some(event)) if last == event => "has reached this event",
+        (Some(last), Some(event)) if last > event => "has moved past this event",
         (Some(_), Some(_)) => "hasn't reached this event",
         (Some(_), None) => "is at an unknown position relative to this event",
     };

@@ -93,17 +93,22 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     if open_count > 0 {
         let reading = CheckReading::new(values, message, "finding list --state open");
-        return Ok(match open_count - count_postponed(tx, cache).await? {
-            0 => reading,
-            count => reading.with_advice(
-                counted(
-                    count,
-                    "invariant finding is open",
-                    "invariant findings are open",
-                ),
-                None,
+        let postponed_count = count_postponed(tx, cache).await?;
+        cache.postponed_finding_count = postponed_count;
+
+        let advice = match open_count - postponed_count {
+            0 => return Ok(reading),
+            count if postponed_count > 0 => format!(
+                "{count} of {open_count} findings {} attention",
+                if count == 1 { "needs" } else { "need" }
             ),
-        });
+            count => counted(
+                count,
+                "invariant finding is open",
+                "invariant findings are open",
+            ),
+        };
+        return Ok(reading.with_advice(advice, None));
     }
 
     let reading = CheckReading::new(values, message, "invariant check");

@@ -43,6 +43,10 @@ pub struct Column {
     /// The fields of the nested rows, if this column's cells hold rows.
     nested: Option<&'static dyn FieldList>,
     pub(super) lookup: Option<ColumnLookup>,
+    /// Where this column's ids find the payloads of the rows, if they do.
+    pub payload_source: Option<PayloadSource>,
+    /// Holds a value from the payload, whose path is the key.
+    pub is_from_payload: bool,
 }
 
 impl Column {
@@ -66,6 +70,8 @@ impl Column {
             id_filter: &[],
             nested: None,
             lookup: None,
+            payload_source: None,
+            is_from_payload: false,
         }
     }
 
@@ -127,6 +133,25 @@ impl Column {
         }
     }
 
+    /// Lets `--columns` take paths in the payload, which this column's ids find in `source`.
+    #[must_use]
+    pub const fn locates_payload(self, source: PayloadSource) -> Self {
+        Self {
+            payload_source: Some(source),
+            ..self
+        }
+    }
+
+    /// Creates the column for a key of `--columns` such as `payload.OrderNumber`.
+    pub(super) fn from_payload(key: &str) -> Self {
+        // All other keys are constants, and a process names only a few of these.
+        let key = key.to_owned().leak();
+        Self {
+            is_from_payload: true,
+            ..Self::new(key, "").with_label(key)
+        }
+    }
+
     /// The column `service`, which appears only when a read covers several services.
     pub const fn service() -> Self {
         Self {
@@ -183,7 +208,9 @@ impl Column {
     /// The heading in a list. `--wide` and `--columns` show the key, so that users can see which
     /// names `--columns` accepts.
     pub(super) fn heading(&self, layout: &Layout) -> String {
-        if layout.shows_fields() && !self.is_for_people {
+        if self.is_from_payload {
+            self.key.to_owned()
+        } else if layout.shows_fields() && !self.is_for_people {
             self.key.to_uppercase()
         } else {
             self.label().to_uppercase()
@@ -292,6 +319,15 @@ pub enum ColumnLookup {
     ReplayPlan,
     ErrorActivity,
     SagaNeed,
+}
+
+/// Where to look for the payload of a row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PayloadSource {
+    /// The service's dead letters and queues.
+    Service,
+    /// Those, and then the rows that changes have saved, because the message may be gone.
+    ServiceOrAuditLog,
 }
 
 /// A column together with the function that takes its cell from a row `R`.

@@ -22,6 +22,9 @@ pub fn markdown(kinds: &[ReportOutline]) -> String {
 
         text.push_str("\n| field | meaning |\n|---|---|\n");
         write_fields(&mut text, "", &kind.columns);
+        if kind.has_payloads() {
+            text.push_str("| `payload.PATH` | a redacted value, if `--columns` names its path |\n");
+        }
 
         if !kind.summary.is_empty() {
             text.push_str("\n| summary | meaning |\n|---|---|\n");

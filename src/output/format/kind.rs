@@ -80,6 +80,12 @@ impl ReportOutline {
             .position(|column| column.key == key && !column.is_for_people)
     }
 
+    /// Whether `--columns` can take paths in the payloads of the rows.
+    pub(super) fn has_payloads(&self) -> bool {
+        let mut columns = self.columns.iter();
+        columns.any(|column| column.payload_source.is_some())
+    }
+
     /// Whether the report has a table of its own for people.
     pub(super) fn has_table(&self) -> bool {
         self.columns.iter().any(|column| column.is_for_people)

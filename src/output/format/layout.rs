@@ -134,6 +134,16 @@ impl Layout {
         self.wide && !self.keeps_table || self.columns.is_some()
     }
 
+    /// The keys of `--columns` that are paths in the payload.
+    pub fn payload_keys(&self) -> impl Iterator<Item = &str> {
+        let keys = self.columns.iter().flatten().map(String::as_str);
+        keys.filter(|key| key.starts_with("payload.") || key.starts_with("payload["))
+    }
+
+    pub fn asks_for_payloads(&self) -> bool {
+        self.format != Format::Ids && self.payload_keys().next().is_some()
+    }
+
     /// Whether to draw the screen that is designed for people, rather than the fields of a report.
     pub fn shows_screen(&self) -> bool {
         self.is_human_readable() && !self.shows_fields()
@@ -216,13 +226,22 @@ impl Layout {
     }
 
     /// Like [`Self::select_columns`], for a report whose cells are already computed.
-    pub fn select_outline_columns(&self, outline: ReportOutline) -> Result<ColumnSelection> {
+    pub fn select_outline_columns(&self, mut outline: ReportOutline) -> Result<ColumnSelection> {
+        for key in self.payload_keys() {
+            if outline.has_payloads() && outline.column_index(key).is_none() {
+                outline.columns.push(Column::from_payload(key));
+            }
+        }
+
         let visible = self.visible_columns(&outline)?;
+        let is_needed_for_payloads = |column: &Column| {
+            self.asks_for_payloads() && (column.payload_source.is_some() || column.is_per_service)
+        };
         let is_used = |(index, column): (usize, &Column)| match self.format {
             Format::Ids => {
                 outline.column_index(outline.id) == Some(index) || !column.id_filter.is_empty()
             }
-            _ => visible.contains(&index),
+            _ => visible.contains(&index) || is_needed_for_payloads(column),
         };
         let used = outline.columns.iter().enumerate().map(is_used).collect();
 
@@ -264,8 +283,14 @@ impl Layout {
 }
 
 fn unknown_column_error(key: &str, kind: &ReportOutline) -> Error {
-    let fields = kind.columns.iter().filter(|column| !column.is_for_people);
-    let keys: Vec<_> = fields.map(|column| column.key).collect();
+    let fields = kind
+        .columns
+        .iter()
+        .filter(|column| !column.is_for_people && !column.is_from_payload);
+    let mut keys: Vec<_> = fields.map(|column| column.key).collect();
+    if kind.has_payloads() {
+        keys.push("or a path such as payload.OrderNumber");
+    }
     Error::usage(format!("unknown column '{key}' for {}", kind.name))
         .hint(format!("choose from: {}", keys.join(", ")))
 }

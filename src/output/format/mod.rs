@@ -22,7 +22,7 @@ mod tone;
 mod writer;
 
 pub use cell::{Cell, NestedRows, TimedStatus};
-pub use column::{Column, ColumnLookup, Field};
+pub use column::{Column, ColumnLookup, Field, PayloadSource};
 pub use exposition::{Exposition, MetricFamily};
 pub use fields::markdown as fields_markdown;
 pub use fit::{short_error, short_type, wrap};

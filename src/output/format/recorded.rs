@@ -10,7 +10,8 @@ use crate::error::{Error, Result};
 #[derive(Debug)]
 pub struct RecordedReport {
     pub outline: ReportOutline,
-    pub(super) rows: Vec<Vec<Cell>>,
+    /// Each row has a cell for each column of the outline.
+    pub rows: Vec<Vec<Cell>>,
     /// The sort position of each row. Empty unless the report is paginated.
     pub(super) cursors: Vec<PageCursor>,
     /// Orders two cursors by the list's sort key.
@@ -135,6 +136,7 @@ impl RecordedReport {
     }
 
     pub fn write(self, mut writer: ReportWriter<'_>) -> io::Result<()> {
+        writer.keep_positions(&self);
         for row in self.rows {
             writer.write_cells(row)?;
         }

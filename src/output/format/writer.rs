@@ -68,6 +68,14 @@ impl<'a> ReportWriter<'a> {
         }
     }
 
+    /// Takes over the sort positions of a recorded report that is written again.
+    pub(super) fn keep_positions(&mut self, report: &RecordedReport) {
+        if let Some(recorded) = &mut self.recorded {
+            recorded.cursors.clone_from(&report.cursors);
+            recorded.compare = report.compare;
+        }
+    }
+
     pub fn row_count(&self) -> u64 {
         self.row_count
     }
@@ -78,12 +86,14 @@ impl<'a> ReportWriter<'a> {
 
     /// Writes a row that is given as one cell for each column.
     pub fn write_cells(&mut self, mut cells: Vec<Cell>) -> io::Result<()> {
-        debug_assert_eq!(
-            cells.len(),
-            self.selection.outline.columns.len(),
+        // The values from payloads are added later.
+        let columns = &self.selection.outline.columns;
+        debug_assert!(
+            columns[cells.len()..].iter().all(|it| it.is_from_payload),
             "cells of a {} row",
             self.selection.outline.name
         );
+        cells.resize(columns.len(), Cell::None);
 
         self.layout.redact_cells(&mut cells);
 

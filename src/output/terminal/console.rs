@@ -1,5 +1,6 @@
 //! The console, which prints reports on standard output and notes on standard error.
 
+use std::collections::BTreeMap;
 use std::error::Error as _;
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -41,9 +42,14 @@ pub struct Console {
     status_line: StatusLine,
     /// If this is set, all output is kept here instead of being printed.
     transcript: Option<Transcript>,
+    /// Whether the next report is kept in `withheld_report` instead of being printed.
+    withholds_report: bool,
+    withheld_report: Option<RecordedReport>,
     /// The previous remark, if it was a warning. A step that gives the same warning for each of its
     /// parts prints it only once.
     last_warning: Option<String>,
+    /// The warnings that a preview has shown, by key, with the number of items that had each.
+    shown_warnings: BTreeMap<String, u64>,
     /// The commands to suggest when the command ends, the recommended one first.
     next_steps: Vec<NextStep>,
     last_printed: LastPrinted,
@@ -83,7 +89,10 @@ impl Console {
             colour_notes,
             status_line,
             transcript: None,
+            withholds_report: false,
+            withheld_report: None,
             last_warning: None,
+            shown_warnings: BTreeMap::new(),
             next_steps: Vec::new(),
             last_printed: LastPrinted::Nothing,
             shows_times: false,
@@ -250,9 +259,21 @@ impl Console {
         let writer = ReportWriter::new(out, selection, &mut self.layout);
 
         Ok(match &mut self.transcript {
+            _ if self.withholds_report => writer.record_into(&mut self.withheld_report),
             Some(transcript) => writer.record_into(&mut transcript.report),
             None => writer,
         })
+    }
+
+    /// Keeps the command's report back, so that the caller can add to it.
+    pub fn withhold_report(&mut self) {
+        self.withholds_report = true;
+    }
+
+    /// Returns the report that was kept back, if the command had one.
+    pub fn take_withheld_report(&mut self) -> Option<RecordedReport> {
+        self.withholds_report = false;
+        self.withheld_report.take()
     }
 
     pub fn emit_recorded(&mut self, report: RecordedReport) -> Result<()> {
@@ -266,7 +287,7 @@ impl Console {
         let Some(cursor) = &page.next else {
             return;
         };
-        if self.transcript.is_some() {
+        if self.transcript.is_some() || self.withholds_report {
             return;
         }
 
@@ -358,6 +379,15 @@ impl Console {
         self.last_printed = LastPrinted::Screen;
     }
 
+    pub fn mark_as_shown(&mut self, warning_counts: impl IntoIterator<Item = (String, u64)>) {
+        self.shown_warnings.extend(warning_counts);
+    }
+
+    /// Whether a preview has shown a warning for this many items, so that a result needn't.
+    pub fn has_shown(&self, warning_key: &str, count: u64) -> bool {
+        self.shown_warnings.get(warning_key) >= Some(&count)
+    }
+
     /// Separates a question from what was printed before it.
     pub fn prepare_prompt(&mut self) {
         self.separate();
@@ -426,6 +456,14 @@ impl Console {
         };
         if steps.iter().all(|earlier| earlier.line != step.line) {
             steps.push(step);
+        }
+    }
+
+    /// Recommends a command over those that have been suggested so far.
+    pub fn suggest_first(&mut self, step: NextStep) {
+        match &mut self.transcript {
+            Some(transcript) => transcript.next_steps.insert(0, step),
+            None => self.next_steps.insert(0, step),
         }
     }
 

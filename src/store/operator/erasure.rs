@@ -62,7 +62,8 @@ pub async fn erase_saved_rows(
         .await
         .map_err(|error| match error.status() {
             ExitStatus::Forbidden => error.hint(
-                "the owner of schema whizbang_operator needs SELECT on wh_stream_purge_markers",
+                "the owner of schema whizbang_operator needs USAGE on the service's schema, and \
+                 SELECT on its wh_stream_purge_markers",
             ),
             _ => error,
         })?;

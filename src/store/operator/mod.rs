@@ -2,6 +2,7 @@
 //! approvals, findings, repairs, retention and migrations.
 
 pub mod activity;
+pub mod affected;
 pub mod approvals;
 pub mod audit;
 pub(super) mod audited;

@@ -13,7 +13,9 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
 use crate::domain::incarnation::NEVER_RAN;
-use crate::domain::outcome::{FateEvidence, MessageFate, MessageHolder, OutcomeEvidence};
+use crate::domain::outcome::{
+    FateEvidence, MessageFate, MessageHolder, OutcomeEvidence, PlainOutcome,
+};
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
@@ -56,6 +58,20 @@ impl ItemFate {
     /// Whether the service has rejected the message again, rather than someone holding it.
     pub fn has_failed_again(&self) -> bool {
         self.fate.failed_again() && self.holder.is_none()
+    }
+
+    pub fn plain_outcome(&self) -> PlainOutcome {
+        match self.fate {
+            _ if self.holder.is_some() => PlainOutcome::OnHold,
+            MessageFate::DeadAgain
+            | MessageFate::Refused
+            | MessageFate::Failing
+            | MessageFate::SentDamaged => PlainOutcome::FailedAgain,
+            MessageFate::MaybeDeleted => PlainOutcome::MaybeDeleted,
+            MessageFate::Waiting => PlainOutcome::Waiting,
+            MessageFate::Settled if self.evidence.is_none() => PlainOutcome::Gone,
+            MessageFate::Settled | MessageFate::Processed => PlainOutcome::Ran,
+        }
     }
 
     pub fn label(&self) -> &'static str {

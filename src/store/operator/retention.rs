@@ -88,7 +88,7 @@ impl std::fmt::Display for PruneSummary {
         write!(
             f,
             "pruned on {} by operation {}",
-            self.pruned_at.rfc3339(),
+            self.pruned_at.date_and_time(),
             self.pruned_by
         )
     }

@@ -1,5 +1,6 @@
 //! `audit`: who did what, and whether the audit log is intact.
 
+mod affected;
 mod export;
 mod list;
 mod privileges;

@@ -78,6 +78,7 @@ const ARGUMENTS: &[(&str, &str)] = &[
     ("saga compensate", "SAGA CHANGE"),
     ("audit list", ""),
     ("audit show", "OPERATION"),
+    ("audit show", "OPERATION --each"),
     ("audit verify", ""),
     ("audit export", ""),
     ("invariant list", ""),

@@ -7,10 +7,12 @@ use uuid::Uuid;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::{on_eras, on_two_eras};
 
 on_two_eras!(whatever_shows_a_body_in_production_leaves_a_record);
+on_two_eras!(a_payload_column_is_redacted_and_counts_as_a_view);
 on_eras!([C]
     the_record_has_no_value_of_a_key_that_the_configuration_redacts,
     an_export_is_recorded_by_its_filter_and_its_number,
@@ -326,4 +328,46 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning(db: TestDatabase
             .contains("warning"),
         "the policy begins with production alone"
     );
+}
+
+async fn a_payload_column_is_redacted_and_counts_as_a_view(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let body = json!({"p": {"sku": "A-1", "customer": {"name": "Maria Lopez"}}});
+    let failing = Row::outbox().stream(stream).attempts(12).failed("down");
+    let failing = failing.scheduled_in("1m").body(body);
+    let message = db.insert(failing).await.to_string();
+    db.insert(Row::outbox().stream(stream)).await;
+    let (_, letter) = insert_dead_letter(&db).await;
+
+    let list = |command: &str, columns: &str| {
+        let line = format!("{command} -o json --columns {columns}");
+        production_command(&db, &Vec::from_iter(line.split(' '))).run()
+    };
+    list("dlq list", "dead_letter_id").expect_status(0);
+    list("dlq list", "payload..sku").expect_status(2);
+    list("dlq groups", "payload.sku").expect_status(2);
+    assert!(fetch_recorded_views(&db, &[]).is_empty());
+
+    for (command, id) in [
+        ("dlq list", &letter),
+        ("dlq due", &letter),
+        ("poison list", &message),
+        ("stream blocked", &message),
+        (&format!("stream show {stream}"), &message),
+    ] {
+        let view_count = fetch_recorded_views(&db, &["--target", id]).len();
+        let listed = list(command, "payload.sku,payload.customer.name,payload.absent");
+        assert_eq!(
+            listed.expect_status(0).json()["data"][0],
+            json!({
+                "payload.sku": "A-1",
+                "payload.customer.name": "[redacted]",
+                "payload.absent": null,
+            }),
+            "{command}"
+        );
+
+        let views = fetch_recorded_views(&db, &["--target", id]);
+        assert_eq!(views.len(), view_count + 1, "{command}");
+    }
 }

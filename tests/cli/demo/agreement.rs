@@ -229,3 +229,42 @@ async fn a_missing_grant_is_one_problem_and_hides_nothing_silently() {
     let replaced = run(&demo, "dlq list --status replaced --limit 1 -o ids").stdout;
     run_as("reader", &format!("dlq show {}", replaced.trim())).expect_status(0);
 }
+
+#[test]
+#[ignore = "full suite"]
+fn the_screens_respect_what_was_decided_before() {
+    const UNATTENDED: &str = "--max-items 400 --yes --reason test";
+
+    let demo = start();
+    let on_terminal = |line: &str| {
+        let command = demo.command(&Vec::from_iter(line.split(' ')));
+        let command = command.env("WHIZBANG_PROFILE", "demo");
+        command.run_on_terminal().expect_status(0)
+    };
+
+    let allowed = on_terminal("replay --group 60eb09a6 --allow-unknown-order --dry-run");
+    assert!(!allowed.stdout.contains("in order"), "{allowed:#?}");
+
+    // The second replay hands two messages to the service, and a hold must not cancel that.
+    for selection in ["--group 60eb09a6", "--cause transient"] {
+        run(&demo, "demo work").expect_status(0);
+        let replay = format!("replay {selection} --max-incarnations 3 {UNATTENDED}");
+        run(&demo, &replay).expect_status(3);
+    }
+    assert_eq!(
+        on_terminal("dlq groups").next_steps()[0],
+        "dlq hold --cause transient --status needs-decision"
+    );
+
+    // The overview accounts for every finding, also those of the sagas that a hold postpones.
+    let hold = format!("dlq hold --status needs-decision {UNATTENDED}");
+    run(&demo, &hold).expect_status(0);
+    run(&demo, "invariant check");
+    let overview = text_of(&run(&demo, "overview"));
+    let listed = numbers(&overview, "# of # findings need attention");
+    let postponed = numbers(&overview, "2 failed compensations and # open findings");
+    assert_eq!(listed[0] + postponed[0], listed[1]);
+
+    let library_saga = on_terminal("saga show 1702ddf6");
+    assert_eq!(library_saga.next_steps()[0], "replay 456473fd");
+}

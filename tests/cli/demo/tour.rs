@@ -79,8 +79,10 @@ fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
     tour.expect("--type");
     tour.expect("? explains]");
     tour.send_line("o");
-    tour.expect(PAUSE);
-    tour.send("\r");
+    for _ in 6..8 {
+        tour.expect(PAUSE);
+        tour.send("\r");
+    }
 
     tour.expect("[y/N]");
     tour.send_line("y");
@@ -108,7 +110,7 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
 
     let ended = tour.finish().expect_status(0);
     assert!(
-        ended.stdout.contains("demo stop") && !ended.stdout.contains("[3/7]"),
+        ended.stdout.contains("demo stop") && !ended.stdout.contains("[3/8]"),
         "{}",
         ended.stdout
     );
@@ -158,7 +160,7 @@ async fn the_tour_undoes_only_its_own_change() {
         .expect_status(0);
 
     tour.send("\r");
-    tour.expect("the promote of 1 item");
+    tour.expect("This undoes operation");
     tour.expect(PAUSE);
 
     // The tour has made changes by now, although the prompt itself hasn't.
@@ -183,7 +185,7 @@ async fn the_tour_ends_at_the_first_step_that_fails() {
 
     let ended = tour.finish().expect_status(1);
     assert!(ended.stdout.contains("step 3 failed"), "{ended:#?}");
-    assert!(!ended.stdout.contains("[4/7]"), "{ended:#?}");
+    assert!(!ended.stdout.contains("[4/8]"), "{ended:#?}");
 }
 
 #[tokio::test]
@@ -198,5 +200,5 @@ async fn the_tour_does_not_follow_the_demo_to_another_database() {
     tour.send("\r");
 
     let ended = tour.finish().expect_status(6);
-    assert!(!ended.stdout.contains("[2/7]"), "{ended:#?}");
+    assert!(!ended.stdout.contains("[2/8]"), "{ended:#?}");
 }

@@ -1,4 +1,4 @@
-//! The pictures of the triage screen, which are taken from a real run on the demo.
+//! The picture of the triage screen and the film of the tour, which are taken from a real run on the demo.
 
 use std::collections::BTreeSet;
 
@@ -23,49 +23,18 @@ fn words(svg: &str) -> BTreeSet<&str> {
         .collect()
 }
 
-/// Replays the demo's throttled payments and frees a stuck stream.
-fn film_incident(screen: &mut TriageScreen) -> Vec<Scene> {
-    let mut scenes = Vec::new();
-    let mut film = |screen: &TriageScreen, seconds| {
-        scenes.push(Scene {
-            screen: screen.capture(),
-            seconds,
-        });
-    };
+/// Compares a picture with the stored one, or replaces that.
+fn check_picture(path: &str, scenes: &[Scene]) {
+    let (path, picture) = (root().join(path), render_svg(scenes));
+    let stored = std::fs::read_to_string(&path).unwrap();
 
-    screen.expect_number("Stuck sagas", Some(10));
-    screen.expect_screen("0 a minute");
-    screen.select_problem("Dead letters");
-    screen.press("l", "1 of 1");
-    screen.expect_screen("x give up  Enter messages");
-    film(screen, 4.0);
-
-    screen.press("jj", "3 of 1");
-    screen.expect_screen("r replay  p hold");
-    film(screen, 3.5);
-    screen.press("r", "Enter confirm");
-    film(screen, 3.0);
-    screen.press("\u{1b}[C", "(•) all 3");
-    screen.press("the broker has recovered", "has recovered");
-    film(screen, 2.5);
-    screen.press("\r", "Replayed 3");
-    screen.expect_number("Dead letters", Some(328));
-    screen.expect_screen("x give up  Enter messages");
-    film(screen, 3.0);
-
-    screen.select_problem("Stuck streams");
-    screen.press("l", "d promote  m report");
-    film(screen, 4.0);
-    screen.press("d", "Enter confirm");
-    screen.press("the bank confirmed the payout", "confirmed the payout");
-    film(screen, 3.0);
-    screen.press("\r", "Moved message");
-    screen.expect_number("Stuck streams", Some(1));
-    screen.select_problem("Your changes");
-    screen.press("l", "1 of 2");
-    screen.expect_screen("u undo");
-    film(screen, 4.0);
-    scenes
+    // Ids and ages differ in every run, so a picture that is still true is left alone.
+    if !is_blessing() {
+        let remedy = "run `.ci/run regenerate docs`";
+        assert_eq!(words(&stored), words(&picture), "{remedy}");
+    } else if words(&stored) != words(&picture) {
+        std::fs::write(path, picture).unwrap();
+    }
 }
 
 #[test]
@@ -74,22 +43,56 @@ fn the_pictures_show_what_the_program_prints() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
     let program = demo.command(&[]).env("WHIZBANG_PROFILE", "demo");
-    let scenes = film_incident(&mut TriageScreen::open_with_size(program, 31, 116));
 
-    let still = render_svg(&scenes[..1]);
-    let still_path = root().join("docs/tasks/triage.svg");
-    let stored = std::fs::read_to_string(&still_path).unwrap();
-    if !is_blessing() {
-        let remedy = "run `.ci/run regenerate docs`";
-        assert_eq!(words(&stored), words(&still), "{remedy}");
-        return;
+    let mut screen = TriageScreen::open_with_size(program, 31, 116);
+    screen.expect_number("Stuck sagas", Some(10));
+    screen.expect_screen("0 a minute");
+    screen.select_problem("Dead letters");
+    screen.press("l", "1 of 1");
+    screen.expect_screen("x give up  Enter messages");
+
+    let scene = Scene {
+        screen: screen.capture(),
+        seconds: 0.0,
+    };
+    check_picture("docs/tasks/triage.svg", &[scene]);
+    screen.quit();
+
+    // What has scrolled away in the film varies, so it is only recorded, and never compared.
+    if is_blessing() {
+        check_picture("docs/incident.svg", &film_tour(&demo));
     }
+}
 
-    let film_path = root().join("docs/incident.svg");
-    for (path, picture) in [(still_path, still), (film_path, render_svg(&scenes))] {
-        // Ids and ages differ in every run, so a picture that is still true is left alone.
-        if words(&std::fs::read_to_string(&path).unwrap()) != words(&picture) {
-            std::fs::write(path, picture).unwrap();
+/// Takes the tour, and films the screen at each prompt.
+fn film_tour(demo: &Demo) -> Vec<Scene> {
+    const PAUSE: &str = "q to quit";
+
+    let program = demo.command(&["demo"]);
+    let mut tour = program.spawn_on_terminal_with_size(30, 100);
+
+    let mut scenes = Vec::new();
+    for (prompt, seconds, keys) in [
+        (PAUSE, 5.0, "\r"),
+        (PAUSE, 6.0, "\r"),
+        (PAUSE, 3.5, "\r"),
+        // The undo names whoever records the film.
+        (PAUSE, 0.0, "\r"),
+        (PAUSE, 4.5, "\r"),
+        ("Reason", 0.0, "the broker is back\r"),
+        ("? explains]", 7.0, "o\r"),
+        (PAUSE, 3.5, "\r"),
+        (PAUSE, 3.0, "\r"),
+        ("[y/N]", 7.0, "n\r"),
+    ] {
+        tour.expect(prompt);
+        tour.wait_for_raw_mode();
+        if seconds > 0.0 {
+            let screen = tour.capture();
+            scenes.push(Scene { screen, seconds });
         }
+        tour.send(keys);
     }
+    tour.finish().expect_status(0);
+    scenes
 }

@@ -208,8 +208,8 @@ async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) 
     for (answer, status, schedule) in [("n", 5, None), ("y", 3, Some("infinity"))] {
         let program = Whizbang::new(&db).args(["park", &text(head), "no-id", "--reason", "test"]);
         let mut terminal = program.spawn_on_terminal();
-        terminal.expect("not a valid id");
         terminal.expect("blocks its stream, so 1 message waits behind it");
+        terminal.expect("not a valid id");
         terminal.expect("Continue?");
         terminal.send_line(answer);
         terminal.finish().expect_status(status);

@@ -126,7 +126,7 @@ async fn an_unfinished_message_protects_its_saga(db: TestDatabase) {
     db.insert(Row::outbox().stream(queued)).await;
 
     change(&db, &format!("dlq give-up {abandoned}")).assert_stderr_contains("cancel and refund");
-    change(&db, &format!("dlq hold {on_hold}")).assert_stderr_contains("no job refunds it");
+    change(&db, &format!("dlq hold {on_hold}")).assert_stderr_contains("won't be refunded");
     change(&db, &format!("park {put_off} --until +12h")).expect_status(0);
 
     let config = quiet_config();
@@ -156,7 +156,7 @@ async fn an_unfinished_message_protects_its_saga(db: TestDatabase) {
     let overview = run(&["overview"]);
     overview.assert_stdout_contains("1 stuck saga waits for a message on hold");
     overview.assert_stdout_contains("5 other sagas are stuck");
-    overview.assert_stdout_contains("5 invariant findings are open");
+    overview.assert_stdout_contains("5 of 6 findings need attention");
     run(&["check", "stuck-sagas"]).assert_stdout_contains("6 sagas are stuck");
 }
 

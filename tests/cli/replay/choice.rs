@@ -18,6 +18,7 @@ on_two_eras!(
     a_plan_notices_what_changed_during_the_prompt,
     a_hold_during_the_prompt_is_drift_or_draws_a_warning,
     a_plan_leaves_out_what_was_declined,
+    a_warning_follows_the_risk_and_is_not_repeated_by_the_result,
     no_reason_is_asked_for_if_nothing_can_be_changed,
 );
 
@@ -78,7 +79,12 @@ async fn the_operator_chooses_all_only_the_safe_ones_or_none(db: TestDatabase) {
     assert_eq!(count_requeued(&db).await, 1);
     assert_eq!(last_parameters(&db).await["overrides"], json!([]));
 
-    replay_all(&db, &[], "a").expect_status(0);
+    // Only those at risk are left, so there are only two answers.
+    let rest = Whizbang::new(&db).args(["replay", "--all", "--reason", "r"]);
+    let mut terminal = rest.spawn_on_terminal();
+    terminal.expect("all 2?");
+    terminal.send_line("y");
+    terminal.finish().expect_status(0);
     assert_eq!(count_requeued(&db).await, 3);
 
     let parameters = last_parameters(&db).await;
@@ -113,9 +119,14 @@ async fn the_choice_holds_for_a_plan_and_for_whole_streams(db: TestDatabase) {
         db.insert(DeadLetter::outbox().stream(stream)).await;
     }
 
-    let replayed = replay_all(&db, &["--chunk", "2"], "a").expect_status(0);
+    // No part of the stream is safe, so there are only two answers.
+    let mut terminal = Whizbang::new(&db)
+        .args(["replay", "--all", "--chunk", "2", "--reason", "r"])
+        .spawn_on_terminal();
+    terminal.expect("all 3?");
+    terminal.send_line("y");
+    terminal.finish().expect_status(0);
 
-    replayed.assert_stdout_contains("[a]ll 3, or [n]one?");
     assert_eq!(count_requeued(&db).await, 3);
     assert_eq!(
         last_parameters(&db).await["granted_at_prompt"],
@@ -206,4 +217,19 @@ async fn no_reason_is_asked_for_if_nothing_can_be_changed(db: TestDatabase) {
 
     let recorded = "SELECT count(*) FROM whizbang_operator.operations";
     assert_eq!(db.scalar::<i64>(recorded).await, 0);
+}
+
+async fn a_warning_follows_the_risk_and_is_not_repeated_by_the_result(db: TestDatabase) {
+    const WARNING: &str = "UUIDv7";
+
+    insert_outage(&db).await;
+    for number in 0..10 {
+        let old_id = Uuid::from_u128(number + 1);
+        db.insert(DeadLetter::outbox_without_stream().source(old_id))
+            .await;
+    }
+
+    let shown = replay_all(&db, &[], "a").expect_status(0).stdout;
+    assert_eq!(shown.matches(WARNING).count(), 1, "{shown}");
+    assert!(shown.find("may run after") < shown.find(WARNING), "{shown}");
 }

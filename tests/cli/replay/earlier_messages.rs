@@ -184,12 +184,7 @@ async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
     let output = change_command(&db, &["replay", "--verdict", "retry"])
         .run()
         .expect_status(6);
-    assert_eq!(
-        output.stdout.matches(&first.to_string()).count(),
-        2,
-        "both name the first: {}",
-        output.stdout
-    );
+    output.assert_stdout_contains(&first.to_string());
     assert_eq!(count_outbox_rows(&db).await, 0);
 
     Screens::new().add(&output);

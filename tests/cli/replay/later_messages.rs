@@ -177,7 +177,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
         "the cause is mended",
     ];
     let mut terminal = Whizbang::new(&db).args(args).spawn_on_terminal();
-    terminal.expect("may arrive after newer messages");
+    terminal.expect("may run after newer messages");
     terminal.expect("Continue?");
     terminal.send("y\r");
 
@@ -195,7 +195,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
         "the cause is mended",
     ];
     let mut terminal = Whizbang::new(&db).args(args).spawn_on_terminal();
-    terminal.expect("may arrive after newer messages");
+    terminal.expect("may run after newer messages");
     terminal.expect("Continue?");
     terminal.send("y\r");
     let output = terminal.finish();

@@ -134,8 +134,8 @@ async fn an_override_that_was_granted_at_the_prompt_is_recorded_as_such() {
 
         let replay = team.change_command(&["replay", "--all"]).args(flags);
         let mut terminal = replay.spawn_on_terminal();
-        terminal.expect("[n]one?");
-        terminal.send_line("a");
+        terminal.expect("all 2?");
+        terminal.send_line("y");
         terminal.finish().expect_status(0);
 
         let granted = "SELECT parameters -> 'granted_at_prompt' FROM whizbang_operator.operations";

@@ -211,7 +211,7 @@ async fn the_suggestions_clear_a_large_outage_with_an_approver(db: TestDatabase)
 
     // The commands leave no trace of their order, so the operator has to decide about them.
     let mut replay = follow_first_suggestion(&db);
-    replay.expect("[n]one?");
+    replay.expect("? explains]");
     replay.send_line("a");
     assert_eq!(replay.finish().status, 3);
     outage.drain().await;

@@ -116,7 +116,8 @@ impl Preview {
             let text = format!("{code}, overridden by {flag}");
             groups.push(PlanGroup::new("warning", text, *count).with_lower_bound(at_least));
         }
-        for (text, count) in self.status_counts.iter().chain(&self.common_warnings) {
+        let common_warnings = self.frequent_arrivals.iter().chain(&self.old_instances);
+        for (text, count) in self.status_counts.iter().chain(common_warnings) {
             groups.push(PlanGroup::new("warning", text, count.unsigned_abs()));
         }
         for (count, text) in self.warnings.top_kinds() {

@@ -33,6 +33,7 @@ use crate::changes::report::warnings::ItemWarnings;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemRow, PlannedItem};
 use crate::domain::judgement::Judge;
 use crate::domain::objection::{Objection, Warning};
+use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, ALLOW_UNKNOWN_ORDER};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::output::terminal::ProgressIndicator;
@@ -78,7 +79,8 @@ pub struct Preview {
     /// The dead letters, counted by what would happen to them without a replay.
     status_counts: Vec<(String, i64)>,
     /// Warnings that are counted over all members, regardless of objections.
-    common_warnings: Vec<(String, i64)>,
+    frequent_arrivals: Option<(String, i64)>,
+    old_instances: Option<(String, i64)>,
     warnings: ItemWarnings,
     /// The items that the operator can include at the prompt.
     pub offer: RiskOffer,
@@ -219,7 +221,8 @@ impl Preview {
             .await?;
 
         if verb.action() == ChangeAction::Replay {
-            preview.common_warnings = bulk::fetch_warnings(tx, members).await?;
+            preview.frequent_arrivals = bulk::fetch_poison_warning(tx, members).await?;
+            preview.old_instances = bulk::fetch_old_instances_warning(tx).await?;
         }
         Ok(preview)
     }
@@ -488,23 +491,31 @@ impl Preview {
     }
 
     /// Lists the warnings, the most frequent first.
-    pub fn warning_lines(&self, max_lines: usize) -> Vec<String> {
+    pub fn warning_lines(&self) -> Vec<String> {
         let of_items = if self.is_estimated() {
             let scale = self.member_count as f64 / self.checked_count as f64;
             self.warnings.format_estimates(scale)
         } else {
             self.warnings.format_lines(self.ready_if_confirmed())
         };
-        let common = self.common_warnings.iter().map(|(text, _)| text.clone());
-        let mut lines: Vec<String> = common.chain(of_items).collect();
+        // The items have their own warning about that, but an estimate may miss a rare one.
+        let arrivals = self.frequent_arrivals.iter();
+        let arrivals = arrivals.filter(|_| !self.covers_all_members());
+        let common = arrivals.chain(&self.old_instances);
+        let common = common.map(|(text, _)| text.clone());
+        common.chain(of_items).collect()
+    }
 
-        if lines.len() > max_lines {
-            let omitted_count = lines.drain(max_lines - 1..).count();
-            lines.push(format!(
-                "There are {omitted_count} other warnings, which --dry-run --wide shows."
-            ));
-        }
-        lines
+    /// Whether a flag has made items ready that may run out of order.
+    pub fn overrides_order(&self) -> bool {
+        let mut overridden = self.overridden.keys();
+        overridden.any(|(_, flag)| [ALLOW_UNKNOWN_ORDER, ALLOW_OUT_OF_ORDER].contains(flag))
+    }
+
+    /// The key of each kind of warning, and how many items it covers. An estimate covers all.
+    pub fn warning_counts(&self) -> impl Iterator<Item = (String, u64)> {
+        let counts = self.warnings.counts();
+        counts.map(|(key, count)| (key, if self.is_estimated() { u64::MAX } else { count }))
     }
 
     /// How many of the checked items would be changed.

@@ -107,7 +107,7 @@ impl DeadLetterRule for HoldVerb {
         } else if stays_held {
             "The service won't retry it, even after a deploy."
         } else {
-            "It stays on hold until the service's generation changes. Then the service retries it."
+            "It stays on hold until a new version of the service starts, which retries it."
         };
 
         for item in &mut planned {
@@ -143,10 +143,10 @@ impl DeadLetterRule for HoldVerb {
                 ));
             } else if self.options.until_deploy && shows_default_generation(letter) {
                 item.warnings.push(Warning::new(
-                    "An ordinary deploy won't release it, because this service's generation \
-                     changes only when Whizbang is upgraded.",
-                    "An ordinary deploy won't release them, because this service's generation \
-                     changes only when Whizbang is upgraded.",
+                    "An ordinary deploy won't release it, because this service counts only an \
+                     upgrade of Whizbang as a new version.",
+                    "An ordinary deploy won't release them, because this service counts only an \
+                     upgrade of Whizbang as a new version.",
                 ));
             }
         }

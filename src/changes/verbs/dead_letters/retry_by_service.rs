@@ -105,7 +105,7 @@ impl DeadLetterRule for RetryByServiceVerb {
                 }
                 Some(at) => format!(
                     "The service retries it at its first scan after {}.",
-                    at.rfc3339()
+                    at.date_and_time()
                 ),
                 None if live_instance_count == 0 => {
                     "It waits until an instance of the service is running.".to_owned()

@@ -142,7 +142,7 @@ impl HeldLetter {
 
     fn describe_effect(&self) -> String {
         if let Some(time) = self.next_recovery_at {
-            let time = time.rfc3339();
+            let time = time.date_and_time();
             return format!("The service retries it after {time}, as scheduled before the hold.");
         }
 

@@ -145,7 +145,7 @@ impl ImportVerb {
 
         let mut warnings = Vec::new();
         let effect = if !candidate.open {
-            "It is added unchanged, because it is closed."
+            "It stays closed."
         } else if self.as_they_were {
             if candidate.is_due {
                 warnings.push(Warning::new(
@@ -153,7 +153,7 @@ impl ImportVerb {
                     "The service may recover them immediately.",
                 ));
             }
-            "It is added unchanged."
+            "It keeps the status that it had in the file."
         } else {
             "It is added and put on hold."
         };

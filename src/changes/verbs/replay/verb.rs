@@ -27,7 +27,7 @@ use crate::domain::judgement::Judge;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{ObjectionCode, Warning};
 use crate::domain::postponement::{ChangeEffect, PostponementKind};
-use crate::domain::recovery_policy::{BUSY_SERVICE_NOTE, longest_wait};
+use crate::domain::recovery_policy::longest_wait;
 use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
 use crate::domain::replay::warnings::postponement_warning;
 use crate::domain::rerun::{MessageSource, RerunRoute};
@@ -212,12 +212,12 @@ impl Verb for ReplayVerb {
         for item in planned.iter_mut().filter(|item| handed_over(item)) {
             item.warnings.push(Warning::new(
                 format!(
-                    "Unless the service is busy, it will requeue the message within {wait}, behind \
-                     any others waiting in its stream. {BUSY_SERVICE_NOTE}"
+                    "It goes to the end of its stream when the service requeues it, within {wait} \
+                     unless the service is busy."
                 ),
                 format!(
-                    "Unless the service is busy, it will requeue them within {wait}, behind any \
-                     others waiting in their streams. {BUSY_SERVICE_NOTE}"
+                    "They go to the end of their streams when the service requeues them, within \
+                     {wait} unless the service is busy."
                 ),
             ));
         }

@@ -13,6 +13,7 @@ use uuid::Uuid;
 
 pub use self::verb::UndoVerb;
 use super::guards::rerun::RerunGuard;
+use crate::base::text::counted;
 use crate::changes::verbs::work_rows::attempt_limit;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::ChangeAction;
@@ -22,14 +23,6 @@ use crate::flags::recorded::{self, was_given};
 use crate::invocation::suggest::command;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::undo::undone_operation;
-
-pub fn format_item_count(count: u64) -> String {
-    if count == 1 {
-        "1 item".to_owned()
-    } else {
-        format!("{count} items")
-    }
-}
 
 /// Checks that the operation has ended and can be undone, and returns the method.
 pub fn check_undoable(
@@ -41,7 +34,7 @@ pub fn check_undoable(
             "the {} has not finished: {} of {} remaining",
             operation.action,
             operation.pending,
-            format_item_count(operation.tally().matched())
+            counted(operation.tally().matched(), "item", "items")
         );
         let resume = command!("operation resume {id}");
         let cancel = command!("operation cancel {id}");

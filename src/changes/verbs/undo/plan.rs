@@ -603,7 +603,7 @@ fn describe_effect(
             let schedule = match done.row_before.as_ref().and_then(|row| row.scheduled_for) {
                 None => "not delayed".to_owned(),
                 Some(Instant::Infinity) => "parked".to_owned(),
-                Some(time) => format!("scheduled for {}", time.rfc3339()),
+                Some(time) => format!("scheduled for {}", time.date_and_time()),
             };
             format!("It is {schedule}, as before the {action}.")
         }
@@ -616,7 +616,7 @@ fn describe_effect(
                 .to_owned()
         }
         UndoMethod::RemoveRow if done.handed_over => {
-            "It is withdrawn from the service. Its dead letter is restored.".to_owned()
+            "The request to requeue it is cancelled. Its dead letter is restored.".to_owned()
         }
         UndoMethod::RemoveRow if letter_exists => {
             format!("It leaves the {table}. Its dead letter is restored.")

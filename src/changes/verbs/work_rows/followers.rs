@@ -350,7 +350,7 @@ fn describe_remaining(remaining_count: u64, rest: Option<OtherBlockers>) -> Stri
     };
     let until = match until {
         Some(Instant::Infinity) => ", which is parked".to_owned(),
-        Some(time) => format!(" until {}", time.rfc3339()),
+        Some(time) => format!(" until {}", time.date_and_time()),
         None => String::new(),
     };
     let count_prefix = if rows == 1 {

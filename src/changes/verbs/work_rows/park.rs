@@ -212,13 +212,13 @@ impl WorkRowRule for ParkRule {
 fn describe_wait(row: &WorkRow, until: Instant, is_stolen: bool) -> String {
     let end = match until {
         Instant::Infinity => "you unpark it".to_owned(),
-        time => time.rfc3339(),
+        time => time.date_and_time(),
     };
     if row.table == WorkTable::Perspective {
         format!("Its retry is postponed until {end}.")
     } else if is_stolen {
         format!("It isn't claimed again until {end}.")
     } else {
-        format!("It doesn't run until {end}.")
+        format!("It won't run until {end}.")
     }
 }

@@ -128,7 +128,7 @@ impl PromoteRule {
         let mut effect = batch.queues.describe_unblocked(row, removed);
         match self.options.fate {
             PromotedFate::Hold => {
-                effect.push("It won't be retried until someone replays it, by id or by filter.");
+                effect.push("It won't run until someone replays it.");
             }
             PromotedFate::GiveUp => effect.push("It is given up, and is never retried."),
             PromotedFate::Service => effect.push(format!(
@@ -184,7 +184,9 @@ impl PromoteRule {
                 ));
             }
         } else {
-            item.warnings.extend(lost_delay_warning(row, batch.now));
+            let is_given_up = self.options.fate == PromotedFate::GiveUp;
+            item.warnings
+                .extend(lost_delay_warning(row, is_given_up, batch.now));
         }
     }
 
@@ -309,16 +311,13 @@ fn earlier_dead_letter_warnings(row: &WorkRow, earlier: &LetterMatches) -> Vec<W
 /// Warns if the row is delayed in a way that a replay would not restore.
 ///
 /// A back-off does not count, because it is short and meant to end.
-fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<Warning> {
+fn lost_delay_warning(row: &WorkRow, is_given_up: bool, now: Instant) -> Option<Warning> {
     let is_planned =
         backoff::explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now)
             == ScheduledWait::Planned;
-    let delay = match row.scheduled_for {
-        _ if row.coalesce_group.is_some() => "It is waiting to be grouped".to_owned(),
-        Some(Instant::Infinity) => "It is parked".to_owned(),
-        Some(time) if is_planned => format!("It is scheduled for {}", time.rfc3339()),
-        _ => return None,
-    };
+    if !is_planned && !row.is_parked() && row.coalesce_group.is_none() {
+        return None;
+    }
 
     Some(match row.at_most_once_schedule {
         Some(_) => Warning::new(
@@ -327,9 +326,11 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<Warning> {
             "They must run at most once, and may have taken effect. If later messages could repeat \
              that, leave them where they are.",
         ),
+        None if is_given_up => return None,
         None => Warning::new(
-            format!("{delay} now, but after a replay it could run immediately."),
-            "They are parked or delayed now, but after a replay they could run immediately.",
+            "A replay by filter would run it at once. If it must never run, give it up.",
+            "A replay by filter would run them at once, although they are parked or delayed. If \
+             they must never run, give them up.",
         ),
     })
 }

@@ -88,7 +88,7 @@ impl WorkRowRule for ReleaseLeaseRule {
                 item.warnings.push(match time {
                     Instant::Infinity => Warning::new("It stays parked.", "They stay parked."),
                     time => Warning::new(
-                        format!("It is still scheduled for {}.", time.rfc3339()),
+                        format!("It is still scheduled for {}.", time.date_and_time()),
                         "They are still scheduled for later.",
                     ),
                 });

@@ -140,7 +140,7 @@ pub fn deletion_warning(
         return None;
     }
 
-    let deleted_at_text = deleted_at.rfc3339();
+    let deleted_at_text = deleted_at.date_and_time();
     Some(if due_at > now {
         let about_one = format!(
             "The service will delete this inbox row after {deleted_at_text}, even if it is \

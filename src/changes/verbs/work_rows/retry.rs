@@ -99,7 +99,7 @@ impl WorkRowRule for RetryRule {
             let PlannedRow { row, batch, .. } = &*facts;
 
             item.effect = match at {
-                Some(time) => format!("It can run from {}.", time.rfc3339()).into(),
+                Some(time) => format!("It won't run until {}.", time.date_and_time()).into(),
                 None => "It is due now.".into(),
             };
             if row.is_state_missing {

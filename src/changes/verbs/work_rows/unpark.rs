@@ -66,7 +66,7 @@ fn restored_schedule(
     match park {
         Some(park) if scheduled_for != Some(Instant::Infinity) => {
             let schedule = match scheduled_for {
-                Some(time) if time > now => format!("It is scheduled for {}", time.rfc3339()),
+                Some(time) if time > now => format!("It is scheduled for {}", time.date_and_time()),
                 _ => "It is due now".to_owned(),
             };
 

@@ -1,37 +1,41 @@
 //! `whizbang audit show`: shows operations and their effect on each item.
 
+mod kind;
 mod screen;
 
 use std::collections::BTreeSet;
 
 use clap::Args;
-use serde_json::{Map, Value, json};
+use serde_json::Value;
 use uuid::Uuid;
 
+pub use self::kind::KIND;
+use super::affected::{self, AffectedMessages, MessageQuery, OTHER_SCREEN_LINES};
 use super::row_changes::describe_changes;
 use crate::base::ids::IdSpace;
+use crate::base::sentences::as_clause;
 use crate::base::text::counted;
 use crate::commands::operation::describe::{
     describe_approval, describe_changed_pace, describe_hidden_items, describe_pruning,
 };
 use crate::commands::operation::outcomes::is_worth_undoing;
+use crate::commands::operation::show::steps_if_open;
 use crate::domain::change::ChangeAction;
 use crate::domain::sort_order::TimeOrder;
-use crate::error::{ExitStatus, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, lookup_status};
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::NextStep;
-use crate::output::format::{
-    Cell, Column, Field, Layout, NestedRows, ReportKind, ReportShape, Summary,
-};
+use crate::output::format::{Layout, NextStep, Summary};
 use crate::reporting::payload::PayloadFormatter;
 use crate::reporting::view_log::{ViewReasonArgs, ViewedMessages};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::audit::{self, AuditedItem, AuditedOperation, OperationFilter};
-use crate::store::operator::bulk::{self, OperationProgress};
+use crate::store::operator::bulk::{self, OperationProgress, ResultGroup};
 use crate::store::operator::retention::{self, PruneSummary};
+
+const DEFAULT_ITEMS: u32 = 100;
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("ids", |arg| arg.help(
@@ -44,9 +48,12 @@ pub struct AuditShowArgs {
     /// Show at most N operations, newest first
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = at_least(1_u32))]
     limit: u32,
-    /// Show at most N items of each operation
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = at_least(1_u32))]
-    items: u32,
+    /// Show at most N items of each operation [default: 100, or as many as fit the terminal]
+    #[arg(long, value_name = "N", value_parser = at_least(1_u32))]
+    items: Option<u32>,
+    /// List every message with its type, tenant and outcome
+    #[arg(long, conflicts_with_all = ["items", "raw", "message_ids"])]
+    each: bool,
     /// Show only items with one of these results (comma-separated)
     #[arg(
         long = "result",
@@ -91,16 +98,78 @@ impl AuditShowArgs {
         }
         let any_found = !operations.is_empty();
 
-        if self.message_ids {
-            print_message_ids(context, &operations)?;
-            return Ok(warn_about_unknown_ids(
-                context,
-                ExitStatus::Ok,
-                any_found,
-                &unknown_ids,
-            ));
-        }
+        let ids = operations.iter().map(|it| it.operation.operation_id);
+        context.console.abbreviate(IdSpace::Operations, ids);
 
+        let status = if self.message_ids {
+            print_message_ids(context, &operations)?;
+            ExitStatus::Ok
+        } else if self.each || context.console.layout().asks_for_payloads() {
+            self.list_messages(context, &operations, &input.ids).await?
+        } else {
+            self.show_operations(context, operations, &input.ids)
+                .await?
+        };
+        Ok(warn_about_unknown_ids(
+            context,
+            status,
+            any_found,
+            &unknown_ids,
+        ))
+    }
+
+    async fn list_messages(
+        &self,
+        context: &mut Context<'_>,
+        operations: &[RecordedOperation],
+        asked_ids: &[Uuid],
+    ) -> Result<ExitStatus> {
+        context.console.layout().select_columns(&affected::KIND)?;
+
+        let mut rows = Vec::new();
+        for recorded in operations {
+            let operation = &recorded.operation;
+            let id = operation.operation_id;
+            let progress = recorded.progress.as_ref();
+            if let Some(message) = progress.and_then(|it| describe_hidden_items(id, it)) {
+                return Err(Error::new(ExitStatus::Forbidden, as_clause(&message)));
+            }
+
+            let query = self.message_query(operation, usize::MAX);
+            let mut messages = AffectedMessages::fetch(context, query).await?;
+            if messages.is_empty() && self.count_matching(operation) > 0 {
+                let note = format!("The items of operation {id} are not messages.");
+                context.console.note(&note);
+            }
+            if context.console.layout().shows_screen() {
+                messages.prepare_screen(context, asked_ids);
+            }
+            rows.extend(messages.into_rows(&operation.service));
+        }
+        context.emit(&affected::KIND, &rows, &Summary::new())
+    }
+
+    fn message_query<'a>(
+        &'a self,
+        operation: &'a AuditedOperation,
+        max_rows: usize,
+    ) -> MessageQuery<'a> {
+        MessageQuery {
+            operation: operation.operation_id,
+            action: &operation.action,
+            service: &operation.service,
+            results: &self.results,
+            item_count: self.count_matching(operation).unsigned_abs(),
+            max_rows,
+        }
+    }
+
+    async fn show_operations(
+        &self,
+        context: &mut Context<'_>,
+        operations: Vec<RecordedOperation>,
+        asked_ids: &[Uuid],
+    ) -> Result<ExitStatus> {
         let payload = PayloadFormatter::for_audit_log(&context.settings, self.raw);
         if self.raw {
             Self::exposed_messages(&operations)
@@ -108,36 +177,40 @@ impl AuditShowArgs {
                 .await;
         }
 
-        let undoable_id = find_undoable_change(context, &operations).await;
-        let ids = operations
-            .iter()
-            .map(|recorded| recorded.operation.operation_id);
-        context.console.abbreviate(IdSpace::Operations, ids);
+        let room = context.console.layout().room_for_rows(OTHER_SCREEN_LINES);
+        let max_rows = match (self.items, room) {
+            (None, Some(room)) => room,
+            (items, _) => items.unwrap_or(DEFAULT_ITEMS) as usize,
+        };
 
-        let rows: Vec<OperationRow> = operations
-            .into_iter()
-            .map(|recorded| recorded.into_row(&payload))
-            .collect();
+        let mut rows = Vec::from_iter(operations.into_iter().map(|it| it.into_row(&payload)));
+        if context.console.layout().shows_screen() {
+            for row in &mut rows {
+                let query = self.message_query(&row.operation, max_rows);
+                row.messages = AffectedMessages::fetch(context, query).await?;
+                row.messages.prepare_screen(context, asked_ids);
+            }
+        }
+
         let status = context.show_or_emit(&KIND, &rows, &Summary::new(), |layout| {
-            screen::draw(&rows, self.raw, layout)
+            screen::draw(&rows, asked_ids, self.raw, layout)
         })?;
 
         for note in self.notes(&rows, context.console.layout()) {
             context.console.note(&note);
         }
-        if let Some(id) = undoable_id {
+        if let Some(id) = find_undoable_change(context, &rows).await {
             context.suggest(&command!("undo {id}"), "undo it");
         }
-        if let [OperationRow { operation, .. }] = &rows[..] {
-            context.console.suggest(related_operations(operation));
+        if let [row] = &rows[..] {
+            let id = row.operation.operation_id;
+            let progress = row.progress.iter();
+            let steps = progress.flat_map(|progress| steps_if_open(id, progress));
+            context.console.suggest(steps);
+            row.messages.suggest_steps(context, id);
+            context.console.suggest(related_operations(&row.operation));
         }
-
-        Ok(warn_about_unknown_ids(
-            context,
-            status,
-            any_found,
-            &unknown_ids,
-        ))
+        Ok(status)
     }
 
     /// Builds the notes on what the output omits.
@@ -166,7 +239,7 @@ impl AuditShowArgs {
             let progress = row.progress.as_ref();
             if let Some(note) = progress.and_then(|progress| describe_hidden_items(id, progress)) {
                 notes.push(note);
-            } else if hidden_count > 0 {
+            } else if hidden_count > 0 && (row.messages.is_empty() || self.raw) {
                 let hidden = counted(hidden_count, "more item", "more items");
                 notes.push(format!(
                     "Operation {id} has {hidden}. Raise --items to see all."
@@ -193,8 +266,10 @@ impl AuditShowArgs {
         let item_limit = if self.message_ids {
             i64::MAX
         } else {
-            self.items.into()
+            self.items.unwrap_or(DEFAULT_ITEMS).into()
         };
+
+        let shows_screen = context.console.layout().shows_screen();
 
         let read = async |tx: &mut ReadTx<'_>| {
             let operations =
@@ -202,8 +277,16 @@ impl AuditShowArgs {
             let mut recorded_operations = Vec::new();
             for operation in operations {
                 let id = operation.operation_id;
+                let mut results = Vec::new();
+                if shows_screen && operation.done < operation.matched {
+                    results = bulk::fetch_results(tx, id).await?;
+                    results
+                        .retain(|it| self.results.is_empty() || self.results.contains(&it.result));
+                }
+
                 recorded_operations.push(RecordedOperation {
                     operation,
+                    results,
                     items: audit::fetch_items(tx, id, item_limit, self.raw, &self.results).await?,
                     pruned: retention::fetch_prune_summary(tx, id).await?,
                     progress: fetch_progress(tx, id).await?,
@@ -254,6 +337,7 @@ struct RecordedOperation {
     /// Has the approver's decision. `None` if the schema predates approvals.
     progress: Option<OperationProgress>,
     changed_paces: Vec<Value>,
+    results: Vec<ResultGroup>,
 }
 
 impl RecordedOperation {
@@ -268,6 +352,8 @@ impl RecordedOperation {
             pruned: self.pruned,
             progress: self.progress,
             changed_paces: self.changed_paces,
+            results: self.results,
+            messages: AffectedMessages::default(),
         }
     }
 }
@@ -278,6 +364,9 @@ pub struct OperationRow {
     pruned: Option<PruneSummary>,
     progress: Option<OperationProgress>,
     changed_paces: Vec<Value>,
+    /// The counts of all items by result and reason. Like `messages`, only the screen has them.
+    results: Vec<ResultGroup>,
+    messages: AffectedMessages,
 }
 
 /// An item prepared for display, with its saved rows redacted unless `--raw` was given.
@@ -323,20 +412,17 @@ fn related_operations(operation: &AuditedOperation) -> Option<NextStep> {
 }
 
 /// Returns the id to suggest for `undo`, if exactly one change is shown and it can be undone.
-async fn find_undoable_change(
-    context: &mut Context<'_>,
-    operations: &[RecordedOperation],
-) -> Option<Uuid> {
-    let changes: Vec<&AuditedOperation> = operations
-        .iter()
-        .filter(|recorded| !recorded.items.is_empty())
-        .map(|recorded| &recorded.operation)
-        .filter(|operation| operation.action != ChangeAction::Look.name())
-        .collect();
-    match changes.as_slice() {
-        [operation] if is_worth_undoing(context, operation).await => Some(operation.operation_id),
-        _ => None,
-    }
+async fn find_undoable_change(context: &mut Context<'_>, rows: &[OperationRow]) -> Option<Uuid> {
+    let is_change = |row: &&OperationRow| {
+        !row.items.is_empty() && row.operation.action != ChangeAction::Look.name()
+    };
+    let [row] = Vec::from_iter(rows.iter().filter(is_change))[..] else {
+        return None;
+    };
+
+    let is_undoable =
+        !row.messages.are_all_beyond_undo() && is_worth_undoing(context, &row.operation).await;
+    is_undoable.then_some(row.operation.operation_id)
 }
 
 fn print_message_ids(context: &mut Context<'_>, operations: &[RecordedOperation]) -> Result<()> {
@@ -371,18 +457,6 @@ fn warn_about_unknown_ids(
     lookup_status(status, any_found, !unknown_ids.is_empty())
 }
 
-fn json_cell(value: &Value) -> Cell {
-    if value.as_object().is_some_and(Map::is_empty) {
-        Cell::None
-    } else {
-        Cell::Json(value.clone())
-    }
-}
-
-fn image_cell(image: Option<&Value>) -> Cell {
-    image.filter(|image| !image.is_null()).cloned().into()
-}
-
 /// Joins the arguments, quoted for a shell.
 fn format_command_line(argv: &[String]) -> String {
     let is_safe = |c: char| c.is_alphanumeric() || "-_./:=,@%+".contains(c);
@@ -395,157 +469,3 @@ fn format_command_line(argv: &[String]) -> String {
         .collect();
     quoted.join(" ")
 }
-
-const ITEM_COLUMNS: &[Field<AuditItemRow>] = &[
-    Column::new("id", "the ID as entered")
-        .no_truncate()
-        .with_cell(|row| row.item.requested_id.clone().into()),
-    Column::new("result", "done, skipped, failed or pending")
-        .with_cell(|row| row.item.result.clone().into()),
-    Column::new(
-        "code",
-        "machine-readable reason why the item was not changed",
-    )
-    .with_cell(|row| row.item.code.clone().into()),
-    Column::new("message", "what was done, or why nothing was done")
-        .no_truncate()
-        .with_cell(|row| row.item.message.clone().into()),
-    Column::new("changes", "the columns that changed: before → after")
-        .no_truncate()
-        .with_cell(|row| row.changes.clone().into()),
-    Column::new("table", "outbox, inbox, perspective or broker")
-        .with_cell(|row| row.item.source_table.clone().into()),
-    Column::new(
-        "message_id",
-        "message ID (event_work_id for a perspective event)",
-    )
-    .wide_only()
-    .with_cell(|row| row.item.message_id.into()),
-    Column::new("dead_letter_id", "dead letter ID")
-        .wide_only()
-        .with_cell(|row| row.item.dead_letter_id.into()),
-    Column::new("stream_id", "stream ID")
-        .wide_only()
-        .with_cell(|row| row.item.stream_id.into()),
-    Column::new(
-        "before",
-        "the row before the change; bodies are omitted and secrets redacted unless --raw is used",
-    )
-    .wide_only()
-    .with_cell(|row| image_cell(row.item.before.as_ref())),
-    Column::new("after", "the state of the row after the change")
-        .wide_only()
-        .with_cell(|row| image_cell(row.item.after.as_ref())),
-];
-
-pub static KIND: ReportKind<OperationRow> = ReportKind {
-    name: "operation",
-    version: 1,
-    doc: "One operation and its result for each item",
-    columns: &[
-        Column::new("operation_id", "operation ID")
-            .with_cell(|row| row.operation.operation_id.into()),
-        Column::new("action", "the action performed")
-            .with_cell(|row| row.operation.action.clone().into()),
-        Column::new(
-            "state",
-            "settled (finished), refused (nothing was changed), failed or running",
-        )
-        .with_cell(|row| row.operation.state.name().into()),
-        Column::new("service", "service schema")
-            .with_cell(|row| row.operation.service.clone().into()),
-        Column::new("reason", "reason for the change")
-            .with_cell(|row| row.operation.reason.clone().into()),
-        Column::new("ticket", "incident ticket")
-            .with_cell(|row| row.operation.ticket.clone().into()),
-        Column::new("actor", "who ran the operation")
-            .with_cell(|row| row.operation.actor.clone().into()),
-        Column::new("os_user", "the OS user")
-            .wide_only()
-            .with_cell(|row| row.operation.os_user.clone().into()),
-        Column::new("host", "host the command ran on")
-            .wide_only()
-            .with_cell(|row| row.operation.host.clone().into()),
-        Column::new("database_role", "the database role")
-            .with_cell(|row| row.operation.database_role.clone().into()),
-        Column::new("started_at", "start time").with_cell(|row| row.operation.started_at.into()),
-        Column::new("settled_at", "end time")
-            .wide_only()
-            .with_cell(|row| row.operation.settled_at.into()),
-        Column::new(
-            "matched",
-            "total number of items: done + skipped + failed + pending",
-        )
-        .with_cell(|row| row.operation.matched.into()),
-        Column::new("done", "number of items changed").with_cell(|row| row.operation.done.into()),
-        Column::new("skipped", "number of items skipped because of their state")
-            .with_cell(|row| row.operation.skipped.into()),
-        Column::new("failed", "number of items that could not be changed")
-            .with_cell(|row| row.operation.failed.into()),
-        Column::new("pending", "number of items not processed")
-            .with_cell(|row| row.operation.pending.into()),
-        Column::new("error", "error message").with_cell(|row| row.operation.error.clone().into()),
-        Column::new("glass_broken_at", "when the required approval was bypassed")
-            .with_cell(|row| row.operation.glass_broken_at.into()),
-        Column::new("command", "the command line, without secrets")
-            .with_cell(|row| format_command_line(&row.operation.argv).into()),
-        Column::new("selection", "what was selected")
-            .wide_only()
-            .with_cell(|row| json_cell(&row.operation.selection)),
-        Column::new("parameters", "the options that affected the operation")
-            .wide_only()
-            .with_cell(|row| json_cell(&row.operation.parameters)),
-        Column::new("tool_version", "whizbang version")
-            .wide_only()
-            .with_cell(|row| row.operation.tool_version.clone().into()),
-        Column::new("era", "era (version family) of the service schema")
-            .wide_only()
-            .with_cell(|row| row.operation.era.clone().into()),
-        Column::new(
-            "pruned_at",
-            "when saved rows were last pruned from the audit log; pruned items have null before \
-             and after",
-        )
-        .with_cell(|row| row.pruned.map(|pruned| pruned.pruned_at).into()),
-        Column::new("pruned_by", "the operation that pruned them")
-            .with_cell(|row| row.pruned.map(|pruned| pruned.pruned_by).into()),
-        Column::nested("items", "the result for each item", &ITEM_COLUMNS)
-            .with_cell(|row| NestedRows::new(ITEM_COLUMNS, &row.items).into()),
-        Column::new(
-            "undone",
-            "number of changed items that were later undone; null if none",
-        )
-        .with_cell(|row| row.operation.undone.into()),
-        Column::new(
-            "applied_at",
-            "when a stored plan was first applied; otherwise null",
-        )
-        .with_cell(|row| row.operation.applied_at.into()),
-        Column::new(
-            "applied_by",
-            "who first applied a stored plan; otherwise null",
-        )
-        .with_cell(|row| row.operation.applied_by.clone().into()),
-        Column::new(
-            "approved_by",
-            "the approver's name and database role; otherwise null",
-        )
-        .wide_only()
-        .with_cell(|row| {
-            row.operation
-                .approver
-                .as_ref()
-                .map(|approver| json!(approver))
-                .into()
-        }),
-        Column::new(
-            "resumed_by",
-            "the names and database roles of those who continued a plan",
-        )
-        .wide_only()
-        .with_cell(|row| Cell::Json(json!(row.operation.resumers))),
-    ],
-    id: "operation_id",
-    shape: ReportShape::Record,
-    summary: &[],
-};

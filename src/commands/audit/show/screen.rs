@@ -1,6 +1,9 @@
 //! Shows people who made a change and why, and what it did to each item.
 
+use uuid::Uuid;
+
 use super::{AuditItemRow, OperationRow, format_command_line};
+use crate::changes::report::draw_unchanged;
 use crate::commands::audit::list::format_item_counts;
 use crate::commands::operation::describe::terms::OperationTerms;
 use crate::commands::operation::describe::{OperationFacts, approval_line};
@@ -9,11 +12,19 @@ use crate::domain::change::ChangeAction;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
 use crate::store::operator::audit::AuditedOperation;
 
+/// What a change did to each item is spelled out for up to this many messages.
+const MAX_DETAILED_MESSAGES: i64 = 2;
+
 /// Draws each operation. `with_saved_rows` adds the rows as they were before the change.
-pub(super) fn draw(rows: &[OperationRow], with_saved_rows: bool, layout: &Layout) -> Screen {
+pub(super) fn draw(
+    rows: &[OperationRow],
+    asked_ids: &[Uuid],
+    with_saved_rows: bool,
+    layout: &Layout,
+) -> Screen {
     let mut screen = Screen::default();
     for row in rows {
-        screen.gap().append(draw_operation(row, layout));
+        screen.gap().append(draw_operation(row, asked_ids, layout));
         if with_saved_rows {
             draw_saved_rows(&mut screen, &row.items);
         }
@@ -21,24 +32,42 @@ pub(super) fn draw(rows: &[OperationRow], with_saved_rows: bool, layout: &Layout
     screen
 }
 
-fn draw_operation(row: &OperationRow, layout: &Layout) -> Screen {
+fn draw_operation(row: &OperationRow, asked_ids: &[Uuid], layout: &Layout) -> Screen {
     let operation = &row.operation;
     let facts = OperationFacts::from(operation);
     let progress = row.progress.as_ref();
 
+    let has_details =
+        row.messages.is_empty() || operation.matched <= MAX_DETAILED_MESSAGES || layout.wide;
+    let has_reasons = !has_details && (!layout.is_short() || !row.messages.has_changed_any());
+
     let mut screen = Screen::with_headline(facts.headline(layout));
     screen
         .lines(facts.status())
+        .lines(row.messages.summarize())
         .lines(progress.and_then(|progress| approval_line(progress, layout)))
         .lines(facts.resumption().map(Text::data))
         .lines(describe_undo(operation))
         .gap()
         .indented(|screen| {
-            screen
-                .entries(fields(operation, &facts, layout))
-                .gap()
-                .entries(item_entries(&row.items, layout));
-        });
+            screen.entries(fields(operation, &facts, !has_reasons, layout));
+        })
+        .gap();
+
+    if has_reasons {
+        screen.append(draw_unchanged(&operation.action, &row.results));
+    }
+
+    // An id that matched nothing has no row in the list of messages.
+    let detailed = row.items.iter().filter(|AuditItemRow { item, .. }| {
+        let mut ids = [item.message_id, item.dead_letter_id].into_iter().flatten();
+        has_details || item.message_id.is_none() || ids.any(|id| asked_ids.contains(&id))
+    });
+    let is_listed_below = operation.matched == 1 && !row.messages.is_empty();
+    screen.indented(|screen| {
+        screen.entries(item_entries(detailed, !is_listed_below, layout));
+    });
+    screen.gap().append(row.messages.draw_list());
 
     let after = row.items.first().and_then(|row| row.item.after.as_ref());
     screen.append(repair_screen::draw_record(
@@ -56,9 +85,15 @@ fn describe_undo(operation: &AuditedOperation) -> Option<String> {
     })
 }
 
-fn fields(operation: &AuditedOperation, facts: &OperationFacts<'_>, layout: &Layout) -> Vec<Entry> {
+fn fields(
+    operation: &AuditedOperation,
+    facts: &OperationFacts<'_>,
+    with_counts: bool,
+    layout: &Layout,
+) -> Vec<Entry> {
     let has_mixed_results = operation.done > 0 && operation.done < operation.matched;
-    let results = has_mixed_results.then(|| Text::from(format_item_counts(operation)));
+    let results =
+        (with_counts && has_mixed_results).then(|| Text::from(format_item_counts(operation)));
     let error = operation.error.as_ref().map(Text::data);
     let why = [
         ("Error", error.map(|error| error.toned(Tone::Urgent))),
@@ -110,7 +145,11 @@ fn format_command(argv: &[String]) -> String {
 
 /// Lists the items, the worst result first. Those to which the same thing happened share an
 /// entry.
-fn item_entries(rows: &[AuditItemRow], layout: &Layout) -> Vec<Entry> {
+fn item_entries<'r>(
+    rows: impl Iterator<Item = &'r AuditItemRow>,
+    with_ids: bool,
+    layout: &Layout,
+) -> Vec<Entry> {
     let mut groups: Vec<(&AuditItemRow, Vec<&str>)> = Vec::new();
     for row in rows {
         let id = row.item.requested_id.as_str();
@@ -132,11 +171,13 @@ fn item_entries(rows: &[AuditItemRow], layout: &Layout) -> Vec<Entry> {
         let item = &first.item;
         let changes = first.changes.iter().map(|text| text.replace('→', arrow));
 
+        let shown_ids = ids.iter().filter(|_| with_ids);
+
         // The ids stay whole, because their rows may be gone and a short id would find nothing.
         Entry::marked(mark(&item.result), format!("{} {}", ids.len(), item.result))
             .details(item.message.as_ref().or(item.code.as_ref()).map(Text::data))
             .details(changes.map(Text::data))
-            .details(ids.iter().map(|id| Text::data(id).toned(Tone::Muted)))
+            .details(shown_ids.map(|id| Text::data(id).toned(Tone::Muted)))
     };
     groups.into_iter().map(entry).collect()
 }

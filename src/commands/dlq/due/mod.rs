@@ -22,7 +22,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    self, Column, ColumnSelection, InService, NextStep, ReportKind, ReportShape,
+    self, Column, ColumnSelection, InService, NextStep, PayloadSource, ReportKind, ReportShape,
 };
 use crate::reporting::error_cells::error_cell;
 use crate::reporting::listing::{self, PageArgs, PageStart};
@@ -309,6 +309,7 @@ pub static KIND: ReportKind<InService<DueDeadLetterRow>> = ReportKind {
     columns: &[
         InService::SERVICE,
         Column::new("dead_letter_id", "dead letter ID")
+            .locates_payload(PayloadSource::Service)
             .with_cell(|due| due.letter.dead_letter_id.into()),
         Column::new(
             "due_at",

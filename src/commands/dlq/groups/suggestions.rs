@@ -261,6 +261,9 @@ impl<'a> GroupAdvisor<'a> {
             // The guide's advice for someone in doubt is to hold them.
             let status = if self.flags.conditions_by_flag().contains_key("status") {
                 ""
+            } else if previews.values().any(|preview| preview.is_redundant) {
+                // A replay may have handed those to the service, and a hold would cancel that.
+                " --status needs-decision"
             } else {
                 " --status undecided"
             };

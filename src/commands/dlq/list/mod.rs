@@ -23,8 +23,8 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, ColumnSelection, Field, InService, NextStep, ReportKind,
-    ReportShape, TimedStatus,
+    Cell, Column, ColumnLookup, ColumnSelection, Field, InService, NextStep, PayloadSource,
+    ReportKind, ReportShape, TimedStatus,
 };
 use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell};
 use crate::reporting::error_cells::{error_cell, signature_cell};
@@ -355,6 +355,7 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
     columns: &[
         InService::SERVICE,
         Column::new("dead_letter_id", "dead letter ID")
+            .locates_payload(PayloadSource::Service)
             .with_cell(|row| row.letter.dead_letter_id.into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
             .with_cell(|row| short_table_name(&row.letter.source_table).into()),

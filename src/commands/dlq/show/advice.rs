@@ -107,12 +107,11 @@ fn advise_on_replay(replay: &ReplayPreview, state: DeadLetterState) -> Option<&'
     }
 
     Some(if state.is_postponed() && is_order_unknown {
-        "You can replay it when the reason for postponing it is gone, unless its receiver depends \
-         on order."
+        "Replay it when you are ready. It may run after newer messages."
     } else if state == DeadLetterState::OnHold {
-        "You can replay it when the reason for the hold is gone."
+        "Replay it when the hold is no longer needed."
     } else if state == DeadLetterState::Promoted {
-        "You can replay it when the reason for promoting it is gone."
+        "Check why it was promoted before you replay it."
     } else if replay.follows_dead_letter {
         "You can replay it together with the earlier dead letters of its stream."
     } else if is_order_unknown {

@@ -235,12 +235,12 @@ fn explain_decision(details: &DeadLetterDetails, layout: &Layout) -> String {
         }
         (NextRecovery::HeldUntilCampaign, _) => "The service has stopped retrying it.",
         (NextRecovery::HeldUntilDeploy, PolicyStep::Recover { .. }) => {
-            "The service won't retry it until its generation changes."
+            "It won't be retried until a new version of the service starts."
         }
         (NextRecovery::HeldUntilDeploy, PolicyStep::End { policy })
             if policy.end_state == RecoveryEndState::GivenUp =>
         {
-            "The service will give it up when its generation changes."
+            "The next version of the service will give it up."
         }
         (NextRecovery::Interrupted, _) => "The service began to requeue it, but never finished.",
         (NextRecovery::Unknown, _) => {
@@ -317,10 +317,7 @@ fn facts(
             has_room.then(|| Text::data(letter.failure_reason)),
         ),
         ("Tenant", details.tenant.as_ref().map(Text::data)),
-        (
-            "Generation",
-            has_room.then(|| Text::data(&letter.generation)),
-        ),
+        ("Version", has_room.then(|| Text::data(&letter.generation))),
         ("Group", group.map(Text::data)),
         ("Message", Some(Text::data(letter.source_id))),
         ("Event", incarnation.event_id.map(Text::data)),
@@ -346,7 +343,7 @@ fn facts(
 
 fn describe_campaign(cohort: &HeldCohort, is_probe: bool) -> String {
     if is_probe {
-        format!("This is part of the sample. {}", cohort.describe())
+        format!("This is one of the probes. {}", cohort.describe())
     } else {
         cohort.describe()
     }

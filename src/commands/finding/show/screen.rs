@@ -86,8 +86,8 @@ fn explain(finding: &InvariantFinding, has_need: bool) -> Vec<String> {
     let can_be_retried = finding.invariant.ends_with(COMPENSATION_FAILED);
     if finding.is_repaired_by_hand() && !has_need && !can_be_retried {
         sentences.push(
-            "whizbang has no repair for it. Unless a waiting or failed message would correct the \
-             data, correct it in the service. The next check then closes the finding."
+            "whizbang can't repair this. Fix the data in the service, unless a waiting or failed \
+             message will. The next check then closes the finding."
                 .to_owned(),
         );
     }

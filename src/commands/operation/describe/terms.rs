@@ -3,19 +3,24 @@
 //! An approver agrees to all of them. A key that this module doesn't know is therefore shown under
 //! its own name, and never dropped.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::Value;
 
 use crate::base::duration::format_exact;
+use crate::base::json_path::{WhereClause, format_path};
 use crate::base::text::counted;
 use crate::changes::engine::declined::HOLD_KEY;
 use crate::changes::verbs::replay::ReplayOptions;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::rerun::MAX_INCARNATIONS;
 use crate::flags::filters::format_condition;
 use crate::output::format::{Entry, Text, Tone};
 
 const OVERRIDES_LABEL: &str = "Overrides";
+/// The parameters that override a safeguard, besides those in `overrides`.
+const OVERRIDE_SWITCHES: [&str; 3] = ["again", "keep_attempts", "reset_attempts"];
 /// These come first, in this order.
 const LEADING_LABELS: [&str; 5] = ["Preview", "Selection", "Only", "Except", OVERRIDES_LABEL];
 
@@ -117,7 +122,7 @@ impl OperationTerms {
                     self.add(OVERRIDES_LABEL, format_value(flag));
                 }
             }
-            ("again" | "keep_attempts" | "reset_attempts", Value::Bool(_)) => {
+            (_, Value::Bool(_)) if OVERRIDE_SWITCHES.contains(&key) => {
                 self.add(OVERRIDES_LABEL, flag_name(key));
             }
             ("pace", Value::Object(_)) => {
@@ -145,6 +150,43 @@ impl OperationTerms {
             Some((_, text)) => *text = format!("{text} {value}"),
         }
     }
+}
+
+/// The flags with which an operation overrode its safeguards.
+pub fn list_overrides(parameters: &Value) -> Vec<String> {
+    let flags = parameters["overrides"].as_array().into_iter().flatten();
+    let switches = OVERRIDE_SWITCHES
+        .iter()
+        .filter(|key| parameters[key] == true);
+    let flags = flags.map(format_value);
+    let mut flags = BTreeSet::from_iter(flags.chain(switches.map(|key| flag_name(key))));
+
+    let limit = parameters["max_incarnations"].as_u64();
+    let raised = limit.filter(|limit| *limit > ReplayOptions::default().max_incarnations.into());
+    flags.extend(raised.map(|limit| format!("{MAX_INCARNATIONS} {limit}")));
+    flags.into_iter().collect()
+}
+
+/// Formats the recorded filter for a document that others will read. The values of `--where` and of
+/// text searches are left out, because they often identify a customer.
+pub fn describe_filter_for_sharing(selection: &Value) -> Option<String> {
+    let mut flags = String::new();
+    for (flag, value) in set_fields(&selection["filter"]) {
+        let values = value.as_array().into_iter().flatten();
+        match flag {
+            "where" => flags.extend(values.map(|condition| {
+                let clause = condition.as_str().and_then(|it| it.parse().ok());
+                let path = clause.map(|it: WhereClause| format_path(&it.path));
+                format!(" --where {}=..", path.unwrap_or_default())
+            })),
+            "error-contains" | "error-matches" => flags.push_str(&format!(" --{flag} ..")),
+            _ => flags.push_str(&format_condition(flag, value)),
+        }
+    }
+    if selection["all"] == true {
+        flags.push_str(" --all");
+    }
+    flags.strip_prefix(' ').map(str::to_owned)
 }
 
 /// The fields of an object, without those that are off or empty.
@@ -233,6 +275,22 @@ mod tests {
                 "Options: --new-switch"
             ]
         );
+    }
+
+    #[test]
+    fn a_shared_filter_has_no_values_that_identify_a_customer() {
+        let filter = json!({
+            "cause": ["transient"],
+            "error-contains": ["Ada Lovelace"],
+            "error-matches": ["SO-4711"],
+            "where": ["payload.OrderNumber=SO-4711"],
+        });
+        assert_eq!(
+            describe_filter_for_sharing(&json!({"filter": filter})).unwrap(),
+            "--cause transient --error-contains .. --error-matches .. \
+             --where payload.OrderNumber=.."
+        );
+        assert_eq!(describe_filter_for_sharing(&json!({"ids": 3})), None);
     }
 
     #[test]

@@ -10,10 +10,11 @@ use uuid::Uuid;
 
 use super::show::MAX_DEFAULT_OUTCOMES;
 use crate::base::ids::IdSpace;
-use crate::base::text::{counted, escape_terminal, truncate_width};
+use crate::base::text::{escape_terminal, truncate_width};
 use crate::changes::engine::bulk::pace::runs_messages;
+use crate::commands::audit::affected;
 use crate::domain::change::ChangeAction;
-use crate::domain::outcome::MessageFate;
+use crate::domain::outcome::{MessageFate, PlainOutcome};
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
 use crate::invocation::suggest::command;
@@ -50,63 +51,11 @@ impl OutcomeGroup {
 pub const MAX_LISTED_FAILURES: usize = 5;
 const ERROR_WIDTH: usize = 120;
 
-fn count_items(items: &[ItemFate], matches: fn(MessageFate) -> bool) -> usize {
-    items.iter().filter(|item| matches(item.fate)).count()
-}
-
-fn are_all_waiting(items: &[ItemFate]) -> bool {
-    items.iter().all(|item| item.fate == MessageFate::Waiting)
-}
-
-/// Says whether the messages succeeded: `8 of 10 messages have been handled. 2 failed again.`
-fn headline(items: &[ItemFate]) -> String {
-    let handled = count_items(items, |fate| {
-        matches!(fate, MessageFate::Processed | MessageFate::Settled)
-    });
-
-    let sentence = match (handled, items.len()) {
-        (_, 0) => "There are no outcomes, because nothing was changed or it was undone.".to_owned(),
-        (_, 1) if are_all_waiting(items) => "The message is still waiting.".to_owned(),
-        (_, total) if are_all_waiting(items) => format!("All {total} messages are still waiting."),
-        (1, 1) => "The message has been handled.".to_owned(),
-        (_, total) if handled == total => format!("All {total} messages have been handled."),
-        (_, total) => format!(
-            "{handled} of {} {} been handled.",
-            counted(total, "message", "messages"),
-            if handled == 1 || total == 1 {
-                "has"
-            } else {
-                "have"
-            }
-        ),
-    };
-
-    match items.iter().filter(|item| item.has_failed_again()).count() {
-        0 => sentence,
-        failed => format!("{sentence} {failed} failed again."),
-    }
-}
-
-/// The [`headline`], followed by the outcomes that it doesn't count.
+/// Says what became of the messages: `8 messages have run and 2 failed again.`
 pub fn summarize(items: &[ItemFate]) -> String {
-    let mut text = headline(items);
-
-    let held = items.iter().filter(|item| item.holder.is_some()).count();
-    if held > 0 {
-        text.push_str(&format!(" {} put on hold.", counted(held, "was", "were")));
-    }
-
-    let maybe_deleted = count_items(items, |fate| fate == MessageFate::MaybeDeleted);
-    if maybe_deleted > 0 {
-        text.push_str(&format!(" {maybe_deleted} may have been deleted instead."));
-    }
-
-    let waiting = count_items(items, |fate| fate == MessageFate::Waiting);
-    if waiting > 0 && !are_all_waiting(items) {
-        let subject = counted(waiting, "is", "are");
-        text.push_str(&format!(" {subject} still waiting."));
-    }
-    text
+    PlainOutcome::summarize(items.iter().map(ItemFate::plain_outcome)).unwrap_or_else(|| {
+        "There are no outcomes, because nothing was changed or it was undone.".to_owned()
+    })
 }
 
 /// Warns about the first few messages that failed again, with their new errors.
@@ -122,16 +71,19 @@ pub fn warn_about_failures(console: &mut Console, operation: Uuid, failures: &[&
     }
 
     if failures.len() > MAX_LISTED_FAILURES {
-        let list = command!("operation show {operation} --outcomes --each");
+        let list = command!("audit show {operation} --each");
         console.note(&format!("Run {list} to list all failures."));
     }
 }
 
 /// Suggests how to investigate the first failure, and how to follow the messages that still wait.
-fn suggest_steps(console: &mut Console, operation: Uuid, groups: &[OutcomeGroup]) {
-    let mut examples = groups.iter().map(|group| &group.first);
-
-    if let Some(item) = examples.clone().find(|item| item.has_failed_again()) {
+pub fn suggest_steps<'i>(
+    console: &mut Console,
+    operation: Uuid,
+    mut items: impl Iterator<Item = &'i ItemFate> + Clone,
+) {
+    let failures = items.clone().filter(|item| item.has_failed_again());
+    if let Some(item) = failures.min_by_key(|item| item.fate) {
         console.abbreviate(IdSpace::DeadLetters, item.dead_letter_id);
         let show = match item.dead_letter_id {
             Some(id) => command!("dlq show {id}"),
@@ -140,7 +92,7 @@ fn suggest_steps(console: &mut Console, operation: Uuid, groups: &[OutcomeGroup]
         console.suggest([NextStep::new(&show, "see the first failure")]);
     }
 
-    if examples.any(|item| item.fate.is_pending()) {
+    if items.any(|item| item.fate.is_pending()) {
         let watch = command!("operation watch {operation}");
         console.suggest([NextStep::new(&watch, "wait for the messages to run")]);
     }
@@ -182,29 +134,15 @@ pub fn draw(id: Uuid, items: &[ItemFate]) -> Screen {
     screen::draw_groups(items, &group_items(id, items, per_message))
 }
 
-/// Adds the outcomes to the results that `operation show` has printed.
-pub fn print_below_results(console: &mut Console, id: Uuid, items: &[ItemFate]) -> Result<()> {
-    let per_message = false;
-    let groups = group_items(id, items, per_message);
-
-    if console.layout().shows_screen() {
-        console.show(&screen::draw_groups(items, &groups))?;
-    } else {
-        console.note(&summarize(items));
-        let failures: Vec<_> = items
-            .iter()
-            .filter(|item| item.has_failed_again())
-            .collect();
-        warn_about_failures(console, id, &failures);
-    }
-
-    suggest_steps(console, id, &groups);
-    Ok(())
+/// Sums up the outcomes on standard error, beside a report that has no fields for them.
+pub fn note_beside_report(console: &mut Console, id: Uuid, items: &[ItemFate]) {
+    console.note(&summarize(items));
+    let failures = Vec::from_iter(items.iter().filter(|item| item.has_failed_again()));
+    warn_about_failures(console, id, &failures);
+    suggest_steps(console, id, items.iter());
 }
 
 /// Prints the outcomes of the changed messages in groups, or individually with `per_message`.
-///
-/// Fails with a schema error if the service keeps no dead letters.
 pub async fn report(
     context: &mut Context<'_>,
     operation: &OperationProgress,
@@ -212,6 +150,10 @@ pub async fn report(
     per_message: bool,
 ) -> Result<()> {
     context.store.narrow_to_service(&operation.service)?;
+    if per_message && context.console.layout().shows_screen() && operation.tally().done > 0 {
+        return affected::show_changed_messages(context, id, operation).await;
+    }
+
     let items = context
         .store
         .read(async |tx| outcomes::fetch_item_fates(tx, id, None).await)
@@ -228,13 +170,11 @@ pub async fn report(
         if is_any_maybe_deleted(&items) {
             console.note(screen::MAYBE_DELETED_EXPLANATION);
         }
-    } else if per_message {
-        console.show(&screen::draw_messages(&items, &groups))?;
     } else {
         console.show(&screen::draw_groups(&items, &groups))?;
     }
 
-    suggest_steps(console, id, &groups);
+    suggest_steps(console, id, items.iter());
     Ok(())
 }
 

@@ -26,7 +26,8 @@ use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFilterArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, ReportKind, ReportShape,
+    Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, PayloadSource, ReportKind,
+    ReportShape,
 };
 use crate::reporting::error_cells::{error_cell, signature_cell};
 use crate::reporting::listing::FirstLines;
@@ -531,6 +532,7 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
             "message_id",
             "the message (event_work_id of a perspective event)",
         )
+        .locates_payload(PayloadSource::Service)
         .with_cell(|row| row.work.message_id.into()),
         Column::new("table", "outbox, inbox or perspective")
             .with_cell(|row| row.work.table.name().into()),

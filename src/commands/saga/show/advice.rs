@@ -73,10 +73,8 @@ pub(super) async fn find(
         && need.status == SagaStatus::Running
         && need.message.is_none()
         && !need.is_left_to_person;
-    let job_remark = is_left_to_job.then_some(
-        "A job that runs `reconcile --apply` may repair it, unless its probes show that a person \
-         must decide.",
-    );
+    let job_remark =
+        is_left_to_job.then_some("A job that runs `reconcile --apply` may be able to repair it.");
     Ok(SagaAdvice {
         remark: need.advice().or(job_remark),
         need: Some(need),

@@ -12,6 +12,7 @@ use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use crate::base::ids::IdSpace;
 use crate::domain::finding::InvariantFinding;
 use crate::domain::saga::library::{self, SagaItemCounts};
+use crate::domain::saga::need::SagaNeed;
 use crate::domain::saga::steps::{SagaCompletion, SagaStep};
 use crate::domain::saga::stuck::SagaJudgement;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
@@ -163,7 +164,8 @@ async fn load_saga(
     if definition.is_library_saga() {
         items = Some(load_items(context, &mut saga, notes).await?);
         if is_stuck {
-            next = Some(library::stuck_advice(&saga));
+            let has_dead_tick = advice.need.as_ref().is_some_and(SagaNeed::is_for_dead_tick);
+            next = Some(library::stuck_advice(&saga, has_dead_tick));
         }
     }
 

@@ -100,7 +100,7 @@ fn add_section(screen: &mut Screen, title: &str, entries: impl Iterator<Item = E
 
 fn headline(row: &SagaRow<SagaDetails>) -> String {
     let predicate = match row.status {
-        SagaStatus::CompensationFailed => "needs a person, because its compensation failed",
+        SagaStatus::CompensationFailed => "needs attention, because its compensation failed",
         _ if !row.details.judgement.reasons.is_empty() => "is stuck",
         SagaStatus::Running => "is running",
         SagaStatus::Compensating => "is being compensated",

@@ -144,7 +144,7 @@ impl StuckSaga {
             status: definition.status(&saga),
             next_step: definition
                 .is_library_saga()
-                .then(|| library::stuck_advice(&saga)),
+                .then(|| library::stuck_advice(&saga, false)),
             saga,
             judgement,
             need: None,
@@ -176,7 +176,7 @@ fn suggest_for_page(page: &[&mut StuckSaga], definitions: &[SagaDefinition]) -> 
     });
     let mut steps = Vec::from_iter(first.map(|row| {
         let show = command!("saga show {}", quote(&row.saga.saga_id));
-        NextStep::new(&show, "see what to do about it")
+        NextStep::new(&show, "see what to do")
     }));
 
     let needs = page.iter().filter_map(|row| row.need.as_ref());
@@ -189,7 +189,7 @@ fn suggest_for_page(page: &[&mut StuckSaga], definitions: &[SagaDefinition]) -> 
     if !ids.is_empty() {
         steps.push(NextStep::new(
             &command!("replay {ids}"),
-            "run what the sagas wait for",
+            "let sagas continue",
         ));
     }
 
@@ -204,7 +204,7 @@ fn suggest_for_page(page: &[&mut StuckSaga], definitions: &[SagaDefinition]) -> 
         };
         if is_automatic && page.iter().any(may_be_repaired) {
             let reconcile = command!("reconcile {}", quote(&definition.name));
-            steps.push(NextStep::new(&reconcile, "see which can be repaired"));
+            steps.push(NextStep::new(&reconcile, "see which to repair"));
         }
     }
     steps

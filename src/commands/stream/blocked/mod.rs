@@ -37,8 +37,8 @@ use crate::flags::filters::{judge_for, with_tenant};
 use crate::health::pauses;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, ReportKind, ReportShape,
-    Summary,
+    Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, PayloadSource, ReportKind,
+    ReportShape, Summary,
 };
 use crate::output::terminal::Console;
 use crate::reporting::error_cells::first_line_cell;
@@ -581,6 +581,7 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
             "the head: the blocking row or, if none is blocking, the stuck row (event_work_id for \
              a perspective event)",
         )
+        .locates_payload(PayloadSource::Service)
         .with_cell(|head| head.facts.row.message_id.into()),
         Column::new(
             "cause",

@@ -359,10 +359,7 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
     let may_have_run = at_most_once_row(lane);
     let first_look = park.map(read_reason_step).or_else(|| {
         let show = command!("message show {} --payload", may_have_run?.message_id);
-        Some(NextStep::new(
-            &show,
-            "see what to look for in the other system",
-        ))
+        Some(NextStep::new(&show, "see what to look for"))
     });
     let remedies = useful_remedies(lane)
         // Parking the head would usually just keep its followers waiting longer.
@@ -371,7 +368,7 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
             let purpose = match (park, remedy.name) {
                 (Some(_), "promote") => "dead-letter it, once that is agreed",
                 (Some(_), "retry") => "run it again, once that is agreed",
-                (None, "promote") if may_have_run.is_some() => "dead-letter it, if it took effect",
+                (None, "promote") if may_have_run.is_some() => "dead-letter it, if it ran",
                 (None, "retry") if may_have_run.is_some() => "run it again, if it didn't",
                 _ => remedy.purpose,
             };

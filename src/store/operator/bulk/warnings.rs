@@ -66,15 +66,8 @@ pub fn status_warnings(kinds: &MemberKinds) -> PlanWarnings {
         .collect()
 }
 
-/// Collects the warnings for a change, whose members must be dead letters.
-pub async fn fetch_warnings(tx: &mut ReadTx<'_>, members: &MemberList) -> Result<PlanWarnings> {
-    let mut warnings = PlanWarnings::new();
-    warnings.extend(poison_warning(tx, members).await?);
-    warnings.extend(old_instances_warning(tx).await?);
-    Ok(warnings)
-}
-
-async fn poison_warning(
+/// Counts the members, which must be dead letters, that the service may take for poison.
+pub async fn fetch_poison_warning(
     tx: &mut ReadTx<'_>,
     members: &MemberList,
 ) -> Result<Option<(String, i64)>> {
@@ -102,7 +95,7 @@ async fn poison_warning(
     Ok(Some((warning, count)))
 }
 
-async fn old_instances_warning(tx: &mut ReadTx<'_>) -> Result<Option<(String, i64)>> {
+pub async fn fetch_old_instances_warning(tx: &mut ReadTx<'_>) -> Result<Option<(String, i64)>> {
     let live_instances: Vec<Uuid> = instances::fetch_live_ids(tx).await?.into_iter().collect();
     let Some(newest_generation) = promotion::find_generation(tx).await? else {
         return Ok(None);

@@ -1,5 +1,6 @@
--- Finds what has become of an operation's done items that were not undone. `own` is the item's dead letter, and `again`
--- is the newest that its message has had since. Where both exist, the newer one counts.
+-- Finds what has become of an operation's done items that were not undone. `own` is the item's dead letter, or the one
+-- that its row was requeued from. `again` is the newest that its message has had since. Where both exist, the newer one
+-- counts.
 SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS message_type, o.action, o.started_at,
        coalesce((i.after ->> 'attempts')::int, (i.before ->> 'attempts')::int, 0) AS attempts,
 
@@ -43,7 +44,8 @@ LEFT JOIN LATERAL (
     ORDER BY d.dead_lettered_at DESC, d.dead_letter_id DESC
     LIMIT 1
 ) AS again ON true
-LEFT JOIN wh_dead_letters AS own ON own.dead_letter_id = i.dead_letter_id
+LEFT JOIN wh_dead_letters AS own
+    ON own.dead_letter_id = coalesce(i.dead_letter_id, try_uuid(i.before ->> 'recovered_from_dead_letter_id'))
 WHERE i.operation_id = $operation AND i.result = 'done' AND i.message_id IS NOT NULL
   AND ($below_ordinal::int IS NULL OR i.ordinal < $below_ordinal)
   AND NOT EXISTS undos_of($operation::uuid, i)

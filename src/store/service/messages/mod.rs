@@ -1,6 +1,7 @@
 //! Everything that one service knows about a message, table by table.
 
 pub mod bodies;
+pub mod contents;
 pub mod journey;
 pub mod other_ids;
 mod other_tables;

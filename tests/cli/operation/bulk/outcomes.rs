@@ -152,7 +152,8 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
 }
 
 async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: TestDatabase) {
-    let mut screens = Screens::new();
+    // Only a newer service records that a replayed message has run.
+    let mut screens = Screens::changing_in(&[Era::E]);
     insert_dead_letters(&db, 3).await;
     let done = replay_command(&db, &["--yes"]).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
@@ -165,9 +166,10 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
     screens.add(&run("show", 0));
 
     let mut worker = Worker::start(&db).await;
-    let mut kept = None;
+    let first = "SELECT message_id FROM wh_outbox ORDER BY message_id LIMIT 1";
+    let kept: Uuid = db.scalar(first).await;
     let handle = |id| {
-        if *kept.get_or_insert(id) == id {
+        if id == kept {
             RowOutcome::Kept
         } else {
             RowOutcome::Done
@@ -177,7 +179,7 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
 
     let again = Some("System.IO.IOException: the disk is full");
     let letter = worker
-        .dead_letter(WorkTable::Outbox, kept.unwrap(), again)
+        .dead_letter(WorkTable::Outbox, kept, again)
         .await
         .unwrap();
 

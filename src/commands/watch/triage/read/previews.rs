@@ -172,7 +172,7 @@ fn describe(preview: &Preview, action: ChangeAction, total: u64) -> Option<KeyPr
 
     let safe = possible - at_risk;
     let whole = if checked < total {
-        format!("a sample of {checked}")
+        format!("the {checked} that were checked")
     } else {
         total.to_string()
     };
@@ -180,19 +180,20 @@ fn describe(preview: &Preview, action: ChangeAction, total: u64) -> Option<KeyPr
     let mut sentences = Sentences::default();
     match (total, safe, at_risk) {
         (1, _, 0) => sentences.push(format!("It can be {changed}.")),
-        (1, ..) => sentences.push("It may arrive after newer messages of its stream."),
+        (1, ..) => sentences.push("It may run after newer messages of its stream."),
         _ if safe == total => sentences.push(format!("All can be {changed}.")),
+        _ if safe == checked => sentences.push(format!("All of {whole} can be {changed}.")),
         _ if at_risk == total => {
-            sentences.push("All may arrive after newer messages of their streams.");
+            sentences.push("All may run after newer messages of their streams.");
         }
         (_, 0, _) => sentences.push(format!(
-            "{at_risk} of {whole} can be {changed}, but may arrive after newer messages."
+            "{at_risk} of {whole} can be {changed}, but may run after newer messages."
         )),
         _ => {
             let in_order = if at_risk > 0 { " in order" } else { "" };
             sentences.push(format!("{safe} of {whole} can be {changed}{in_order}."));
             if at_risk > 0 {
-                sentences.push(format!("{at_risk} may arrive after newer messages."));
+                sentences.push(format!("{at_risk} may run after newer messages."));
             }
         }
     }

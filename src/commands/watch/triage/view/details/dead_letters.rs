@@ -62,7 +62,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
     details.appendix.fields([
         ("From", Some(Text::data(queue_name(&letter.source_table)))),
         ("To", letter.destination.as_ref().map(Text::data)),
-        ("Generation", Some(Text::data(&letter.generation))),
+        ("Version", Some(Text::data(&letter.generation))),
         ("Message", Some(Text::data(letter.source_id))),
         ("Stream", letter.stream().map(Text::data)),
     ]);

@@ -1,0 +1,87 @@
+//! The report of `audit show --each`.
+
+use super::message::AffectedMessage;
+use crate::domain::outcome::PlainOutcome;
+use crate::output::format::{
+    Cell, Column, Field, InService, PayloadSource, ReportKind, ReportShape, Tone,
+};
+use crate::reporting::columns::MESSAGE;
+use crate::reporting::error_cells::error_cell;
+
+pub(super) const TABLE: &[Field<InService<AffectedMessage>>] = &[
+    Column::titled("ID").with_cell(|row| row.recorded.id().into()),
+    MESSAGE.with_cell(|row| row.recorded.message_type.clone().into()),
+    Column::titled("Tenant").with_cell(|row| row.recorded.tenant.clone().into()),
+    Column::titled("Outcome")
+        .no_truncate()
+        .with_cell(|row| outcome_cell(row)),
+    Column::titled("Detail")
+        .low_priority()
+        .with_cell(|row| detail_cell(row)),
+];
+
+fn outcome_cell(message: &AffectedMessage) -> Cell {
+    let outcome = message.outcome();
+    match message.plain_outcome() {
+        Some(PlainOutcome::FailedAgain) => Cell::text(outcome).toned(Tone::Urgent),
+        Some(PlainOutcome::Ran | PlainOutcome::Waiting | PlainOutcome::Gone)
+            if message.may_be_late() =>
+        {
+            Cell::text(format!("{outcome}, possibly late")).toned(Tone::Warning)
+        }
+        _ => Cell::text(outcome),
+    }
+}
+
+fn detail_cell(message: &AffectedMessage) -> Cell {
+    match &message.fate {
+        Some(fate) if fate.has_failed_again() => error_cell(message.detail()),
+        _ => message.detail().into(),
+    }
+}
+
+pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
+    name: "affected-messages",
+    version: 1,
+    doc: "A message of an operation, and what became of it",
+    columns: &[
+        InService::SERVICE,
+        Column::new("operation_id", "the operation").with_cell(|row| row.operation.into()),
+        Column::new("dead_letter_id", "dead letter ID, if it has one")
+            .locates_payload(PayloadSource::Service)
+            .with_cell(|row| row.recorded.dead_letter_id.into()),
+        Column::new(
+            "message_id",
+            "message ID (event_work_id for a perspective event)",
+        )
+        .locates_payload(PayloadSource::ServiceOrAuditLog)
+        .with_cell(|row| row.recorded.message_id.into()),
+        Column::new("stream_id", "stream ID").with_cell(|row| row.recorded.stream_id.into()),
+        Column::new(
+            "message_type",
+            "message type, or the perspective name for a projection",
+        )
+        .strip_namespace()
+        .with_cell(|row| row.recorded.message_type.clone().into()),
+        Column::new("tenant", "tenant").with_cell(|row| row.recorded.tenant.clone().into()),
+        Column::new("result", "done, skipped, failed or pending")
+            .with_cell(|row| row.recorded.result.clone().into()),
+        Column::new(
+            "outcome",
+            "ran, failed again, waiting, parked, needs a decision, will be retried, on hold, \
+             promoted, given up, deleted, undone or unknown; or its result, if it wasn't changed",
+        )
+        .with_cell(|row| row.outcome().into()),
+        Column::new(
+            "possibly_late",
+            "whether it was replayed although newer messages of its stream may have run; null if \
+             the audit log was pruned",
+        )
+        .with_cell(|row| row.recorded.may_be_late.map(|_| row.may_be_late()).into()),
+        Column::new("detail", "the new error, or else what explains the outcome")
+            .with_cell(|row| detail_cell(row)),
+    ],
+    id: "message_id",
+    shape: ReportShape::Table(TABLE),
+    summary: &[],
+};

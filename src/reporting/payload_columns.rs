@@ -1,0 +1,212 @@
+//! Fills the columns that `--columns` takes from payloads, such as `payload.OrderNumber`.
+//!
+//! The command runs as usual while the console withholds its report. The payloads are then read for
+//! the rows of that report only, and the view is recorded before anything is printed.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::payload::load_redactor;
+use super::view_log::{ViewReasonArgs, ViewedMessages};
+use crate::base::json_path::parse_path;
+use crate::base::text::counted;
+use crate::domain::redact::{REDACTED, Redactor};
+use crate::error::{Error, Result};
+use crate::flags::reason::ActionReason;
+use crate::output::format::{Cell, Column, PayloadSource, RecordedReport};
+use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::affected::fetch_saved_payloads;
+use crate::store::service::messages::contents;
+
+/// How many payloads are in memory at once.
+const CHUNK_SIZE: usize = 200;
+
+pub struct PayloadColumns {
+    /// The path below the payload, for each key of `--columns` that has one.
+    paths: BTreeMap<String, Vec<String>>,
+    redactor: Redactor,
+    reason: ActionReason,
+}
+
+impl PayloadColumns {
+    /// Makes the console withhold the report, if `--columns` has a path in the payload.
+    pub fn begin(context: &mut Context<'_>, reason: &ViewReasonArgs) -> Result<Option<Self>> {
+        let layout = context.console.layout();
+        if !layout.asks_for_payloads() {
+            return Ok(None);
+        }
+
+        let mut paths = BTreeMap::new();
+        for key in layout.payload_keys() {
+            let path = parse_path(key).map_err(|_| {
+                Error::usage(format!("'{key}' is not a valid path"))
+                    .hint("write it like payload.OrderNumber or payload.Lines[0].Product")
+            })?;
+            paths.insert(key.to_owned(), path[1..].to_vec());
+        }
+
+        let columns = Self {
+            paths,
+            redactor: load_redactor(&context.settings)?,
+            reason: reason.action_reason(&context.settings)?,
+        };
+        context.console.withhold_report();
+        Ok(Some(columns))
+    }
+
+    /// Adds the values to the report, and prints it.
+    pub async fn print(self, context: &mut Context<'_>, mut report: RecordedReport) -> Result<()> {
+        let columns = &report.outline.columns;
+        let mut viewed = ViewedMessages::default();
+        let mut missing_count = 0_u64;
+
+        let by_service = |a: &Vec<Cell>, b: &Vec<Cell>| service(columns, a) == service(columns, b);
+        for rows in report.rows.chunk_by_mut(by_service) {
+            for rows in rows.chunks_mut(CHUNK_SIZE) {
+                let payloads = fetch_payloads(context, columns, rows).await?;
+                for row in rows {
+                    let ids = payload_ids(columns, row);
+                    let text = ids.iter().find_map(|id| payloads.get(id));
+                    match text.and_then(|text| serde_json::from_str(text).ok()) {
+                        Some(payload) => {
+                            viewed.add(service(columns, row), ids);
+                            self.fill(columns, row, payload);
+                        }
+                        None => missing_count += 1,
+                    }
+                }
+            }
+        }
+        viewed.record(context, &self.reason).await;
+
+        let warnings = self.find_gaps(&report, missing_count);
+        let page = report.page.clone();
+        context.console.emit_recorded(report)?;
+        for warning in warnings {
+            context.console.warn(&warning);
+        }
+        if let Some(page) = page {
+            context.console.offer_next_page(&page);
+        }
+        Ok(())
+    }
+
+    fn fill(&self, columns: &[Column], row: &mut [Cell], mut payload: Value) {
+        // Whether a value is sensitive can depend on the keys above and beside it.
+        self.redactor.redact(&mut payload);
+
+        for (column, cell) in columns.iter().zip(row) {
+            if let Some(path) = self.paths.get(column.key) {
+                *cell = match value_at(&payload, path) {
+                    None | Some(Value::Null) => Cell::None,
+                    Some(Value::String(text)) => Cell::text(text),
+                    Some(value) => Cell::Json(value.clone()),
+                };
+            }
+        }
+    }
+
+    /// Explains the empty cells that could be taken for messages without such a value.
+    fn find_gaps(&self, report: &RecordedReport, missing_count: u64) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if missing_count > 0 {
+            warnings.push(format!(
+                "{} no longer stored, or can't be read",
+                counted(missing_count, "payload is", "payloads are")
+            ));
+        }
+
+        for (index, column) in report.outline.columns.iter().enumerate() {
+            if column.is_from_payload
+                && report.rows.len() as u64 > missing_count
+                && report
+                    .rows
+                    .iter()
+                    .all(|row| matches!(row[index], Cell::None))
+            {
+                warnings.push(format!(
+                    "none of these messages has {}; keys are case-sensitive",
+                    column.key
+                ));
+            }
+        }
+        warnings
+    }
+}
+
+fn service<'r>(columns: &[Column], row: &'r [Cell]) -> &'r str {
+    match columns.iter().zip(row).find(|(it, _)| it.is_per_service) {
+        Some((_, Cell::Text(service))) => service,
+        _ => "",
+    }
+}
+
+/// The ids under which the payload of a row may be stored.
+fn payload_ids(columns: &[Column], row: &[Cell]) -> Vec<Uuid> {
+    let id = |(column, cell): (&Column, &Cell)| match cell {
+        Cell::Id(id) if column.payload_source.is_some() => Some(*id),
+        _ => None,
+    };
+    columns.iter().zip(row).filter_map(id).collect()
+}
+
+/// Reads the payloads of rows that belong to one service.
+async fn fetch_payloads(
+    context: &mut Context<'_>,
+    columns: &[Column],
+    rows: &[Vec<Cell>],
+) -> Result<BTreeMap<Uuid, String>> {
+    let ids = Vec::from_iter(rows.iter().flat_map(|row| payload_ids(columns, row)));
+    let may_be_saved = columns
+        .iter()
+        .any(|column| column.payload_source == Some(PayloadSource::ServiceOrAuditLog));
+
+    let read = async |tx: &mut ReadTx<'_>| {
+        let mut payloads = BTreeMap::new();
+        if may_be_saved {
+            payloads = fetch_saved_payloads(tx, &ids).await?;
+        }
+
+        let with_payloads = true;
+        let stored = contents::fetch(tx, &ids, with_payloads).await?.into_iter();
+        payloads.extend(stored.filter_map(|found| Some((found.id, found.payload?))));
+        Ok(payloads)
+    };
+    let service = service(columns, &rows[0]);
+    context.store.read_service(service, read).await
+}
+
+/// Follows a path as `--where` does. Whatever is inside a redacted value is redacted too.
+fn value_at<'v>(document: &'v Value, path: &[String]) -> Option<&'v Value> {
+    path.iter().try_fold(document, |value, key| match value {
+        Value::Array(items) => match key.parse::<isize>().ok()? {
+            index @ 0.. => items.get(index.unsigned_abs()),
+            index => items.iter().nth_back(index.unsigned_abs() - 1),
+        },
+        Value::String(text) if text == REDACTED => Some(value),
+        _ => value.get(key),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_path_follows_keys_and_indexes_up_to_a_redacted_value() {
+        let payload = json!({"Lines": [{"Sku": "a"}, {"Sku": "b"}], "Card": REDACTED, "Total": 3});
+        let at = |path: &str| value_at(&payload, &parse_path(path).unwrap()).cloned();
+
+        assert_eq!(at("Lines[0].Sku"), Some(json!("a")));
+        assert_eq!(at("Lines[-1].Sku"), Some(json!("b")));
+        assert_eq!(at("Card.Number"), Some(json!(REDACTED)));
+        for absent in ["Lines[2]", "Lines[-3]", "Lines.Sku", "Total.Net", "total"] {
+            assert_eq!(at(absent), None, "{absent}");
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! Looks up the type, the tenant and the payload of messages that are still stored.
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    OF_WORK_ROWS = [include_str!("contents/work_rows.sql")];
+    OF_EVENTS = ["
+        SELECT e.event_id AS id, NULL::text AS queue, false AS is_parked, NULL::text AS message_type,
+               e.scope ->> 't' AS tenant, CASE WHEN $with_payloads THEN e.event_data::text END AS payload
+        FROM events AS e
+        WHERE e.event_id = ANY ($ids)"];
+    OF_DEAD_LETTERS = [include_str!("contents/dead_letters.sql")], needs: ["wh_dead_letters"];
+}
+
+#[derive(Clone, Debug, FromRow)]
+pub struct MessageContents {
+    /// The id of the dead letter, the queued message or the stored event.
+    pub id: Uuid,
+    /// The name of its work table, if it is queued.
+    pub queue: Option<String>,
+    pub is_parked: bool,
+    /// The message type, or the name of the projection.
+    pub message_type: Option<String>,
+    pub tenant: Option<String>,
+    /// The unredacted JSON, if it was requested and is still stored.
+    pub payload: Option<String>,
+}
+
+/// Finds the dead letters, queued messages and stored events that have these ids.
+pub async fn fetch(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    with_payloads: bool,
+) -> Result<Vec<MessageContents>> {
+    let of_dead_letters = tx
+        .capabilities()
+        .has_dead_letters()
+        .then_some(OF_DEAD_LETTERS);
+
+    let mut found = Vec::new();
+    for query in of_dead_letters.into_iter().chain([OF_WORK_ROWS, OF_EVENTS]) {
+        let find = statement(query)
+            .param("ids", ids)
+            .param("with_payloads", with_payloads);
+        found.append(&mut tx.fetch_all("look up the messages", find).await?);
+    }
+    Ok(found)
+}
