@@ -97,7 +97,7 @@ pub struct ServiceCache {
     pub dead_letters: CacheEntry<DeadLetterVitals>,
 }
 
-/// The stuck sagas that the overview lists as postponed, and what it then leaves out of its problems.
+/// The stuck sagas that the overview lists as postponed, and the problems that go with them.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PostponedSagas {
     pub count: usize,

@@ -1,4 +1,4 @@
-//! The picture of the triage screen and the film of the tour, which are taken from a real run on the demo.
+//! The picture of the triage screen and the film of the tour, from a real run on the demo.
 
 use std::collections::BTreeSet;
 

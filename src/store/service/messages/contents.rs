@@ -10,8 +10,9 @@ use crate::store::postgres::statement::statement;
 queries! {
     OF_WORK_ROWS = [include_str!("contents/work_rows.sql")];
     OF_EVENTS = ["
-        SELECT e.event_id AS id, NULL::text AS queue, false AS is_parked, NULL::text AS message_type,
-               e.scope ->> 't' AS tenant, CASE WHEN $with_payloads THEN e.event_data::text END AS payload
+        SELECT e.event_id AS id, NULL::text AS queue, false AS is_parked,
+               NULL::text AS message_type, e.scope ->> 't' AS tenant,
+               CASE WHEN $with_payloads THEN e.event_data::text END AS payload
         FROM events AS e
         WHERE e.event_id = ANY ($ids)"];
     OF_DEAD_LETTERS = [include_str!("contents/dead_letters.sql")], needs: ["wh_dead_letters"];
