@@ -43,7 +43,7 @@ impl PayloadColumns {
         for key in layout.payload_keys() {
             let path = parse_path(key).map_err(|_| {
                 Error::usage(format!("'{key}' is not a valid path"))
-                    .hint("write it like payload.OrderNumber or payload.Lines[0].Product")
+                    .hint("use a path such as payload.OrderNumber or payload.Lines[0].Product")
             })?;
             paths.insert(key.to_owned(), path[1..].to_vec());
         }

@@ -117,7 +117,8 @@ impl PreviewScreen {
     pub fn draw(self, preview: &Preview, layout: &Layout) -> Screen {
         let causes = CauseSummary::of(preview);
         let lists_items = should_list_items(preview, layout.wide);
-        let (items, subjects) = (&preview.items, &preview.description.subjects);
+        let items = &preview.items;
+        let subjects = &preview.description.subjects;
 
         let mut top = if lists_items {
             self.begin_list(items, subjects, &causes)

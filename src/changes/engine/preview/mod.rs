@@ -498,12 +498,18 @@ impl Preview {
         } else {
             self.warnings.format_lines(self.ready_if_confirmed())
         };
-        // The items have their own warning about that, but an estimate may miss a rare one.
-        let arrivals = self.frequent_arrivals.iter();
-        let arrivals = arrivals.filter(|_| !self.covers_all_members());
-        let common = arrivals.chain(&self.old_instances);
-        let common = common.map(|(text, _)| text.clone());
-        common.chain(of_items).collect()
+        let mut lines = Vec::new();
+        // Each checked item has its own warning about frequent arrivals, but a sample can miss one.
+        if !self.covers_all_members()
+            && let Some((warning, _)) = &self.frequent_arrivals
+        {
+            lines.push(warning.clone());
+        }
+        if let Some((warning, _)) = &self.old_instances {
+            lines.push(warning.clone());
+        }
+        lines.extend(of_items);
+        lines
     }
 
     /// Whether a flag has made items ready that may run out of order.

@@ -43,7 +43,7 @@ fn detail_cell(message: &AffectedMessage) -> Cell {
 pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
     name: "affected-messages",
     version: 1,
-    doc: "A message of an operation, and what became of it",
+    doc: "One message that an operation selected, with its current state",
     columns: &[
         InService::SERVICE,
         Column::new("operation_id", "the operation").with_cell(|row| row.operation.into()),

@@ -171,13 +171,13 @@ fn item_entries<'r>(
         let item = &first.item;
         let changes = first.changes.iter().map(|text| text.replace('→', arrow));
 
-        let shown_ids = ids.iter().filter(|_| with_ids);
+        let shown_ids: &[&str] = if with_ids { &ids } else { &[] };
 
         // The ids stay whole, because their rows may be gone and a short id would find nothing.
         Entry::marked(mark(&item.result), format!("{} {}", ids.len(), item.result))
             .details(item.message.as_ref().or(item.code.as_ref()).map(Text::data))
             .details(changes.map(Text::data))
-            .details(shown_ids.map(|id| Text::data(id).toned(Tone::Muted)))
+            .details(shown_ids.iter().map(|id| Text::data(id).toned(Tone::Muted)))
     };
     groups.into_iter().map(entry).collect()
 }
