@@ -20,6 +20,7 @@ on_two_eras!(
     a_message_without_followers_cannot_be_overtaken,
     messages_that_were_stored_together_do_not_wait_for_each_other,
     a_stolen_message_and_its_followers_may_still_be_sent,
+    a_leased_follower_does_not_hide_those_that_wait,
     a_park_does_not_pause_a_projection,
 );
 on_eras!([D, EPlus]
@@ -141,6 +142,21 @@ async fn a_stolen_message_and_its_followers_may_still_be_sent(db: TestDatabase) 
         &format!("park {} --steal --reason r --yes", ids[0]),
     ));
     screens.add(&run(&db, &format!("stream blocked {stream}")));
+}
+
+async fn a_leased_follower_does_not_hide_those_that_wait(db: TestDatabase) {
+    let instance = db.insert(Row::live_instance()).await;
+    let stream = Uuid::now_v7();
+    let row = |age| Row::outbox().stream(stream).at(age);
+    let head = db.insert(row("-4m")).await;
+    db.insert(row("-3m").leased_by(instance, "4m")).await;
+    db.insert(row("-2m")).await;
+    db.insert(row("-1m")).await;
+
+    let preview = run(&db, &format!("park {head} --dry-run"));
+
+    preview.assert_stderr_contains("2 messages wait behind it");
+    preview.assert_stderr_contains("1 message behind it is already leased");
 }
 
 async fn a_park_does_not_pause_a_projection(db: TestDatabase) {

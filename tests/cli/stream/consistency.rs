@@ -419,24 +419,32 @@ fn assert_park_previews_agree(db: &TestDatabase, rows: &[Value]) {
             .args(["park", id, "--dry-run", "--reason", "test", "-o", "json"])
             .run();
         let warnings = plan.json()["data"][0]["warnings"].clone();
-        let reported = warnings
+        let reported: u64 = warnings
             .as_array()
             .into_iter()
             .flatten()
-            .find_map(|warning| {
-                let (_, rest) = warning.as_str()?.split_once(", so ")?;
-                rest.split_once(" message")?.0.parse::<u64>().ok()
-            });
+            .filter_map(|warning| count_followers(warning.as_str()?))
+            .sum();
 
         // Finished rows and rows scheduled with their group cannot be parked.
         if row["cause"] != "finished-but-scheduled" && row["cause"] != "coalescing" {
             assert_eq!(
-                reported.unwrap_or(0),
+                reported,
                 row["followers"].as_u64().unwrap(),
                 "{row}\n{warnings}"
             );
         }
     }
+}
+
+/// Reads the count from a warning about the followers that wait, or about those that are leased.
+fn count_followers(warning: &str) -> Option<u64> {
+    let count_and_rest = if warning.contains("already leased") {
+        warning
+    } else {
+        warning.split_once(", so ")?.1
+    };
+    count_and_rest.split_once(" message")?.0.parse().ok()
 }
 
 /// The fields that the overview shows of a listed stream.

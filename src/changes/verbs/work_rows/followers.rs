@@ -112,6 +112,7 @@ impl StreamQueues {
 
         let warnings = [
             self.blocking_warning(row),
+            self.leased_followers_warning(row),
             self.tie_warning(row),
             self.narrowed_window_warning(row),
             price,
@@ -143,21 +144,12 @@ impl StreamQueues {
             WorkTable::Perspective => return Some(overtaking::projection_warning()),
         };
 
-        match self.rows_behind(row, &BTreeSet::new()) {
-            Some(BlockingImpact {
-                follower_count: 0, ..
-            }) => None,
-            Some(BlockingImpact {
-                leased_count: leased @ 1..,
-                ..
-            }) if row.table == WorkTable::Outbox => Some(Warning::new(
-                overtaking::describe_leased_followers(leased),
-                "Some messages behind them are already leased, and may still be sent.",
-            )),
-            Some(BlockingImpact {
-                follower_count: rows,
-                ..
-            }) => Some(Warning::new(
+        let waiting_count = self
+            .rows_behind(row, &BTreeSet::new())
+            .map(|impact| impact.follower_count - self.leased_follower_count(row));
+        match waiting_count {
+            Some(0) => None,
+            Some(rows) => Some(Warning::new(
                 format!(
                     "It blocks {stream}, so {} behind it until it runs.",
                     counted(rows, "message waits", "messages wait")
@@ -172,6 +164,25 @@ impl StreamQueues {
                 BLOCKING_MANY,
             )),
         }
+    }
+
+    /// Counts the followers of an outbox row that a worker may send although the row is postponed.
+    fn leased_follower_count(&self, row: &WorkRow) -> u64 {
+        let blocks_outbox = row.table == WorkTable::Outbox && row.coalesce_group.is_none();
+        match self.rows_behind(row, &BTreeSet::new()) {
+            Some(impact) if blocks_outbox => impact.leased_count,
+            _ => 0,
+        }
+    }
+
+    fn leased_followers_warning(&self, row: &WorkRow) -> Option<Warning> {
+        let count = self.leased_follower_count(row);
+        (count > 0).then(|| {
+            Warning::new(
+                overtaking::describe_leased_followers(count),
+                "Some messages behind them are already leased, and may still be sent.",
+            )
+        })
     }
 
     /// Warns if postponing a received event leaves so many leased that other queues can stop.
