@@ -415,7 +415,7 @@ fn find_projection_obstacle(
     }
     if circumstances.has_projection_partitions
         && row.partition_number.is_none()
-        && facts.owner.is_none()
+        && circumstances.effective_owner(facts).is_none()
     {
         return Some(ClaimObstacle::NoPartition);
     }

@@ -420,13 +420,15 @@ impl ServiceCircumstances {
         self.instances.iter().filter(|instance| instance.live)
     }
 
+    pub fn live_instance_ids(&self) -> Vec<Uuid> {
+        let instances = self.live_instances();
+        instances.map(|instance| instance.instance_id).collect()
+    }
+
     /// The instances that may claim work, ordered by rank.
     fn ranked_claimers(&self) -> Vec<Uuid> {
-        let mut claimers: Vec<Uuid> = self
-            .live_instances()
-            .map(|instance| instance.instance_id)
-            .filter(|id| self.may_claim(*id))
-            .collect();
+        let mut claimers = self.live_instance_ids();
+        claimers.retain(|id| self.may_claim(*id));
         claimers.sort_unstable();
         claimers
     }

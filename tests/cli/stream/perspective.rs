@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{
-    claim_all, explain, fetch_lane, find_remedy, id_set, insert_projection_rows, run_remedy,
+    claim_all, explain, fetch_lane, find_remedy, id_set, insert_projection_rows, run, run_remedy,
 };
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -15,6 +15,7 @@ use crate::{on_eras, on_two_eras};
 
 // Newer services ignore an owner that isn't live.
 on_eras!([B, C, D] a_dead_owner_keeps_its_projections);
+on_eras!([EPlus] an_item_without_partition_is_listed_if_its_owner_is_gone);
 on_two_eras!(
     a_projection_leased_by_a_vanished_instance_blocks,
     a_live_lease_blocks_a_projection,
@@ -232,4 +233,23 @@ async fn a_projection_without_partition_is_never_claimed(db: TestDatabase) {
         claim_all(&mut worker, WorkTable::Perspective).await,
         id_set([])
     );
+}
+
+async fn an_item_without_partition_is_listed_if_its_owner_is_gone(db: TestDatabase) {
+    db.execute("ALTER TABLE wh_perspective_events ALTER COLUMN partition_number DROP NOT NULL")
+        .await;
+    db.insert(Row::live_instance()).await;
+    let gone = db.insert(Row::gone_instance()).await;
+    let stream = Uuid::now_v7();
+    db.insert(Row::active_stream(stream, Some(gone))).await;
+    let row = Row::perspective_event()
+        .at("-9m")
+        .column("partition_number", Value::Null);
+    insert_projection_rows(&db, stream, vec![row]).await;
+
+    let list = run(&db, &["stream", "blocked", "--stuck"]);
+
+    let lane = fetch_lane(&db, stream, WorkTable::Perspective);
+    assert_eq!(lane["cause"], "never-no-partition");
+    assert_eq!(list["data"][0]["message_id"], lane["message_id"]);
 }

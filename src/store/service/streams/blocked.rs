@@ -502,6 +502,11 @@ impl TableSearch<'_> {
                         && !self.circumstances.ignores_lapsed_owners,
                 )
                 .param(
+                    "ignores_lapsed_owners",
+                    self.circumstances.ignores_lapsed_owners,
+                )
+                .param("live_instances", self.circumstances.live_instance_ids())
+                .param(
                     "has_partitions",
                     self.circumstances.has_projection_partitions,
                 ),

@@ -9,7 +9,9 @@ WITH item AS NOT MATERIALIZED (
            w.processed_at IS NULL AS is_waiting, is_postponed(w) AS is_postponed, has_timed_lease(w) AS is_leased,
            -- No instance claims an item that has neither a partition nor a stream with an owner.
            w.processed_at IS NULL AND $has_partitions AND w.partition_number IS NULL AND NOT EXISTS (
-               SELECT FROM wh_active_streams AS a WHERE a.stream_id = w.stream_id AND a.assigned_instance_id IS NOT NULL
+               SELECT FROM wh_active_streams AS a
+               WHERE a.stream_id = w.stream_id AND a.assigned_instance_id IS NOT NULL
+                 AND (NOT $ignores_lapsed_owners OR a.assigned_instance_id = ANY ($live_instances))
            ) AS is_unassigned
     FROM perspective_rows AS w
     WHERE $streams::uuid[] IS NULL OR w.stream_id = ANY ($streams)
