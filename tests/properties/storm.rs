@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::Signal;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
-use proptest::test_runner::{Config, TestRunner};
+use proptest::test_runner::{Config, RngSeed, TestRunner};
 use uuid::Uuid;
 
 use super::conservation::{Verb, count_runnable_copies};
@@ -337,7 +337,10 @@ struct Dice(TestRunner);
 
 impl Dice {
     fn new() -> Self {
-        Self(TestRunner::new(Config::default()))
+        Self(TestRunner::new(Config {
+            rng_seed: RngSeed::Random,
+            ..Config::default()
+        }))
     }
 
     fn below(&mut self, bound: u64) -> u64 {

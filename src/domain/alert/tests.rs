@@ -4,7 +4,6 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 use super::AlertEvent::{Acknowledged, Cleared, Problem, Reminder, Resolved, Worse};
 use super::*;
@@ -422,12 +421,7 @@ impl Period {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig {
-        cases: 200,
-        rng_seed: RngSeed::Fixed(1),
-        failure_persistence: None,
-        ..ProptestConfig::default()
-    })]
+    #![proptest_config(ProptestConfig::with_cases(200))]
 
     /// The model is someone who reads every post, and believes in a problem until one clears it.
     #[test]

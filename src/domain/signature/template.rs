@@ -180,7 +180,6 @@ mod tests {
     use crate::domain::judgement::{FailureCase, Judge};
     use crate::domain::signature::group_keys;
     use proptest::prelude::*;
-    use proptest::test_runner::RngSeed;
 
     #[test]
     fn texts_that_differ_in_numbers_and_ids_are_computed_once() {
@@ -274,11 +273,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig {
-            cases: 2_000,
-            rng_seed: RngSeed::Fixed(7),
-            ..ProptestConfig::default()
-        })]
+        #![proptest_config(ProptestConfig::with_cases(2_000))]
 
         /// If each text agrees with its template, then all texts with one template agree.
         #[test]

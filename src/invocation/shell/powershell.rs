@@ -166,12 +166,6 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig {
-            rng_seed: proptest::test_runner::RngSeed::Fixed(1),
-            failure_persistence: None,
-            ..ProptestConfig::default()
-        })]
-
         #[test]
         fn quoted_values_are_read_back(
             values in prop::collection::vec("[a \t\n\u{1b}'\"`$\\\\’“é😀()-]{0,8}", 0..4),
