@@ -145,11 +145,12 @@ impl MessageTrace {
             && row.status.is_failed()
         {
             let forecast = format!(
-                "It failed and won't be retried, because schedule {schedule} runs it at most once."
+                "It failed and won't be retried, because schedule {schedule} runs it at most once. \
+                 It may have taken effect, so check the other system first."
             );
             return QueueOutlook::new("is stuck", forecast).with_remedy(
                 self.row_command("promote", row, ""),
-                "move it to the dead letters",
+                "dead-letter it, if it ran",
             );
         }
 
