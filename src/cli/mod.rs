@@ -89,8 +89,11 @@ fn parse_and_run(
     stop_switch: Option<StopSwitch>,
 ) -> Conclusion {
     let on_terminal = streams.stdin_is_terminal && streams.stderr_is_terminal;
-    let short_ids = ShortIds::from_argv(argv, on_terminal);
-    let (globals, command) = match parse_command_line(&short_ids.with_placeholders(argv)) {
+    let parsed = ShortIds::from_argv(argv, on_terminal).and_then(|short_ids| {
+        let (globals, command) = parse_command_line(&short_ids.with_placeholders(argv))?;
+        Ok((short_ids, globals, command))
+    });
+    let (short_ids, globals, command) = match parsed {
         Ok(parsed) => parsed,
         Err(error) => return handle_parse_error(error, argv, &env, streams).into(),
     };
@@ -402,7 +405,7 @@ fn handle_parse_error(
 
     if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         // Rendering the pages takes a few milliseconds, so do it only when one is shown.
-        let mut program = help::with_pages(Cli::full_command(), |name| {
+        let mut program = help::with_pages(short_ids::command_for(argv), |name| {
             argv.iter().any(|word| word == name)
         });
         let page = program

@@ -39,21 +39,19 @@ pub(super) struct ShortIds {
 impl ShortIds {
     /// Finds the abbreviations, unless the command would change something without showing the whole
     /// ids first.
-    pub fn from_argv(argv: &[OsString], on_terminal: bool) -> Self {
+    ///
+    /// Returns clap's error if the line asks for help or has another mistake, which an ordinary
+    /// parse would blame on the abbreviation.
+    pub fn from_argv(argv: &[OsString], on_terminal: bool) -> Result<Self, clap::Error> {
         // Building the whole command tree takes a few milliseconds, so check the words first.
-        let has_short_id = argv
-            .iter()
-            .any(|word| ShortId::parse(strip_flag_name(&word.to_string_lossy())).is_some());
-        if !has_short_id {
-            return Self::default();
+        if !has_short_id(argv) {
+            return Ok(Self::default());
         }
 
-        let mut program = with_ids_as_text(Cli::full_command());
-        let Ok((invocation, matches)) = Invocation::parse(&mut program, argv) else {
-            return Self::default();
-        };
+        let mut program = command_for(argv);
+        let (invocation, matches) = Invocation::parse(&mut program, argv)?;
         let Ok(globals) = GlobalArgs::from_arg_matches(&matches) else {
-            return Self::default();
+            return Ok(Self::default());
         };
 
         let spec = invocation.command.spec();
@@ -63,17 +61,17 @@ impl ShortIds {
             && spec.prompts;
         let is_safe = !invocation.is_change() || will_prompt;
         if !is_safe || globals.connection.fleet.is_some() {
-            return Self::default();
+            return Ok(Self::default());
         }
 
         let words = find_id_arguments(&program, &matches);
         let parse = |word: &String| Some((word.clone(), ShortId::parse(word)?));
-        Self {
+        Ok(Self {
             spaces: spec.id_spaces,
             abbreviations: words.iter().filter_map(parse).collect(),
             are_only_ids: words.iter().all(|word| parse(word).is_some()),
             argv: argv.to_vec(),
-        }
+        })
     }
 
     pub fn is_empty(&self) -> bool {
@@ -119,6 +117,21 @@ impl ShortIds {
         }
         Ok(replace_ids(&self.argv, &full_ids))
     }
+}
+
+/// Builds the whole command tree, so that it accepts any abbreviations in `argv`.
+pub(super) fn command_for(argv: &[OsString]) -> clap::Command {
+    let program = Cli::full_command();
+    if has_short_id(argv) {
+        with_ids_as_text(program)
+    } else {
+        program
+    }
+}
+
+fn has_short_id(argv: &[OsString]) -> bool {
+    argv.iter()
+        .any(|word| ShortId::parse(strip_flag_name(&word.to_string_lossy())).is_some())
 }
 
 /// Searches the spaces in order, and stops once it has found the id that a screen abbreviated.

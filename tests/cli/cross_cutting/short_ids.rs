@@ -165,3 +165,14 @@ async fn an_empty_reason_changes_nothing() {
 
     assert!(fetch_held_ids(&db).await.is_empty());
 }
+
+#[test]
+fn a_short_id_is_not_blamed_for_the_rest_of_the_line() {
+    let run = |line: &str| Whizbang::without_database().args(line.split(' ')).run();
+
+    let help = run("stream blocked aaaa1111 --help").expect_status(0);
+    assert_eq!(help.stdout, run("stream blocked --help").stdout);
+
+    let mistake = run("undo aaaa1111 --reason").expect_status(2);
+    assert_eq!(mistake.stderr, run("undo --reason").stderr);
+}
