@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::causes::CauseSummary;
 use super::order;
-use super::wording::ActionWording;
+use super::wording::{ActionWording, about_each};
 use super::{abbreviate_ids, is_changed, list_item_warnings, should_list_items};
 use crate::base::sentences::{Sentences, as_clause, as_sentence, capitalize};
 use crate::changes::consent::approver::ApprovalNeed;
@@ -473,10 +473,7 @@ fn describe_shared_effects(preview: &Preview) -> Option<String> {
     let candidates = effects.first().into_iter().flat_map(Sentences::iter);
     let shared = Sentences::from_iter(candidates.filter(is_shared)).to_string();
 
-    // The sentences are about one item, so they need a subject that stands for all.
-    match shared.strip_prefix("It ") {
-        Some(predicate) => Some(format!("Each one {predicate}")),
-        None if shared.is_empty() => None,
-        None => Some(format!("The same applies to each one. {shared}")),
-    }
+    (!shared.is_empty()).then(|| {
+        about_each(&shared).unwrap_or_else(|| format!("The same applies to each one. {shared}"))
+    })
 }

@@ -1,7 +1,7 @@
 //! Draws what a change did.
 
 use super::preview_screen::reason_entry;
-use super::wording::ActionWording;
+use super::wording::{ActionWording, about_each};
 use crate::base::sentences::Sentences;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::changes::engine::preview::SkipReasons;
@@ -102,7 +102,8 @@ pub(super) fn draw_items(
                 let entries = match &news[..] {
                     [first, ..] if !first.is_empty() && news.iter().all(|it| it == first) => {
                         let ids = Vec::from_iter(ids).join(", ");
-                        vec![Entry::new(Text::muted(ids)), Entry::new(first.as_str())]
+                        let shared = about_each(first).unwrap_or_else(|| first.clone());
+                        vec![Entry::new(Text::muted(ids)), Entry::new(shared.as_str())]
                     }
                     _ => ids
                         .zip(&news)
