@@ -71,12 +71,13 @@ const ROUND: &str = "WITH next AS (
                          \\echo :at :rows
                          DO 'BEGIN PERFORM pg_sleep(0.005); END';
                      ";
-/// The worker's maximum claims per second.
-const MAX_CLAIM_RATE: u32 = 2_000;
+/// The worker's maximum rounds and claims per second, given the pause and the limit in [`ROUND`].
+const MAX_ROUND_RATE: u32 = 200;
+const MAX_CLAIM_RATE: u32 = MAX_ROUND_RATE * 10;
 /// The seconds that the worker runs outside the replay.
 const WORKER_SECONDS: u32 = 30;
 /// The replay's minimum dead letters per second.
-const MIN_REPLAY_RATE: u32 = 1_000;
+const MIN_REPLAY_RATE: u32 = 250;
 /// Adds rows to the same streams so that the worker does not run out. Each copy sits next to its
 /// original.
 const MORE_ROWS: &str = "INSERT INTO wh_outbox (message_id, destination, message_type,
@@ -376,7 +377,8 @@ impl BulkBench<'_> {
         );
 
         let script = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(script.path(), format!("{FIRST}{}", ROUND.repeat(40_000))).unwrap();
+        let all_rounds = ROUND.repeat((seconds * MAX_ROUND_RATE) as usize);
+        std::fs::write(script.path(), format!("{FIRST}{all_rounds}")).unwrap();
         let rounds = tempfile::NamedTempFile::new().unwrap();
         let mut psql = self.bench.psql(&self.bench.url(&database));
         psql.arg("-f")
@@ -405,6 +407,12 @@ impl BulkBench<'_> {
         let rounds: Vec<(f64, f64)> = lines
             .filter_map(|(at, rows)| at.parse().ok().zip(rows.parse().ok()))
             .collect();
+        // Otherwise the rate after the replay would be too low, and the share too high.
+        assert!(
+            rounds.iter().any(|(at, rows)| *at >= end && *rows > 0.0),
+            "the worker ran out of work, so lower MIN_REPLAY_RATE"
+        );
+
         let [before, during, after] = [(started, replay), (replay, replayed), (replayed, end)]
             .map(|(from, to)| WorkerStats::between(&rounds, from, to));
         let share = during.rate / f64::midpoint(before.rate, after.rate);
