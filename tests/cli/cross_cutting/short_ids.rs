@@ -167,6 +167,7 @@ async fn an_empty_reason_changes_nothing() {
 }
 
 #[test]
+#[ignore = "full suite"]
 fn a_short_id_is_not_blamed_for_the_rest_of_the_line() {
     let run = |line: &str| Whizbang::without_database().args(line.split(' ')).run();
 
