@@ -20,6 +20,7 @@ on_every_era!(
     a_shape_adds_nothing_to_the_plan_of_a_lookup,
     failed_rows_are_counted_by_the_index_of_failed_rows,
     the_heads_of_outbox_streams_are_found_by_index,
+    the_oldest_message_is_found_without_reading_every_lease,
 );
 
 /// The values of some of a statement's parameters, as text.
@@ -261,6 +262,27 @@ async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
         plan.matches("on idx_outbox_scheduled_for").count()
             + plan.matches("using idx_outbox_scheduled_for").count(),
         1,
+        "{plan}"
+    );
+}
+
+async fn the_oldest_message_is_found_without_reading_every_lease(db: TestDatabase) {
+    insert_work_rows(&db).await;
+    db.execute(
+        "UPDATE wh_outbox SET instance_id = gen_random_uuid(), lease_expiry = now() + interval '1h'
+             WHERE attempts > 5;
+         ANALYZE wh_outbox",
+    )
+    .await;
+
+    let plan = explain_query(&db, find_query("oldest::OLDEST_OUTBOX"), values![]).await;
+    assert!(!plan.contains("idx_outbox_instance_lease"), "{plan}");
+
+    // Before era D, no index has the rows without a lease.
+    let scans = usize::from(db.era() < Era::D);
+    assert_eq!(
+        plan.matches("Seq Scan on wh_outbox").count(),
+        scans,
         "{plan}"
     );
 }

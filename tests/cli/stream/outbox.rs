@@ -24,6 +24,7 @@ on_two_eras!(
     rows_with_equal_times_do_not_block_each_other,
     an_at_most_once_occurrence_names_its_schedule,
     a_row_without_stream_is_never_blocked,
+    the_oldest_message_may_have_any_lease_and_status,
 );
 on_eras!([C, D] a_row_that_waits_to_be_grouped_blocks_in_era_c_alone);
 on_eras!([C] the_head_is_shown_even_when_counting_runs_into_its_limit);
@@ -348,4 +349,26 @@ async fn the_head_is_shown_even_when_counting_runs_into_its_limit(db: TestDataba
             .is_empty()
     );
     screens.add_stderr(&output);
+}
+
+async fn the_oldest_message_may_have_any_lease_and_status(db: TestDatabase) {
+    let instance = db.insert(Row::live_instance()).await;
+    let row = |at: &str| Row::outbox().stream(Uuid::now_v7()).at(at);
+
+    // These are older than all others, but they can't run.
+    db.insert(row("-9h").failed("boom").parked()).await;
+    db.insert(row("-9h").status(5).processed("-8h")).await;
+
+    for older in [
+        row("-1h").leased_by(instance, "5m"),
+        row("-2h"),
+        row("-3h").status(3).leased_by(instance, "5m"),
+        row("-4h").failed("boom").leased_by(instance, "-5m"),
+        row("-5h").column("instance_id", instance.to_string()),
+        row("-6h").failed("boom"),
+    ] {
+        let id = db.insert(older).await;
+        let report = run(&db, &["stream", "blocked", "--oldest"]);
+        assert_eq!(report["data"][0]["message_id"], json!(id));
+    }
 }

@@ -2,6 +2,7 @@
 
 -- The bits of a work row's and a cursor's `status` (facts §1.5, §2).
 failed_bit() := 32768;
+published_bit() := 4;
 rewind_bit() := 32;
 
 -- The service's partial indexes have exactly this condition.

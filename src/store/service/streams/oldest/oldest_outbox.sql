@@ -1,16 +1,31 @@
 -- The outbox message that has waited longest although it can run.
--- Rows with and without a lease are searched apart, because each has an index of its own. No index has a lease without
--- an end, which the search for stuck streams reports too.
-WITH ready AS NOT MATERIALIZED (
-    SELECT w.message_id, w.created_at AS since, w.instance_id, w.lease_expiry
+-- The index of waiting rows has only those without a lease, and the index of leases isn't ordered by age. So leased
+-- rows are searched in idx_outbox_status_created_at, for each status, and only up to the oldest row without a lease.
+WITH RECURSIVE ready AS NOT MATERIALIZED (
+    SELECT w.message_id, w.created_at AS since, w.instance_id, w.status
     FROM outbox_rows AS w
     WHERE w.processed_at IS NULL AND w.coalesce_group IS NULL AND NOT has_own_wait(w)
+), oldest_unleased AS (
+    SELECT message_id, since FROM ready WHERE instance_id IS NULL ORDER BY since, message_id LIMIT 1
+), statuses AS (
+    SELECT min(w.status) AS status FROM outbox_rows AS w
+    UNION ALL
+    SELECT (SELECT min(w.status) FROM outbox_rows AS w WHERE w.status > previous.status)
+    FROM statuses AS previous
+    WHERE previous.status IS NOT NULL
 )
-(SELECT message_id, since FROM ready WHERE instance_id IS NULL ORDER BY since, message_id LIMIT 1)
+SELECT message_id, since FROM oldest_unleased
 UNION ALL
-(SELECT message_id, since FROM ready WHERE instance_id IS NOT NULL AND lease_expiry IS NOT NULL ORDER BY since, message_id LIMIT 1)
-UNION ALL
-(SELECT message_id, since FROM ready WHERE is_leased_forever(ready) AND NOT is_large_work_table('wh_outbox')
- ORDER BY since, message_id LIMIT 1)
+SELECT oldest.message_id, oldest.since
+FROM statuses AS s
+CROSS JOIN LATERAL (
+    SELECT r.message_id, r.since
+    FROM ready AS r
+    WHERE r.status = s.status AND r.since <= coalesce((SELECT since FROM oldest_unleased), 'infinity')
+    ORDER BY r.since, r.message_id
+    LIMIT 1
+) AS oldest
+-- Debug mode keeps every published row.
+WHERE (s.status & published_bit()) = 0
 ORDER BY since, message_id
 LIMIT 1
