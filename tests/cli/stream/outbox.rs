@@ -25,6 +25,7 @@ on_two_eras!(
     an_at_most_once_occurrence_names_its_schedule,
     a_row_without_stream_is_never_blocked,
     the_oldest_message_may_have_any_lease_and_status,
+    a_retry_that_has_just_become_due_is_not_the_oldest_message,
 );
 on_eras!([C, D] a_row_that_waits_to_be_grouped_blocks_in_era_c_alone);
 on_eras!([C] the_head_is_shown_even_when_counting_runs_into_its_limit);
@@ -366,9 +367,25 @@ async fn the_oldest_message_may_have_any_lease_and_status(db: TestDatabase) {
         row("-4h").failed("boom").leased_by(instance, "-5m"),
         row("-5h").column("instance_id", instance.to_string()),
         row("-6h").failed("boom"),
+        row("-8h").failed("boom").scheduled_in("-7h"),
     ] {
         let id = db.insert(older).await;
         let report = run(&db, &["stream", "blocked", "--oldest"]);
         assert_eq!(report["data"][0]["message_id"], json!(id));
+    }
+}
+
+async fn a_retry_that_has_just_become_due_is_not_the_oldest_message(db: TestDatabase) {
+    for (table, new_row) in [
+        ("outbox", Row::outbox as fn() -> Row),
+        ("inbox", Row::inbox),
+    ] {
+        let row = |at: &str| new_row().stream(Uuid::now_v7()).at(at);
+        db.insert(row("-2h").failed("boom").scheduled_in("-10s"))
+            .await;
+        let late = db.insert(row("-1h")).await;
+
+        let report = run(&db, &["stream", "blocked", "--oldest", "--table", table]);
+        assert_eq!(report["data"][0]["message_id"], json!(late), "{table}");
     }
 }

@@ -62,7 +62,7 @@ pub struct StreamBlockedArgs {
     /// Stream to explain, or a message, event or dead letter in it
     #[arg(value_name = "ID", value_parser = parse_uuid, conflicts_with_all = ["limit", "after"])]
     id: Option<Uuid>,
-    /// Explain the oldest message that is due but hasn't been processed
+    /// Explain the message that has been due for longest
     #[arg(
         long,
         conflicts_with_all = [

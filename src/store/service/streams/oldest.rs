@@ -8,13 +8,16 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
+use crate::store::service::fragments::{UNPROCESSED_INBOX, UNPROCESSED_PERSPECTIVE};
 use crate::store::service::work_rows::overview::RecentReturns;
 
 queries! {
     OLDEST_OUTBOX = [include_str!("oldest/oldest_outbox.sql")];
-    OLDEST_INBOX = [include_str!("oldest/oldest_inbox.sql")];
-    OLDEST_PERSPECTIVE = [include_str!("oldest/oldest_perspective.sql")];
+    OLDEST_INBOX = [UNPROCESSED_INBOX, OLDEST_DUE];
+    OLDEST_PERSPECTIVE = [UNPROCESSED_PERSPECTIVE, OLDEST_DUE];
 }
+
+const OLDEST_DUE: &str = include_str!("oldest/oldest_due.sql");
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, FromRow)]
 pub struct OldestWaiting {

@@ -1,12 +1,17 @@
--- The outbox message that has waited longest although it can run.
--- The index of waiting rows has only those without a lease, and the index of leases isn't ordered by age. So leased
--- rows are searched in idx_outbox_status_created_at, for each status, and only up to the oldest row without a lease.
+-- The outbox message that has been due for longest. No single index has these in order, so there are three searches. The
+-- first is the cheapest, and the others need only look for something older.
 WITH RECURSIVE ready AS NOT MATERIALIZED (
-    SELECT w.message_id, w.created_at AS since, w.instance_id, w.status
+    SELECT w.message_id, w.created_at, w.scheduled_for, w.instance_id, w.status
     FROM outbox_rows AS w
     WHERE w.processed_at IS NULL AND w.coalesce_group IS NULL AND NOT has_own_wait(w)
 ), oldest_unleased AS (
-    SELECT message_id, since FROM ready WHERE instance_id IS NULL ORDER BY since, message_id LIMIT 1
+    SELECT r.message_id, r.created_at AS since
+    FROM ready AS r
+    WHERE r.scheduled_for IS NULL AND r.instance_id IS NULL
+    ORDER BY since, message_id
+    LIMIT 1
+), older AS NOT MATERIALIZED (
+    SELECT * FROM ready AS r WHERE r.created_at <= coalesce((SELECT since FROM oldest_unleased), 'infinity')
 ), statuses AS (
     SELECT min(w.status) AS status FROM outbox_rows AS w
     UNION ALL
@@ -16,13 +21,16 @@ WITH RECURSIVE ready AS NOT MATERIALIZED (
 )
 SELECT message_id, since FROM oldest_unleased
 UNION ALL
+(SELECT r.message_id, due_since(r) AS since FROM older AS r WHERE r.scheduled_for IS NOT NULL ORDER BY since, message_id LIMIT 1)
+UNION ALL
+-- The index of leases isn't ordered by age, but idx_outbox_status_created_at is, within each status.
 SELECT oldest.message_id, oldest.since
 FROM statuses AS s
 CROSS JOIN LATERAL (
-    SELECT r.message_id, r.since
-    FROM ready AS r
-    WHERE r.status = s.status AND r.since <= coalesce((SELECT since FROM oldest_unleased), 'infinity')
-    ORDER BY r.since, r.message_id
+    SELECT r.message_id, r.created_at AS since
+    FROM older AS r
+    WHERE r.status = s.status AND r.scheduled_for IS NULL
+    ORDER BY since, message_id
     LIMIT 1
 ) AS oldest
 -- Debug mode keeps every published row.

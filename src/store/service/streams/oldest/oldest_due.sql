@@ -1,0 +1,12 @@
+-- The row of `unprocessed` that has been due for longest. Those without a schedule are searched apart, because an index
+-- can have them in order.
+, ready AS NOT MATERIALIZED (
+    SELECT w.message_id, w.created_at, w.scheduled_for
+    FROM unprocessed AS w
+    WHERE NOT has_own_wait(w) AND ($include_idle OR NOT w.is_idle)
+)
+(SELECT r.message_id, r.created_at AS since FROM ready AS r WHERE r.scheduled_for IS NULL ORDER BY since, message_id LIMIT 1)
+UNION ALL
+(SELECT r.message_id, due_since(r) AS since FROM ready AS r WHERE r.scheduled_for IS NOT NULL ORDER BY since, message_id LIMIT 1)
+ORDER BY since, message_id
+LIMIT 1
