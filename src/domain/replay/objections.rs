@@ -63,7 +63,10 @@ pub fn objections(
     rerun::object_if_edited(&mut objections, facts.details.edited_copy);
     objections.extend(destination_objections(facts, restoration, rules));
     if rules.follows_message && is_open && was_requeued(facts) {
-        objections.push(already_ran_objection(facts.table));
+        objections.push(already_ran_objection(
+            &facts.choice.chosen.letter,
+            facts.table,
+        ));
     }
     objections.extend(owner_objection(facts, rules));
     objections.extend(guarantee_objections(facts, restoration, rules));
@@ -227,12 +230,17 @@ fn recovered_successor(facts: &ReplayFacts, rules: ReplayRules) -> Option<Uuid> 
 
 /// The objection to a message that was replayed before and left its table without a sign of
 /// failure.
-pub fn already_ran_objection(table: Option<WorkTable>) -> Objection {
+pub fn already_ran_objection(letter: &DeadLetter, table: Option<WorkTable>) -> Objection {
     let table = table.map_or("work table", WorkTable::name);
-    let message = format!(
-        "The message was already requeued, and is no longer in the {table}. It has probably run, \
-         and would run twice."
-    );
+    let message = match letter.replaced_by {
+        Some(_) => "The message failed again, and its newer dead letter is gone. Unless that was \
+                    given up and purged, the message has probably run, and would run twice."
+            .to_owned(),
+        None => format!(
+            "The message was already requeued, and is no longer in the {table}. It has probably \
+             run, and would run twice."
+        ),
+    };
     Objection::unless(AGAIN, ObjectionCode::RanSince, message)
 }
 

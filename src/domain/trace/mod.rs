@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
+use super::change::{ChangeAction, ItemResult};
 use super::incarnation::Incarnation;
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
@@ -164,6 +165,14 @@ impl MessageTrace {
         self.has_more_than_dead_letters()
             || !self.dead_letters.is_empty()
             || !self.dead_letter_errors.is_empty()
+    }
+
+    /// Whether the last change to the message was a `dlq purge`.
+    pub fn was_last_purged(&self) -> bool {
+        self.operations
+            .iter()
+            .rfind(|item| item.result == ItemResult::Done.name())
+            .is_some_and(|item| item.action == ChangeAction::Purge.name())
     }
 
     /// Whether there is any trace besides dead letters, which all services share in era B.

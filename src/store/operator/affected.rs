@@ -38,6 +38,8 @@ pub struct RecordedMessage {
     pub was_undone: bool,
     /// The time of its newest purged dead letter, if the message was never requeued from that.
     pub discarded_letter_at: Option<Instant>,
+    /// Whether the message was requeued from its newest purged dead letter.
+    pub was_recovered_and_purged: bool,
 }
 
 impl RecordedMessage {

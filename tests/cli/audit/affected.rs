@@ -11,7 +11,7 @@ use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 use crate::{on_eras, on_two_eras};
 
-on_eras!([EPlus] a_wrong_replay_is_traced_to_its_orders);
+on_eras!([EPlus] a_wrong_replay_is_traced_to_its_orders, a_purge_does_not_change_what_happened);
 on_two_eras!(
     an_outcome_without_evidence_is_unknown,
     a_projection_item_that_has_run_keeps_the_tenant_and_the_order_of_its_event,
@@ -100,6 +100,58 @@ async fn a_wrong_replay_is_traced_to_its_orders(db: TestDatabase) {
     assert!(before[0]["message_type"].is_string() && before[0]["tenant"].is_string());
     db.execute("DELETE FROM wh_dead_letters").await;
     assert_eq!(list_affected(&db, &replay, columns), before);
+}
+
+async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [sent, failed] = [(); 2].map(|()| Uuid::now_v7());
+    let letter = |message: Uuid| DeadLetter::outbox_in_era_e().source(message);
+    db.insert(letter(sent)).await;
+    let replaced = db.insert(letter(failed)).await;
+
+    let replay = change(&db, "replay --all --expect 2 --allow-unknown-order");
+    assert_eq!(worker.claim(WorkTable::Outbox).await.len(), 2);
+    worker.complete(WorkTable::Outbox, sent).await;
+    worker
+        .dead_letter(WorkTable::Outbox, failed, Some("boom"))
+        .await;
+    change(&db, &format!("dlq give-up {failed}"));
+
+    let outcomes = || run(&db, &format!("operation show {replay} --outcomes -o json")).json();
+    let before = outcomes();
+    assert_eq!(before["summary"]["dead_again"], 1);
+
+    let purge = change(
+        &db,
+        "dlq purge --older-than 0s --status recovered --status given-up",
+    );
+    assert_eq!(outcomes()["data"], before["data"]);
+    for operation in [&replay, &purge] {
+        let affected = list_affected(&db, operation, "message_id,outcome");
+        for (message, outcome) in [(sent, "ran"), (failed, "deleted")] {
+            let row = json!({"message_id": message, "outcome": outcome});
+            assert!(affected.as_array().unwrap().contains(&row), "{affected}");
+        }
+    }
+
+    let report = run(&db, "report --since 1h -o json")
+        .expect_status(0)
+        .json();
+    assert_eq!(report["data"][0]["not_recovered"], 1);
+
+    let mut screens = Screens::new();
+    for line in [
+        format!("operation show {replay} --outcomes"),
+        format!("operation show {purge} --outcomes"),
+        format!("replay {replaced} --dry-run"),
+        format!("message show {failed}"),
+    ] {
+        screens.add(&run(&db, &line));
+    }
+
+    // A restored dead letter counts once.
+    change(&db, &format!("dlq restore {purge}"));
+    assert_eq!(outcomes()["data"], before["data"]);
 }
 
 async fn an_outcome_without_evidence_is_unknown(db: TestDatabase) {

@@ -117,7 +117,7 @@ pub async fn add_objections<F: AsRef<ResolvedLetter>>(
             .is_some_and(|evidence| evidence.completed == Some(false));
         if still_queued.get(&letter.dead_letter_id) == Some(&false) && !never_ran {
             item.objections
-                .push(already_ran_objection(replay_table(letter)));
+                .push(already_ran_objection(letter, replay_table(letter)));
         }
 
         let rival = owners

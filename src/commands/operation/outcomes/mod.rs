@@ -11,7 +11,7 @@ use uuid::Uuid;
 use super::show::MAX_DEFAULT_OUTCOMES;
 use crate::base::ids::IdSpace;
 use crate::base::text::{escape_terminal, truncate_width};
-use crate::changes::engine::bulk::pace::runs_messages;
+use crate::changes::engine::bulk::pace::{leads_to_runs, runs_messages};
 use crate::commands::audit::affected;
 use crate::domain::change::ChangeAction;
 use crate::domain::outcome::{MessageFate, PlainOutcome};
@@ -150,8 +150,14 @@ pub async fn report(
     per_message: bool,
 ) -> Result<()> {
     context.store.narrow_to_service(&operation.service)?;
-    if per_message && context.console.layout().shows_screen() && operation.tally().done > 0 {
-        return affected::show_changed_messages(context, id, operation).await;
+    if context.console.layout().shows_screen() && operation.tally().done > 0 {
+        if per_message {
+            return affected::show_changed_messages(context, id, operation).await;
+        }
+        // A fate assumes that the message was let run, so it would take a purge for a success.
+        if !operation.action().is_some_and(leads_to_runs) {
+            return affected::show_summary(context, id, operation).await;
+        }
     }
 
     let items = context

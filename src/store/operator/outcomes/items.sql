@@ -33,7 +33,7 @@ JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 LEFT JOIN LATERAL (
     SELECT d.dead_letter_id, d.error_text, d.recovered_at, d.recovery_status, d.operator_notes,
            count(*) OVER () AS incarnations
-    FROM wh_dead_letters AS d
+    FROM stored_or_purged_letters AS d
     WHERE d.source_id = i.message_id
       -- A received message can come back as a dead letter of the inbox or of the broker.
       AND d.source_table IN (
@@ -44,8 +44,11 @@ LEFT JOIN LATERAL (
     ORDER BY d.dead_lettered_at DESC, d.dead_letter_id DESC
     LIMIT 1
 ) AS again ON true
-LEFT JOIN wh_dead_letters AS own
-    ON own.dead_letter_id = coalesce(i.dead_letter_id, try_uuid(i.before ->> 'recovered_from_dead_letter_id'))
+LEFT JOIN LATERAL (
+    SELECT * FROM stored_or_purged_letters AS d
+    WHERE d.dead_letter_id = coalesce(i.dead_letter_id, try_uuid(i.before ->> 'recovered_from_dead_letter_id'))
+    LIMIT 1
+) AS own ON true
 WHERE i.operation_id = $operation AND i.result = 'done' AND i.message_id IS NOT NULL
   AND ($below_ordinal::int IS NULL OR i.ordinal < $below_ordinal)
   AND NOT EXISTS undos_of($operation::uuid, i)

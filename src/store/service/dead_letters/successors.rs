@@ -18,11 +18,8 @@ queries! {
 
     // Those of the dead letters that whizbang purged unrecovered.
     PURGED = ["
-        SELECT i.dead_letter_id AS id
-          FROM recorded_items AS i JOIN recorded_operations AS o USING (operation_id)
-         WHERE i.dead_letter_id = ANY ($dead_letters::uuid[]) AND o.action = 'purge'
-           AND i.result = 'done'
-           AND (i.before ->> 'recovery_status')::int = status_code('given-up')"];
+        SELECT d.dead_letter_id AS id FROM purged_letters AS d
+         WHERE d.dead_letter_id = ANY ($dead_letters::uuid[]) AND has_status(d, 'given-up')"];
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -87,6 +87,7 @@ fn shape_definition(
         }
         "damaged_letters" => subquery(include_str!("shapes/damaged_letters.sql")),
         "damaged_deliveries" => subquery(include_str!("shapes/damaged_deliveries.sql")),
+        "stored_or_purged_letters" => subquery(include_str!("shapes/stored_or_purged_letters.sql")),
         "streamless_letters" => subquery(include_str!("shapes/streamless_letters.sql")),
         _ => return audit_shape(name, schema).or_else(|| optional_shape(name, schema)),
     })
@@ -111,6 +112,7 @@ fn audit_shape(name: &str, schema: &Capabilities) -> Option<String> {
             "whizbang_operator.operations".to_owned()
         }
         "recorded_operations" | "readable_operations" => subquery(NO_OPERATIONS),
+        "purged_letters" => subquery(include_str!("shapes/purged_letters.sql")),
         "schedule_changes" if schema.operations_readable => {
             subquery(include_str!("shapes/schedule_changes.sql"))
         }

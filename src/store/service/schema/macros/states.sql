@@ -122,13 +122,15 @@ was_requeued_by_service($letter) :=
 -- Maintenance marks some dead letters as recovered although their messages never ran (facts §1.17).
 was_settled_by_maintenance($notes) := ($notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') IS TRUE;
 
+was_recovered_itself($letter) := is_recovered($letter) AND NOT was_settled_by_maintenance($letter.operator_notes);
+
 -- Whether the message was recovered from this dead letter, or from those that replaced it.
 was_recovered($letter) :=
     CASE WHEN is_replaced($letter) THEN (
-        SELECT true FROM wh_dead_letters AS newer
+        SELECT true FROM stored_or_purged_letters AS newer
         WHERE newer.source_table = $letter.source_table AND newer.source_id = $letter.source_id
           AND NOT is_recovered(newer) AND NOT is_replaced(newer)
         LIMIT 1
     ) IS NULL
-    ELSE is_recovered($letter) AND NOT was_settled_by_maintenance($letter.operator_notes)
+    ELSE was_recovered_itself($letter)
     END;
