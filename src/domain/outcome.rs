@@ -27,18 +27,21 @@ pub enum MessageFate {
     Settled,
     /// The work row is gone and may have been deleted unhandled: its type has no handler, it
     /// outlived the inbox's retention, or the service never closed the dead letter that it was
-    /// recovered from.
+    /// recovered from. Or its dead letter was purged, and the audit log no longer has that.
     MaybeDeleted,
+    /// The change didn't requeue the dead letter, and nothing has since. It may have been purged.
+    NotRequeued,
 }
 
 impl MessageFate {
     /// All outcomes, worst first.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::DeadAgain,
         Self::Refused,
         Self::Failing,
         Self::SentDamaged,
         Self::MaybeDeleted,
+        Self::NotRequeued,
         Self::Waiting,
         Self::Settled,
         Self::Processed,
@@ -71,6 +74,7 @@ impl MessageFate {
             Self::Processed => "processed",
             Self::Settled => "left the queue without a new failure",
             Self::MaybeDeleted => "possibly deleted without being handled",
+            Self::NotRequeued => "not requeued",
         }
     }
 }
@@ -89,6 +93,7 @@ pub enum PlainOutcome {
     NeedsDecision,
     GivenUp,
     Deleted,
+    NotRequeued,
     OnHold,
     Promoted,
     Parked,
@@ -109,6 +114,7 @@ impl PlainOutcome {
             Self::NeedsDecision => "needs a decision",
             Self::GivenUp => "given up",
             Self::Deleted => "deleted",
+            Self::NotRequeued => "not requeued",
             Self::OnHold => "on hold",
             Self::Promoted => "promoted",
             Self::Parked => "parked",
@@ -127,6 +133,7 @@ impl PlainOutcome {
             Self::NeedsDecision => ("needs a decision", "need a decision"),
             Self::GivenUp => ("was given up", "were given up"),
             Self::Deleted => ("was deleted", "were deleted"),
+            Self::NotRequeued => ("was not requeued", "were not requeued"),
             Self::OnHold => ("is on hold", "are on hold"),
             Self::Promoted => ("is a dead letter", "are dead letters"),
             Self::Parked => ("is parked", "are parked"),
@@ -185,6 +192,8 @@ pub struct OutcomeEvidence {
     /// Set if a recovery was requested and has not happened yet. The value is whether it still can
     /// happen.
     pub requested_recovery: Option<bool>,
+    /// The dead letter that was changed has not been requeued since.
+    pub is_still_dead: bool,
     /// The message has a row in its work table.
     pub has_work_row: bool,
     /// The work row is not finished.
@@ -232,6 +241,8 @@ impl OutcomeEvidence {
             (MessageFate::Processed, Some(FateEvidence::Row))
         } else if self.proof_of_run.is_some() {
             (MessageFate::Processed, self.proof_of_run)
+        } else if self.is_still_dead {
+            (MessageFate::NotRequeued, Some(FateEvidence::DeadLetter))
         } else if self.is_settled {
             (MessageFate::Settled, Some(FateEvidence::DeadLetter))
         } else if self.may_be_deleted {
@@ -273,6 +284,7 @@ mod tests {
         let everything = OutcomeEvidence {
             has_new_dead_letter: true,
             requested_recovery: None,
+            is_still_dead: false,
             has_work_row: true,
             is_waiting: true,
             has_failed: true,

@@ -249,8 +249,9 @@ fn draw_absence(name: &str, trace: &MessageTrace) -> Screen {
     let mut screen = Screen::with_headline(format!("{name} is not in any queue."));
     if trace.dead_letters.iter().any(Incarnation::never_ran) {
         screen.line(as_sentence(NEVER_RAN));
-    } else if trace.was_last_purged() {
+    } else if let Some(purge) = trace.final_purge() {
         screen.line("Its dead letter was purged.");
+        screen.lines(purge.message.clone());
     } else if trace.is_found() {
         screen.line("The service deletes a message from its queue once it is processed.");
     }

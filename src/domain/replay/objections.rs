@@ -233,8 +233,9 @@ fn recovered_successor(facts: &ReplayFacts, rules: ReplayRules) -> Option<Uuid> 
 pub fn already_ran_objection(letter: &DeadLetter, table: Option<WorkTable>) -> Objection {
     let table = table.map_or("work table", WorkTable::name);
     let message = match letter.replaced_by {
-        Some(_) => "The message failed again, and its newer dead letter is gone. Unless that was \
-                    given up and purged, the message has probably run, and would run twice."
+        Some(_) => "The message failed again, and its newer dead letter is gone. Unless that dead \
+                    letter was given up and purged, the message has probably run, and would run \
+                    twice."
             .to_owned(),
         None => format!(
             "The message was already requeued, and is no longer in the {table}. It has probably \

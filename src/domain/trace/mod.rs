@@ -167,12 +167,12 @@ impl MessageTrace {
             || !self.dead_letter_errors.is_empty()
     }
 
-    /// Whether the last change to the message was a `dlq purge`.
-    pub fn was_last_purged(&self) -> bool {
+    /// The last change to the message, if that was a `dlq purge`.
+    pub fn final_purge(&self) -> Option<&OperationItem> {
         self.operations
             .iter()
             .rfind(|item| item.result == ItemResult::Done.name())
-            .is_some_and(|item| item.action == ChangeAction::Purge.name())
+            .filter(|item| item.action == ChangeAction::Purge.name())
     }
 
     /// Whether there is any trace besides dead letters, which all services share in era B.

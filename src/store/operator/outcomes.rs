@@ -45,7 +45,7 @@ pub struct ItemFate {
     pub message_id: Uuid,
     pub fate: MessageFate,
     pub evidence: Option<FateEvidence>,
-    /// The message's newest dead letter since the operation.
+    /// The message's newest dead letter since the operation, unless that was purged.
     pub dead_letter_id: Option<Uuid>,
     /// The number of the message's dead letters since the operation.
     pub incarnations: i64,
@@ -68,6 +68,7 @@ impl ItemFate {
             | MessageFate::Failing
             | MessageFate::SentDamaged => PlainOutcome::FailedAgain,
             MessageFate::MaybeDeleted => PlainOutcome::MaybeDeleted,
+            MessageFate::NotRequeued => PlainOutcome::NotRequeued,
             MessageFate::Waiting => PlainOutcome::Waiting,
             MessageFate::Settled if self.evidence.is_none() => PlainOutcome::Gone,
             MessageFate::Settled | MessageFate::Processed => PlainOutcome::Ran,
@@ -90,7 +91,12 @@ struct ReleasedItem {
     /// The attempt count when the message was released.
     attempts: i32,
     dead_letter_id: Option<Uuid>,
+    is_purged: bool,
     open: bool,
+    /// The item's own dead letter has not been requeued since the operation began.
+    is_still_dead: bool,
+    /// A dead letter of the message was purged, and its saved row has been pruned.
+    lacks_purged_letter: bool,
     /// Maintenance marked the dead letter as recovered without running it (facts §1.17).
     never_ran: bool,
     /// The service was asked to requeue the message.
@@ -209,8 +215,8 @@ fn determine_fate(
 ) -> ItemFate {
     // A recovery that links the message stores an outbox event before it is sent, so the event
     // proves nothing.
-    let is_stored_by_recovery =
-        linked_status.is_some() && item.source_table.as_deref() == Some("outbox");
+    let may_be_linked = linked_status.is_some() || item.lacks_purged_letter;
+    let is_stored_by_recovery = may_be_linked && item.source_table.as_deref() == Some("outbox");
     let is_recorded_as_handled =
         item.is_handled && item.is_in_inbox() && row.as_ref().is_none_or(|row| !row.waits);
     let evidence = if row.as_ref().is_some_and(|row| row.evident) && !is_stored_by_recovery {
@@ -234,6 +240,7 @@ fn determine_fate(
     let is_recovering = linked_status == Some(RecoveryStatus::RECOVERING);
     let observed = OutcomeEvidence {
         requested_recovery,
+        is_still_dead: item.is_still_dead,
         has_new_dead_letter: item.dead_letter_id.is_some()
             && (item.open || item.never_ran)
             && !is_recovering,
@@ -243,7 +250,9 @@ fn determine_fate(
         proof_of_run: evidence,
         is_damaged: item.is_damaged,
         is_settled: linked_status == Some(RecoveryStatus::RECOVERED),
-        may_be_deleted: is_recovering || deletions.may_have_deleted(&item),
+        may_be_deleted: is_recovering
+            || item.lacks_purged_letter
+            || deletions.may_have_deleted(&item),
     };
     let (fate, evidence) = observed.fate();
 
@@ -272,7 +281,7 @@ fn determine_fate(
         message_id: item.message_id,
         fate,
         evidence,
-        dead_letter_id: item.dead_letter_id,
+        dead_letter_id: item.dead_letter_id.filter(|_| !item.is_purged),
         incarnations: item.incarnations,
         error,
     }

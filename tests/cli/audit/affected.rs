@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::prune::backdate_operations;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -115,17 +116,23 @@ async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
     worker
         .dead_letter(WorkTable::Outbox, failed, Some("boom"))
         .await;
-    change(&db, &format!("dlq give-up {failed}"));
+    let give_up = change(&db, &format!("dlq give-up {failed}"));
 
-    let outcomes = || run(&db, &format!("operation show {replay} --outcomes -o json")).json();
-    let before = outcomes();
-    assert_eq!(before["summary"]["dead_again"], 1);
+    let count_outcomes = |operation: &str| {
+        let line = format!("operation show {operation} --outcomes -o json");
+        run(&db, &line).expect_status(0).json()["summary"].clone()
+    };
+    let before = count_outcomes(&replay);
+    assert_eq!(before["dead_again"], 1);
+    assert_eq!(count_outcomes(&give_up)["not_requeued"], 1);
 
     let purge = change(
         &db,
         "dlq purge --older-than 0s --status recovered --status given-up",
     );
-    assert_eq!(outcomes()["data"], before["data"]);
+    assert_eq!(count_outcomes(&replay), before);
+    assert_eq!(count_outcomes(&give_up)["not_requeued"], 1);
+    assert_eq!(count_outcomes(&purge)["not_requeued"], 1);
     for operation in [&replay, &purge] {
         let affected = list_affected(&db, operation, "message_id,outcome");
         for (message, outcome) in [(sent, "ran"), (failed, "deleted")] {
@@ -144,14 +151,23 @@ async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
         format!("operation show {replay} --outcomes"),
         format!("operation show {purge} --outcomes"),
         format!("replay {replaced} --dry-run"),
-        format!("message show {failed}"),
     ] {
         screens.add(&run(&db, &line));
     }
+    let shown = run(&db, &format!("message show {failed}"));
+    let (state, _) = shown.stdout.split_once("\n\n").unwrap();
+    screens.add_part(&shown, "state", state);
 
     // A restored dead letter counts once.
     change(&db, &format!("dlq restore {purge}"));
-    assert_eq!(outcomes()["data"], before["data"]);
+    assert_eq!(count_outcomes(&replay), before);
+
+    // Without the saved rows, neither message may be taken for a success.
+    change(&db, &format!("dlq give-up {replaced}"));
+    change(&db, "dlq purge --older-than 0s --keep 0s");
+    backdate_operations(&db).await;
+    change(&db, "audit prune --older-than 90d");
+    assert_eq!(count_outcomes(&replay)["maybe_deleted"], 2);
 }
 
 async fn an_outcome_without_evidence_is_unknown(db: TestDatabase) {

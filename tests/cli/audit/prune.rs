@@ -67,7 +67,7 @@ fn verify(db: &TestDatabase, status: i32) -> Value {
 }
 
 /// Backdates all operations by 200 days, keeping the chain valid.
-async fn backdate_operations(db: &TestDatabase) {
+pub(super) async fn backdate_operations(db: &TestDatabase) {
     db.execute(
         "SET session_replication_role = replica;
          SET timezone = 'UTC';

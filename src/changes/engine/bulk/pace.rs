@@ -83,11 +83,6 @@ pub fn runs_messages(action: ChangeAction) -> bool {
     )
 }
 
-/// Whether the action's messages run afterwards, at once or when the service has requeued them.
-pub fn leads_to_runs(action: ChangeAction) -> bool {
-    runs_messages(action) || action == ChangeAction::RetryByService
-}
-
 impl PaceArgs {
     /// Merges the flags over the recorded pace. A canary is a usage error for an action that runs
     /// no messages.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use crate::changes::engine::bulk::pace::leads_to_runs;
+use crate::changes::engine::bulk::pace::runs_messages;
 use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::outcome::PlainOutcome;
@@ -76,9 +76,10 @@ impl AffectedMessage {
 
     /// Whether only its fate can tell what has become of it.
     pub(super) fn needs_fate(&self) -> bool {
+        let was_let_run = runs_messages(self.action) || self.action == ChangeAction::RetryByService;
         let was_requeued = self.place == MessagePlace::DeadLetter(DeadLetterState::Requeued)
             || self.recorded.was_recovered_and_purged;
-        self.is_in_effect() && (leads_to_runs(self.action) || was_requeued)
+        self.is_in_effect() && (was_let_run || was_requeued)
     }
 
     /// The state of a changed message now. Where it is counts for more than how it got there, so

@@ -11,7 +11,7 @@ use uuid::Uuid;
 use super::show::MAX_DEFAULT_OUTCOMES;
 use crate::base::ids::IdSpace;
 use crate::base::text::{escape_terminal, truncate_width};
-use crate::changes::engine::bulk::pace::{leads_to_runs, runs_messages};
+use crate::changes::engine::bulk::pace::runs_messages;
 use crate::commands::audit::affected;
 use crate::domain::change::ChangeAction;
 use crate::domain::outcome::{MessageFate, PlainOutcome};
@@ -150,14 +150,8 @@ pub async fn report(
     per_message: bool,
 ) -> Result<()> {
     context.store.narrow_to_service(&operation.service)?;
-    if context.console.layout().shows_screen() && operation.tally().done > 0 {
-        if per_message {
-            return affected::show_changed_messages(context, id, operation).await;
-        }
-        // A fate assumes that the message was let run, so it would take a purge for a success.
-        if !operation.action().is_some_and(leads_to_runs) {
-            return affected::show_summary(context, id, operation).await;
-        }
+    if per_message && context.console.layout().shows_screen() && operation.tally().done > 0 {
+        return affected::show_changed_messages(context, id, operation).await;
     }
 
     let items = context
@@ -277,8 +271,9 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
             "outcome",
             "dead-again, refused (the service did not requeue it), failing (still queued and has \
              failed again), sent-damaged (by the retry of an older service), \
-             maybe-deleted (gone, possibly deleted without being handled), waiting, \
-             settled (gone, with no new dead letter), or processed",
+             maybe-deleted (gone, possibly deleted without being handled), not-requeued (the \
+             change left it a dead letter, or purged that), waiting, settled (gone, with no new \
+             dead letter), or processed",
         )
         .with_cell(outcome_cell),
         Column::new(
@@ -302,7 +297,7 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
             .with_cell(|group| group.first.message_id.into()),
         Column::new(
             "dead_letter_id",
-            "its newest dead letter since the operation",
+            "its newest dead letter since the operation, unless that was purged",
         )
         .low_priority()
         .with_cell(|group| group.first.dead_letter_id.into()),
@@ -334,6 +329,10 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
         (
             "maybe_deleted",
             "messages that are gone and may have been deleted without being handled",
+        ),
+        (
+            "not_requeued",
+            "messages whose dead letters have not been requeued",
         ),
         ("waiting", "messages waiting in their work table"),
         (

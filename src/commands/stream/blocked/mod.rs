@@ -62,7 +62,7 @@ pub struct StreamBlockedArgs {
     /// Stream to explain, or a message, event or dead letter in it
     #[arg(value_name = "ID", value_parser = parse_uuid, conflicts_with_all = ["limit", "after"])]
     id: Option<Uuid>,
-    /// Explain the message that has been due for longest
+    /// Explain the message that has been due the longest
     #[arg(
         long,
         conflicts_with_all = [

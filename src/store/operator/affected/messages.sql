@@ -24,7 +24,7 @@ LEFT JOIN LATERAL (
     SELECT (i.after ->> 'message_id')::uuid AS message_id WHERE i.after ->> 'supersedes_message_id' IS NOT NULL
 ) AS edited ON true
 LEFT JOIN LATERAL (
-    SELECT d.dead_lettered_at, was_recovered_itself(d) AS was_recovered
+    SELECT d.dead_lettered_at, was_closed_by_recovery(d) AS was_recovered
     FROM purged_letters AS d
     WHERE d.source_id = i.message_id AND NOT is_replaced(d)
     ORDER BY d.dead_lettered_at DESC

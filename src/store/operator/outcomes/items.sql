@@ -12,8 +12,20 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
        (SELECT true FROM damaged_letters AS r
         WHERE r.dead_letter_id = coalesce(again.dead_letter_id, i.dead_letter_id)) IS TRUE AS is_damaged,
 
+       -- Whether it has stayed a dead letter, and whether a prune has removed the evidence for that.
+       (i.dead_letter_id IS NOT NULL AND o.action <> 'replay' AND own.dead_letter_id IS NOT NULL
+        AND stands_for_message(own) AND NOT is_back_in_queue(own) AND NOT is_detached(own)
+        AND (own.last_recovery_at >= o.started_at) IS NOT TRUE) AS is_still_dead,
+       (SELECT true
+        FROM whizbang_operator.items AS purged
+        JOIN whizbang_operator.operations AS purge ON purge.operation_id = purged.operation_id
+        WHERE purged.message_id = i.message_id AND purged.result = 'done' AND purged.before IS NULL
+          AND purge.action = 'purge' AND purge.service = o.service AND purge.started_at >= o.started_at
+        LIMIT 1) IS TRUE AS lacks_purged_letter,
+
        -- Whether it has been dead-lettered again, and how often.
-       again.dead_letter_id, again.recovered_at IS NULL AS open, coalesce(again.incarnations, 0) AS incarnations,
+       again.dead_letter_id, again.is_purged IS TRUE AS is_purged, again.recovered_at IS NULL AS open,
+       coalesce(again.incarnations, 0) AS incarnations,
        error_start(again.error_text) AS error,
        coalesce(again.recovery_status, own.recovery_status) AS recovery_status,
        was_settled_by_maintenance(coalesce(again.operator_notes, own.operator_notes)) AS never_ran,
@@ -31,7 +43,7 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 LEFT JOIN LATERAL (
-    SELECT d.dead_letter_id, d.error_text, d.recovered_at, d.recovery_status, d.operator_notes,
+    SELECT d.dead_letter_id, d.error_text, d.recovered_at, d.recovery_status, d.operator_notes, d.is_purged,
            count(*) OVER () AS incarnations
     FROM stored_or_purged_letters AS d
     WHERE d.source_id = i.message_id

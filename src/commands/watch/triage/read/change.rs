@@ -79,6 +79,8 @@ enum OutcomeKind {
     Held,
     #[strum(to_string = "possibly deleted")]
     MaybeDeleted,
+    #[strum(to_string = "not requeued")]
+    NotRequeued,
     #[strum(to_string = "waiting")]
     Waiting,
 }
@@ -93,6 +95,7 @@ impl From<&ItemFate> for OutcomeKind {
             | MessageFate::Failing
             | MessageFate::SentDamaged => Self::FailedAgain,
             MessageFate::MaybeDeleted => Self::MaybeDeleted,
+            MessageFate::NotRequeued => Self::NotRequeued,
             MessageFate::Waiting => Self::Waiting,
         }
     }

@@ -122,7 +122,8 @@ was_requeued_by_service($letter) :=
 -- Maintenance marks some dead letters as recovered although their messages never ran (facts §1.17).
 was_settled_by_maintenance($notes) := ($notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') IS TRUE;
 
-was_recovered_itself($letter) := is_recovered($letter) AND NOT was_settled_by_maintenance($letter.operator_notes);
+-- Whether the message was requeued from this dead letter, which has been closed since.
+was_closed_by_recovery($letter) := is_recovered($letter) AND NOT was_settled_by_maintenance($letter.operator_notes);
 
 -- Whether the message was recovered from this dead letter, or from those that replaced it.
 was_recovered($letter) :=
@@ -132,5 +133,5 @@ was_recovered($letter) :=
           AND NOT is_recovered(newer) AND NOT is_replaced(newer)
         LIMIT 1
     ) IS NULL
-    ELSE was_recovered_itself($letter)
+    ELSE was_closed_by_recovery($letter)
     END;

@@ -1,5 +1,5 @@
--- The row of `unprocessed` that has been due for longest. Those without a schedule are searched apart, because an index
--- can have them in order.
+-- The row of `unprocessed` that has been due the longest. Rows without a schedule are searched separately, so that
+-- an index on their age can be used.
 , ready AS NOT MATERIALIZED (
     SELECT w.message_id, w.created_at, w.scheduled_for
     FROM unprocessed AS w

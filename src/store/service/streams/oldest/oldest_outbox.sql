@@ -1,5 +1,5 @@
--- The outbox message that has been due for longest. No single index has these in order, so there are three searches. The
--- first is the cheapest, and the others need only look for something older.
+-- The outbox message that has been due the longest. No index is ordered by that, so there are three searches: for rows
+-- with neither a lease nor a schedule, for older ones with a schedule, and for the remaining older ones.
 WITH RECURSIVE ready AS NOT MATERIALIZED (
     SELECT w.message_id, w.created_at, w.scheduled_for, w.instance_id, w.status
     FROM outbox_rows AS w
@@ -13,6 +13,7 @@ WITH RECURSIVE ready AS NOT MATERIALIZED (
 ), older AS NOT MATERIALIZED (
     SELECT * FROM ready AS r WHERE r.created_at <= coalesce((SELECT since FROM oldest_unleased), 'infinity')
 ), statuses AS (
+    -- The distinct statuses, with one index lookup for each.
     SELECT min(w.status) AS status FROM outbox_rows AS w
     UNION ALL
     SELECT (SELECT min(w.status) FROM outbox_rows AS w WHERE w.status > previous.status)
@@ -23,7 +24,7 @@ SELECT message_id, since FROM oldest_unleased
 UNION ALL
 (SELECT r.message_id, due_since(r) AS since FROM older AS r WHERE r.scheduled_for IS NOT NULL ORDER BY since, message_id LIMIT 1)
 UNION ALL
--- The index of leases isn't ordered by age, but idx_outbox_status_created_at is, within each status.
+-- These are leased. The index of leases isn't ordered by age, but idx_outbox_status_created_at is, within each status.
 SELECT oldest.message_id, oldest.since
 FROM statuses AS s
 CROSS JOIN LATERAL (
