@@ -14,6 +14,7 @@ use crate::support::era::Era;
 on_every_era!(
     quick:
     replay_and_undo_chunks_scan_no_whole_table,
+    outcomes_look_up_the_other_changes_of_each_message,
     the_events_of_projection_items_are_only_read_if_a_filter_needs_them,
     a_page_of_dead_letters_reads_only_its_own_rows_in_full,
     the_first_page_of_poison_candidates_uses_the_index_on_attempts,
@@ -446,5 +447,28 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
 
         let all_members = format!("Index Cond: (operation_id = '{operation}'::uuid)");
         assert!(!plan.contains(&all_members), "{sql}\n{plan}");
+    }
+}
+
+/// Reading all items of another operation for each message takes quadratic time. The planner likes
+/// to do that while it still takes the audit log for empty.
+async fn outcomes_look_up_the_other_changes_of_each_message(db: TestDatabase) {
+    db.execute("ANALYZE whizbang_operator.operations, whizbang_operator.items")
+        .await;
+    fill_for_an_operation(&db).await;
+    let operation: Uuid = db
+        .scalar("SELECT operation_id FROM whizbang_operator.operations")
+        .await;
+
+    for name in ["outcomes::ITEMS", "affected::MESSAGES"] {
+        let plan = explain_query(&db, find_query(name), values!["operation" => operation]).await;
+
+        let lines = Vec::from_iter(plan.lines());
+        let whole_operations = lines.windows(2).filter(|scan| {
+            scan[0].contains("items_pkey")
+                && scan[1].contains("Index Cond: (operation_id = ")
+                && !scan[1].contains(&operation.to_string())
+        });
+        assert_eq!(whole_operations.count(), 0, "{name}: {plan}");
     }
 }

@@ -18,7 +18,7 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
         AND (own.last_recovery_at >= o.started_at) IS NOT TRUE) AS is_still_dead,
        (SELECT true
         FROM whizbang_operator.items AS purged
-        JOIN whizbang_operator.operations AS purge ON purge.operation_id = purged.operation_id
+        CROSS JOIN LATERAL operation_of(purged) AS purge
         WHERE purged.message_id = i.message_id AND purged.result = 'done' AND purged.before IS NULL
           AND purge.action = 'purge' AND purge.service = o.service AND purge.started_at >= o.started_at
         LIMIT 1) IS TRUE AS lacks_purged_letter,
@@ -33,7 +33,7 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
        -- This is null unless a later operation has put the message on hold.
        (SELECT coalesce(may_hold_messages(parent), false)
         FROM whizbang_operator.items AS later
-        JOIN whizbang_operator.operations AS holder ON holder.operation_id = later.operation_id
+        CROSS JOIN LATERAL operation_of(later) AS holder
         LEFT JOIN whizbang_operator.operations AS parent ON parent.operation_id = holder.parent_id
         WHERE later.dead_letter_id = coalesce(again.dead_letter_id, i.dead_letter_id) AND later.result = 'done'
           AND holder.started_at > o.started_at

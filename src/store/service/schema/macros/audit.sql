@@ -23,6 +23,11 @@ item_at($operation_id, $ordinal) :=
     WHERE recorded.operation_id = $operation_id AND recorded.ordinal = $ordinal
     OFFSET 0;
 
+-- An item's operation. The OFFSET makes the planner find the item first. With the statistics from before a large change,
+-- it would otherwise read all items of that change for each message.
+operation_of($item) :=
+    SELECT * FROM readable_operations AS recorded WHERE recorded.operation_id = $item.operation_id OFFSET 0;
+
 -- Whether the item's row images have not been pruned or erased.
 has_images($item) := $item.before IS NOT NULL OR jsonb_typeof($item.after) <> 'null';
 
