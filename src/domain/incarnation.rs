@@ -37,18 +37,21 @@ pub struct Incarnation {
 }
 
 /// The explanation for a dead letter for which [`Incarnation::never_ran`] is true.
-pub const NEVER_RAN: &str =
-    "it never ran: maintenance closed it because its stream has no stored events";
+pub const NEVER_RAN: &str = "it never ran, because the service closed it instead of requeuing it";
 
 impl Incarnation {
-    /// Whether maintenance marked the dead letter as recovered without running the message. Only
-    /// the operator notes show that (facts §1.17).
+    /// Whether the service marked the dead letter as recovered without running the message. Only
+    /// its notes show that, as in the SQL macro `was_closed_without_running`.
     pub fn never_ran(&self) -> bool {
         let notes = self.operator_notes.as_deref().unwrap_or_default();
         self.letter.recovered_at.is_some()
             && notes
                 .lines()
-                .any(|note| note.starts_with("auto-settled by maintenance"))
+                .filter(|note| !note.contains(": note: "))
+                .any(|note| {
+                    note.starts_with("auto-settled by maintenance")
+                        || note.contains("auto-discarded")
+                })
     }
 }
 

@@ -13,7 +13,7 @@ pub enum MessageFate {
     /// The message was dead-lettered again, and the new dead letter has not been replayed.
     DeadAgain,
     /// The service declined to recover the message: its dead letter is held, given up, or was
-    /// closed by maintenance.
+    /// closed without running.
     Refused,
     /// The message is in its work table, and has failed since the operation.
     Failing,

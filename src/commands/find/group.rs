@@ -67,7 +67,7 @@ pub(super) enum GroupKind {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum HitState {
     DeadLetter(DeadLetterState),
-    /// A dead letter that maintenance closed without running it.
+    /// A dead letter that the service closed without running it.
     NeverRan,
     Queued(WorkState),
     /// A message that is due or running again after it failed.

@@ -108,7 +108,7 @@ const TIMELINE_COLUMNS: &[Field<TimelineRow>] = &[
     .with_cell(|row| row.until.into()),
     Column::new(
         "recovered",
-        "dead letters from this period that were recovered, excluding those that maintenance \
+        "dead letters from this period that were recovered, excluding those that the service \
          closed without running them",
     )
     .with_cell(|row| row.recovered.into()),

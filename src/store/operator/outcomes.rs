@@ -97,7 +97,7 @@ struct ReleasedItem {
     is_still_dead: bool,
     /// A dead letter of the message was purged, and its saved row has been pruned.
     lacks_purged_letter: bool,
-    /// Maintenance marked the dead letter as recovered without running it (facts §1.17).
+    /// The service marked the dead letter as recovered without running it.
     never_ran: bool,
     /// The service was asked to requeue the message.
     handed_over: bool,

@@ -17,7 +17,11 @@ on_two_eras!(
     an_outcome_without_evidence_is_unknown,
     a_projection_item_that_has_run_keeps_the_tenant_and_the_order_of_its_event,
 );
-on_eras!([C] a_large_change_is_abridged_but_can_be_listed_in_full);
+on_eras!([EPlus] a_message_that_the_service_discarded_has_not_run);
+on_eras!([C]
+    a_large_change_is_abridged_but_can_be_listed_in_full,
+    a_purge_hides_neither_damage_nor_a_later_failure,
+);
 
 fn run(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(line.split(' ')).run()
@@ -33,6 +37,11 @@ fn change(db: &TestDatabase, line: &str) -> String {
 fn list_affected(db: &TestDatabase, operation: &str, columns: &str) -> Value {
     let line = format!("audit show {operation} --each -o json --columns {columns}");
     run(db, &line).expect_status(0).json()["data"].clone()
+}
+
+fn count_outcomes(db: &TestDatabase, operation: &str) -> Value {
+    let line = format!("operation show {operation} --outcomes -o json");
+    run(db, &line).expect_status(0).json()["summary"].clone()
 }
 
 fn order(number: usize) -> Value {
@@ -118,21 +127,17 @@ async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
         .await;
     let give_up = change(&db, &format!("dlq give-up {failed}"));
 
-    let count_outcomes = |operation: &str| {
-        let line = format!("operation show {operation} --outcomes -o json");
-        run(&db, &line).expect_status(0).json()["summary"].clone()
-    };
-    let before = count_outcomes(&replay);
+    let before = count_outcomes(&db, &replay);
     assert_eq!(before["dead_again"], 1);
-    assert_eq!(count_outcomes(&give_up)["not_requeued"], 1);
+    assert_eq!(count_outcomes(&db, &give_up)["not_requeued"], 1);
 
     let purge = change(
         &db,
         "dlq purge --older-than 0s --status recovered --status given-up",
     );
-    assert_eq!(count_outcomes(&replay), before);
-    assert_eq!(count_outcomes(&give_up)["not_requeued"], 1);
-    assert_eq!(count_outcomes(&purge)["not_requeued"], 1);
+    assert_eq!(count_outcomes(&db, &replay), before);
+    assert_eq!(count_outcomes(&db, &give_up)["not_requeued"], 1);
+    assert_eq!(count_outcomes(&db, &purge)["not_requeued"], 1);
     for operation in [&replay, &purge] {
         let affected = list_affected(&db, operation, "message_id,outcome");
         for (message, outcome) in [(sent, "ran"), (failed, "deleted")] {
@@ -160,14 +165,56 @@ async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
 
     // A restored dead letter counts once.
     change(&db, &format!("dlq restore {purge}"));
-    assert_eq!(count_outcomes(&replay), before);
+    assert_eq!(count_outcomes(&db, &replay), before);
 
     // Without the saved rows, neither message may be taken for a success.
     change(&db, &format!("dlq give-up {replaced}"));
     change(&db, "dlq purge --older-than 0s --keep 0s");
     backdate_operations(&db).await;
     change(&db, "audit prune --older-than 90d");
-    assert_eq!(count_outcomes(&replay)["maybe_deleted"], 2);
+    assert_eq!(count_outcomes(&db, &replay)["maybe_deleted"], 2);
+}
+
+async fn a_purge_hides_neither_damage_nor_a_later_failure(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [damaged, failed] = [(); 2].map(|()| Uuid::now_v7());
+    let letter = db.insert(DeadLetter::outbox().source(damaged)).await;
+    db.insert(DeadLetter::outbox().source(failed)).await;
+
+    let retry = change(&db, &format!("dlq retry-by-service {letter}"));
+    db.execute(&format!("SELECT recover_dead_letter('{letter}')"))
+        .await;
+    change(&db, &format!("replay {failed} --allow-unknown-order"));
+    assert_eq!(worker.claim(WorkTable::Outbox).await.len(), 2);
+    worker.complete(WorkTable::Outbox, damaged).await;
+    worker
+        .dead_letter(WorkTable::Outbox, failed, Some("boom"))
+        .await;
+
+    let purge = change(&db, "dlq purge --older-than 0s");
+    assert_eq!(count_outcomes(&db, &retry)["sent_damaged"], 1);
+    let counts = count_outcomes(&db, &purge);
+    assert_eq!(counts["sent_damaged"], 1);
+    assert_eq!(counts["dead_again"], 1);
+}
+
+async fn a_message_that_the_service_discarded_has_not_run(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::outbox_in_era_e()).await;
+    let retry = change(&db, &format!("dlq retry-by-service {letter}"));
+    db.execute(&format!(
+        "SELECT mark_dead_letter_discarded('{letter}', 'auto-discarded: its subsystem is off')"
+    ))
+    .await;
+
+    assert_eq!(count_outcomes(&db, &retry)["refused"], 1);
+    let shown = run(&db, &format!("dlq show {letter} -o json")).json();
+    assert_eq!(shown["data"][0]["never_ran"], true);
+
+    let purge = change(&db, "dlq purge --older-than 0s");
+    assert_eq!(
+        list_affected(&db, &purge, "outcome")[0]["outcome"],
+        "deleted"
+    );
 }
 
 async fn an_outcome_without_evidence_is_unknown(db: TestDatabase) {

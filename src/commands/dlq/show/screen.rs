@@ -177,7 +177,7 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
         DeadLetterState::Replaced => describe_replacement(details),
         DeadLetterState::GivenUp => "It was given up. The service won't retry it.".to_owned(),
         DeadLetterState::Requeued if details.incarnation.never_ran() => {
-            "It never ran. Maintenance closed it because its stream has no stored events."
+            "It never ran. The service closed it instead of requeuing it, and its notes say why."
                 .to_owned()
         }
         DeadLetterState::Requeued => match letter.recovered_at {

@@ -9,8 +9,10 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
        (own.last_recovery_at >= o.started_at AND was_requeued_by_service(own)) IS TRUE AS was_requeued,
        CASE WHEN own.last_recovery_at >= o.started_at
             THEN (SELECT true FROM handled_events AS h WHERE h.event_id = i.message_id) END IS TRUE AS is_handled,
-       (SELECT true FROM damaged_letters AS r
-        WHERE r.dead_letter_id = coalesce(again.dead_letter_id, i.dead_letter_id)) IS TRUE AS is_damaged,
+       (SELECT true FROM stored_or_purged_letters AS r
+        WHERE r.dead_letter_id = coalesce(again.dead_letter_id, i.dead_letter_id)
+          AND reveals_damaging_retries() AND was_sent_by_service(r)
+        LIMIT 1) IS TRUE AS is_damaged,
 
        -- Whether it has stayed a dead letter, and whether a prune has removed the evidence for that.
        (i.dead_letter_id IS NOT NULL AND o.action <> 'replay' AND own.dead_letter_id IS NOT NULL
@@ -28,7 +30,8 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
        coalesce(again.incarnations, 0) AS incarnations,
        error_start(again.error_text) AS error,
        coalesce(again.recovery_status, own.recovery_status) AS recovery_status,
-       was_settled_by_maintenance(coalesce(again.operator_notes, own.operator_notes)) AS never_ran,
+       CASE WHEN again.dead_letter_id IS NULL THEN was_closed_without_running(own) ELSE was_closed_without_running(again) END
+           AS never_ran,
 
        -- This is null unless a later operation has put the message on hold.
        (SELECT coalesce(may_hold_messages(parent), false)
@@ -43,6 +46,11 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 LEFT JOIN LATERAL (
+    SELECT * FROM stored_or_purged_letters AS d
+    WHERE d.dead_letter_id = coalesce(i.dead_letter_id, try_uuid(i.before ->> 'recovered_from_dead_letter_id'))
+    LIMIT 1
+) AS own ON true
+LEFT JOIN LATERAL (
     SELECT d.dead_letter_id, d.error_text, d.recovered_at, d.recovery_status, d.operator_notes, d.is_purged,
            count(*) OVER () AS incarnations
     FROM stored_or_purged_letters AS d
@@ -52,15 +60,13 @@ LEFT JOIN LATERAL (
           CASE i.source_table WHEN 'broker' THEN 'wh_inbox' ELSE wh_table_name(i.source_table) END,
           CASE WHEN i.source_table IN ('inbox', 'broker') THEN 'broker' END
       )
-      AND d.dead_lettered_at >= o.started_at AND d.dead_letter_id IS DISTINCT FROM i.dead_letter_id
+      AND d.dead_letter_id IS DISTINCT FROM i.dead_letter_id
+      AND (d.dead_lettered_at >= o.started_at
+           -- A purge deletes old dead letters, whose messages may have failed again long before.
+           OR o.action IN ('purge', 'restore') AND d.dead_lettered_at > own.dead_lettered_at)
     ORDER BY d.dead_lettered_at DESC, d.dead_letter_id DESC
     LIMIT 1
 ) AS again ON true
-LEFT JOIN LATERAL (
-    SELECT * FROM stored_or_purged_letters AS d
-    WHERE d.dead_letter_id = coalesce(i.dead_letter_id, try_uuid(i.before ->> 'recovered_from_dead_letter_id'))
-    LIMIT 1
-) AS own ON true
 WHERE i.operation_id = $operation AND i.result = 'done' AND i.message_id IS NOT NULL
   AND ($below_ordinal::int IS NULL OR i.ordinal < $below_ordinal)
   AND NOT EXISTS undos_of($operation::uuid, i)

@@ -49,13 +49,12 @@ queries! {
     REQUEUED = [include_str!("requeued.sql")],
         needs: ["wh_dead_letters", "wh_outbox.recovered_from_dead_letter_id", "wh_inbox_state"];
 
-    // The dead letters among these that maintenance marked as recovered without running them
-    // (facts §1.17).
+    // The dead letters among these that the service marked as recovered without running them.
     NEVER_RAN = ["
         SELECT d.dead_letter_id AS id
         FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = ANY ($ids)
-          AND was_settled_by_maintenance(d.operator_notes)"],
+          AND was_closed_without_running(d)"],
         needs: ["wh_dead_letters"];
 }
 
@@ -389,7 +388,7 @@ impl FromRow<'_, PgRow> for ResolvedLetter {
     }
 }
 
-/// Finds the dead letters that maintenance marked as recovered without running them.
+/// Finds the dead letters that the service marked as recovered without running them.
 pub async fn find_never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Vec<Uuid>> {
     let ids: Vec<Uuid> = letters
         .iter()

@@ -16,7 +16,7 @@ CROSS JOIN LATERAL (dead_letter_by_id(latest.dead_letter_id)) AS d
 CROSS JOIN LATERAL (
     SELECT CASE
         WHEN d.recovered_at IS NULL OR NOT $shows_runs THEN NULL
-        WHEN was_settled_by_maintenance(d.operator_notes) OR notes_without_remarks(d) LIKE '%auto-discarded%' THEN NULL
+        WHEN was_closed_without_running(d) THEN NULL
         -- An older service marks a dead letter as recovered when it requeues the message, which may fail again.
         WHEN waits_in_work_table(d) OR EXISTS (
             SELECT FROM wh_dead_letters AS newer

@@ -109,6 +109,9 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "recovery_follows_message" => {
             |_, schema| Some(schema.recovery_rules().follows_message.to_string())
         }
+        "reveals_damaging_retries" => {
+            |_, schema| Some(schema.reveals_damaging_retries().to_string())
+        }
         "has_commit_sequences" => |_, schema| {
             Some(
                 schema

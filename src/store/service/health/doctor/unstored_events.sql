@@ -6,7 +6,7 @@ WITH event_types AS MATERIALIZED (
     SELECT d.dead_letter_id
     FROM dead_letters_part AS d
     WHERE d.recovered_at IS NOT NULL AND is_received(d) AND NOT has_operator_decision(d)
-      AND coalesce(notes_without_remarks(d), '') NOT LIKE '%auto-discarded%'
+      AND NOT was_closed_without_running(d)
       AND (SELECT true FROM event_rows AS e WHERE e.event_id = d.source_id) IS NULL
 ), unstored AS MATERIALIZED (
     SELECT DISTINCT ON (d.source_id) d.dead_letter_id, d.recovered_at

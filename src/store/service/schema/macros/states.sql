@@ -119,11 +119,25 @@ was_requeued_by_service($letter) :=
     $letter.last_recovery_at IS NOT NULL
     AND (notes_without_remarks($letter) ~ 'recovery (did not complete|cannot re-enter)') IS NOT TRUE;
 
--- Maintenance marks some dead letters as recovered although their messages never ran (facts §1.17).
-was_settled_by_maintenance($notes) := ($notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') IS TRUE;
+-- The service marks some dead letters as recovered although their messages never ran. Maintenance does that if the
+-- stream is gone (facts §1.17), and the recovery worker if the message's subsystem is switched off.
+was_closed_without_running($letter) :=
+    (strpos($letter.operator_notes COLLATE "C", 'auto-') > 0
+     AND notes_without_remarks($letter) ~ '(?n)^auto-settled by maintenance|auto-discarded') IS TRUE;
+
+-- Whether the service itself has recovered this outbox dead letter. A replay leaves the same values in the row, so only
+-- the audit log tells the two apart.
+was_sent_by_service($letter) :=
+    $letter.source_table = 'wh_outbox' AND $letter.recovered_at IS NOT NULL AND (
+        SELECT count(*) FILTER (WHERE change.action = 'replay')
+               <= count(*) FILTER (WHERE change.parameters ->> 'undoes' = 'replay')
+        FROM recorded_items AS item
+        JOIN recorded_operations AS change ON change.operation_id = item.operation_id
+        WHERE item.dead_letter_id = $letter.dead_letter_id AND item.result = 'done'
+    );
 
 -- Whether the message was requeued from this dead letter, which has been closed since.
-was_closed_by_recovery($letter) := is_recovered($letter) AND NOT was_settled_by_maintenance($letter.operator_notes);
+was_closed_by_recovery($letter) := is_recovered($letter) AND NOT was_closed_without_running($letter);
 
 -- Whether the message was recovered from this dead letter, or from those that replaced it.
 was_recovered($letter) :=
