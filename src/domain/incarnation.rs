@@ -37,7 +37,7 @@ pub struct Incarnation {
 }
 
 /// The explanation for a dead letter for which [`Incarnation::never_ran`] is true.
-pub const NEVER_RAN: &str = "it never ran, because the service closed it instead of requeuing it";
+pub const NEVER_RAN: &str = "the message never ran, because the service discarded its dead letter";
 
 impl Incarnation {
     /// Whether the service marked the dead letter as recovered without running the message. Only

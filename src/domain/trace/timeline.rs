@@ -147,7 +147,7 @@ impl MessageTrace {
                 format!("requeued by recovery attempt {}", letter.recovery_attempts)
             };
             let caption = if row.never_ran() {
-                "Closed by the service without running"
+                "Discarded by the service"
             } else {
                 "Requeued from the dead letters"
             };

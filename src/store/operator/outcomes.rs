@@ -275,13 +275,20 @@ fn determine_fate(
         _ => None,
     };
 
+    // No command could show a purged dead letter.
+    let dead_letter_id = if item.is_purged {
+        None
+    } else {
+        item.dead_letter_id
+    };
+
     ItemFate {
         holder,
         ordinal: item.ordinal,
         message_id: item.message_id,
         fate,
         evidence,
-        dead_letter_id: item.dead_letter_id.filter(|_| !item.is_purged),
+        dead_letter_id,
         incarnations: item.incarnations,
         error,
     }

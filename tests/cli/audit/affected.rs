@@ -17,7 +17,10 @@ on_two_eras!(
     an_outcome_without_evidence_is_unknown,
     a_projection_item_that_has_run_keeps_the_tenant_and_the_order_of_its_event,
 );
-on_eras!([EPlus] a_message_that_the_service_discarded_has_not_run);
+on_eras!([EPlus]
+    a_message_that_the_service_discarded_has_not_run,
+    an_operators_note_is_not_taken_for_a_discard,
+);
 on_eras!([C]
     a_large_change_is_abridged_but_can_be_listed_in_full,
     a_purge_hides_neither_damage_nor_a_later_failure,
@@ -215,6 +218,22 @@ async fn a_message_that_the_service_discarded_has_not_run(db: TestDatabase) {
         list_affected(&db, &purge, "outcome")[0]["outcome"],
         "deleted"
     );
+}
+
+async fn an_operators_note_is_not_taken_for_a_discard(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let message = Uuid::now_v7();
+    let letter = DeadLetter::outbox_in_era_e().source(message);
+    let letter = db.insert(letter).await;
+    change(&db, &format!("dlq note {letter} not-auto-discarded"));
+
+    let replay = change(&db, &format!("replay {letter} --allow-unknown-order"));
+    assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
+    worker.complete(WorkTable::Outbox, message).await;
+
+    assert_eq!(list_affected(&db, &replay, "outcome")[0]["outcome"], "ran");
+    let shown = run(&db, &format!("dlq show {letter} -o json")).json();
+    assert_eq!(shown["data"][0]["never_ran"], Value::Null);
 }
 
 async fn an_outcome_without_evidence_is_unknown(db: TestDatabase) {

@@ -675,7 +675,7 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
         .with_cell(|row| row.outlook().into()),
         Column::new(
             "never_ran",
-            "true if the service marked it as recovered without running it; otherwise null",
+            "true if the service marked it as recovered, but never ran the message; otherwise null",
         )
         .with_cell(|row| row.incarnation.never_ran().then_some(true).into()),
         Column::new(

@@ -177,8 +177,7 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
         DeadLetterState::Replaced => describe_replacement(details),
         DeadLetterState::GivenUp => "It was given up. The service won't retry it.".to_owned(),
         DeadLetterState::Requeued if details.incarnation.never_ran() => {
-            "It never ran. The service closed it instead of requeuing it, and its notes say why."
-                .to_owned()
+            "The message never ran, because the service discarded this dead letter.".to_owned()
         }
         DeadLetterState::Requeued => match letter.recovered_at {
             Some(at) => format!("It was requeued, and closed {}.", layout.format_past(at)),

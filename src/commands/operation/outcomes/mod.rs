@@ -297,7 +297,7 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
             .with_cell(|group| group.first.message_id.into()),
         Column::new(
             "dead_letter_id",
-            "its newest dead letter since the operation, unless that was purged",
+            "its newest dead letter since the operation; null if that was purged",
         )
         .low_priority()
         .with_cell(|group| group.first.dead_letter_id.into()),
