@@ -15,13 +15,15 @@ impl Release {
     pub const FOURTH: Self = Self("bb15ff6");
     pub const FIFTH: Self = Self("0da195f");
     pub const SIXTH: Self = Self("0fe407a");
-    pub const ALL: [Self; 6] = [
+    pub const SEVENTH: Self = Self("647c236");
+    pub const ALL: [Self; 7] = [
         Self::FIRST,
         Self::SECOND,
         Self::THIRD,
         Self::FOURTH,
         Self::FIFTH,
         Self::SIXTH,
+        Self::SEVENTH,
     ];
 
     pub fn commit(self) -> &'static str {

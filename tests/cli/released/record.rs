@@ -3,6 +3,7 @@
 //! No test here may depend on a record's age, which grows every day.
 
 use serde_json::{Value, json};
+use whizbang::testing::{RepairKey, SagaRepair};
 
 use super::recorded::{self, Recorded};
 use crate::support::command::{Output, Whizbang};
@@ -42,8 +43,14 @@ macro_rules! on_every_release {
             }
 
             #[tokio::test]
+            #[ignore = "full suite"]
             async fn release_0fe407a() {
                 super::$name(super::Fixture::open(&super::recorded::SIXTH).await).await;
+            }
+
+            #[tokio::test]
+            async fn release_647c236() {
+                super::$name(super::Fixture::open(&super::recorded::SEVENTH).await).await;
             }
         })+
     };
@@ -240,10 +247,21 @@ fn assert_findings_and_history_are_shown(fixture: &Fixture) {
 
 async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fixture) {
     let repaired = &fixture.recorded.saga;
+    let action_sql = format!(
+        "SELECT action = 'complete' FROM whizbang_operator.repairs WHERE saga_id = '{}'",
+        repaired.id
+    );
+    let was_completed: bool = fixture.db.scalar(&action_sql).await;
+    let (state, version) = if was_completed {
+        ("COMPLETED", "5")
+    } else {
+        ("FAILED", "6")
+    };
+
     fixture.migrate();
     let saga = rows(&fixture.run(&["saga", "show", repaired.id]).expect_status(0)).remove(0);
-    assert_eq!(saga["state"], "FAILED");
-    assert_eq!(saga["version"], "6");
+    assert_eq!(saga["state"], state);
+    assert_eq!(saga["version"], version);
 
     let timeline = saga["timeline"].as_array().unwrap();
     let repairs = timeline
@@ -255,6 +273,16 @@ async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fix
     let payments_sql =
         "SELECT md5(string_agg(p::text, ',' ORDER BY key)) FROM orders.payments AS p";
     let before: String = fixture.db.scalar(payments_sql).await;
+    if was_completed {
+        assert_is_not_completed_again(&fixture);
+    } else {
+        assert_is_not_compensated_again(&fixture);
+    }
+    assert_eq!(fixture.db.scalar::<String>(payments_sql).await, before);
+}
+
+fn assert_is_not_compensated_again(fixture: &Fixture) {
+    let repaired = &fixture.recorded.saga;
     let again = fixture
         .run_change(&["saga", "compensate", repaired.id])
         .expect_status(6);
@@ -265,7 +293,28 @@ async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fix
         column(&again, "after")[0]["repair_key"],
         repaired.repair_key
     );
-    assert_eq!(fixture.db.scalar::<String>(payments_sql).await, before);
+}
+
+fn assert_is_not_completed_again(fixture: &Fixture) {
+    let repaired = &fixture.recorded.saga;
+
+    // A completion needs approval, so it is refused before it is planned, and prints no report.
+    fixture
+        .run_change(&["saga", "complete", repaired.id])
+        .expect_status(6);
+    let preview = fixture
+        .run(&["saga", "complete", repaired.id, "--dry-run"])
+        .expect_status(6);
+    assert_eq!(column(&preview, "code"), ["repaired"]);
+
+    let key = RepairKey {
+        service: "orders".to_owned(),
+        saga: "checkout".to_owned(),
+        saga_id: repaired.id.to_owned(),
+        invariant: "checkout:past-deadline".to_owned(),
+        repair: SagaRepair::Complete,
+    };
+    assert_eq!(key.id().to_string(), repaired.repair_key);
 }
 
 async fn a_saved_plan_is_applied(fixture: Fixture) {
@@ -358,6 +407,7 @@ async fn a_finished_request_keeps_its_reply_and_its_requester() {
         &recorded::FOURTH,
         &recorded::FIFTH,
         &recorded::SIXTH,
+        &recorded::SEVENTH,
     ] {
         let fixture = Fixture::open(recorded).await;
         let requests_sql = "SELECT jsonb_agg(r) FROM whizbang_operator.requests AS r";

@@ -5,6 +5,7 @@ mod fifth;
 mod first;
 mod fourth;
 mod second;
+mod seventh;
 mod sixth;
 mod third;
 
@@ -12,6 +13,7 @@ pub use fifth::FIFTH;
 pub use first::FIRST;
 pub use fourth::FOURTH;
 pub use second::SECOND;
+pub use seventh::SEVENTH;
 pub use sixth::SIXTH;
 pub use third::THIRD;
 
