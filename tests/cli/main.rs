@@ -14,6 +14,7 @@ mod docs;
 mod doctor;
 mod find;
 mod finding;
+mod first_steps;
 mod harness;
 mod help;
 mod invariant;

@@ -272,11 +272,7 @@ fn destination_objections(
     let letter = &facts.choice.chosen.letter;
     let details = &facts.details;
     let Some(table) = facts.table else {
-        let message = format!(
-            "it can't be replayed because its source table '{}' is unknown",
-            letter.source_table
-        );
-        return vec![Objection::new(ObjectionCode::UnknownTable, message)];
+        return defect_objections(facts);
     };
 
     let mut objections = Vec::new();
@@ -308,18 +304,50 @@ fn destination_objections(
         objections.push(Objection::new(ObjectionCode::NeverStored, message));
     }
 
-    if let Some(column) = &details.overlong_column {
+    if let Some(item_id) = details.conflicting_item {
+        let message = format!("its projection already has this event as work row {item_id}");
+        objections.push(Objection::new(ObjectionCode::UniqueConflict, message));
+    }
+
+    objections.extend(defect_objections(facts));
+    objections
+}
+
+/// Objects if the dead letter can't become a work row as it is, and says how to close it.
+fn defect_objections(facts: &ReplayFacts) -> Vec<Objection> {
+    let letter = &facts.choice.chosen.letter;
+    let details = &facts.details;
+    let mut objections = Vec::new();
+
+    if let (Some(column), Some(table)) = (&details.overlong_column, facts.table) {
         let message = format!("its {column} is too long for the {table}");
         objections.push(Objection::new(ObjectionCode::TooLong, message));
     }
 
-    if table == WorkTable::Perspective {
-        objections.extend(projection_objections(facts));
-    } else if details.body == DeadLetterBody::Missing {
-        let message = "its body (event_data) is missing, and there is no other copy";
-        objections.push(Objection::new(ObjectionCode::BodyMissing, message));
+    match facts.table {
+        None => {
+            let message = format!(
+                "Its source table '{}' is not wh_outbox, wh_inbox, wh_perspective_events or broker.",
+                letter.source_table
+            );
+            objections.push(Objection::new(ObjectionCode::UnknownTable, message));
+        }
+        Some(WorkTable::Perspective) => objections.extend(projection_objections(facts)),
+        Some(_) if details.body == DeadLetterBody::Missing => {
+            let message = "its body (event_data) is missing, and there is no other copy";
+            objections.push(Objection::new(ObjectionCode::BodyMissing, message));
+        }
+        Some(_) => {}
     }
 
+    if let Some(last) = objections.last_mut()
+        && !letter.state.is_closed()
+    {
+        let give_up = command!("dlq give-up {}", letter.dead_letter_id);
+        last.about_one.push(format!(
+            "If that can't be repaired, close it with {give_up}."
+        ));
+    }
     objections
 }
 
@@ -330,11 +358,6 @@ fn projection_objections(facts: &ReplayFacts) -> Vec<Objection> {
     if facts.stream_id.is_none() {
         let message = "it has no stream, and a projection needs one";
         objections.push(Objection::new(ObjectionCode::NoStream, message));
-    }
-
-    if let Some(item_id) = details.conflicting_item {
-        let message = format!("its projection already has this event as work row {item_id}");
-        objections.push(Objection::new(ObjectionCode::UniqueConflict, message));
     }
 
     match details.event_id {

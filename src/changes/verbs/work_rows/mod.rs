@@ -154,8 +154,10 @@ pub fn object_if_at_most_once(row: &WorkRow) -> Option<Objection> {
 pub fn object_if_coalescing(row: &WorkRow) -> Option<Objection> {
     let note = coalescing_note(row)?;
     let message = format!(
-        "{} It is never claimed, and the grouping worker controls its schedule.",
-        note.about_one
+        "{} It is never claimed, and the grouping worker controls its schedule. To keep it from \
+         running, use {}.",
+        note.about_one,
+        command!("promote {}", row.message_id)
     );
     Some(Objection::new(ObjectionCode::Coalescing, message))
 }

@@ -7,6 +7,8 @@
 WITH replayed AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_table, d.source_id, d.destination, d.sent_type AS message_type,
            d.perspective_name, d.envelope, item.placed_at, d.sent_stream_id AS stream_id,
+           -- The column of an import from a broker describes the delivery, and not the message.
+           coalesce(d.envelope -> 'metadata', CASE WHEN d.source_table <> 'broker' THEN d.metadata END, '{}') AS metadata,
            compute_partition(d.sent_stream_id) AS partition_number,
            from_message.columns || coalesce(from_event.columns, '{}') || from_letter.columns || item.inferred
                || from_image.columns AS known,
@@ -27,13 +29,13 @@ WITH replayed AS MATERIALIZED (
         -- Scope and priority are read from the body only if the dead letter did not save them. A handler is named
         -- after its type, cut to fit the column's 500 characters.
         SELECT jsonb_build_object(
-            'envelope_type', format('Whizbang.Core.Observability.MessageEnvelope`1[[%s]], Whizbang.Core', d.sent_type),
+            'envelope_type', default_envelope_type(d.sent_type),
             'is_event', false, 'flags', 0,
             'scope', CASE WHEN NOT has_saved_row(d) THEN scope_in_hops(d.envelope #> '{event_data,h}') END,
             'priority', CASE WHEN NOT has_saved_row(d) OR d.envelope ->> 'priority' IS NULL
                 THEN coalesce(try_int(d.envelope #>> '{event_data,pri}'), default_priority()) END
         ) || CASE WHEN is_received(d) THEN jsonb_build_object(
-            'handler_name', left(substring(regexp_replace(d.sent_type, '[`,[].*$', '') FROM '[^.+]+$'),
+            'handler_name', left(substring(regexp_replace(d.sent_type, '[`,[].*$', '') FROM '[^.+]*$'),
                                  500 - length('Handler')) || 'Handler',
             'source_service_id', try_uuid(d.envelope #>> '{event_data,sid}'),
             'source_commit_sequence', coalesce(origin_sequence_of(d.envelope -> 'event_data'), 0)

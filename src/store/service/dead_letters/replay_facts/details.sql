@@ -12,8 +12,7 @@ SELECT
         ELSE 'whole'
     END AS body,
     coalesce(jsonb_typeof(d.envelope #> '{event_data,h}') = 'array', false) AS has_hops,
-    CASE WHEN jsonb_typeof(d.envelope -> 'is_event') = 'boolean' AND has_saved_row(d)
-         THEN (d.envelope ->> 'is_event')::boolean END AS saved_is_event,
+    CASE WHEN has_saved_row(d) THEN (d.envelope ->> 'is_event')::boolean END AS saved_is_event,
     was_tried(d) AS was_tried,
     postponement_as_json(d) AS postponement,
     edited_copy_of(d) AS edited_copy,
@@ -29,8 +28,10 @@ SELECT
     -- The column of the work table that is too short for its value.
     CASE
         WHEN length(d.sent_type) > 500 AND NOT is_projection_item(d) THEN 'message_type'
-        -- Without an image, replayed.sql builds the envelope type, which is 64 characters longer.
-        WHEN length(d.sent_type) > 500 - 64 AND d.source_table = 'wh_outbox' AND image.before IS NULL THEN 'envelope_type'
+        -- Without an image, replayed.sql builds the envelope type. The service's recovery builds one for a null too.
+        WHEN length(default_envelope_type(d.sent_type)) > 500 AND d.source_table = 'wh_outbox'
+             AND (image.before IS NULL OR recovery_follows_message() AND image.before ->> 'envelope_type' IS NULL)
+            THEN 'envelope_type'
         WHEN length(d.destination) > 500 AND d.source_table = 'wh_outbox' THEN 'destination'
         WHEN length(d.perspective_name) > 200 AND is_projection_item(d) THEN 'perspective_name'
     END AS too_long,

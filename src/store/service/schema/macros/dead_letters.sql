@@ -99,7 +99,8 @@ sent_letter_by_id($id) := SELECT * FROM dead_letters_as_sent AS letter WHERE let
 -- Whether its envelope has the other columns of the row too, as it has since Whizbang 0.2626. They are worthless if
 -- the row came from an earlier recovery by the service, which made them up (facts §1.9).
 has_saved_row($letter) :=
-    $letter.envelope ? 'is_event' AND is_made_up_envelope($letter.envelope ->> 'envelope_type') IS NOT TRUE;
+    (jsonb_typeof($letter.envelope -> 'is_event') = 'boolean') IS TRUE
+    AND is_made_up_envelope($letter.envelope ->> 'envelope_type') IS NOT TRUE;
 
 -- A row for each dead letter from which an outbox message has yet to run. The index on streams finds them.
 open_letters_of($message_id, $stream_id) :=

@@ -47,6 +47,10 @@ origin_sequence_of($body) := nullif(substring($body ->> 'sseq' FROM '^\d{1,18}$'
 is_made_up_envelope($type) := $type = 'recovered';
 is_made_up_handler($name) := $name IN ('recovered', 'broker-recovered');
 
+-- The envelope type that a recovery gives a message that has none (facts §3.6).
+default_envelope_type($message_type) :=
+    format('Whizbang.Core.Observability.MessageEnvelope`1[[%s]], Whizbang.Core', $message_type);
+
 -- The priority of a message that states none, and the one that the service's own recovery gives.
 default_priority() := 150;
 background_priority() := 250;

@@ -4,7 +4,10 @@ FROM (
     SELECT d.dead_letter_id AS id, CASE
         WHEN w.recovered_from_dead_letter_id IS DISTINCT FROM d.dead_letter_id THEN 'its message names another dead letter'
         WHEN NOT is_linked(d) THEN 'the dead letter is not linked to its message'
-        WHEN w.envelope_type IS DISTINCT FROM d.envelope ->> 'envelope_type' THEN 'envelope_type'
+        -- The recovery may fill in a missing type.
+        WHEN w.envelope_type IS DISTINCT FROM d.envelope ->> 'envelope_type'
+            AND w.envelope_type IS DISTINCT FROM coalesce(d.envelope ->> 'envelope_type', default_envelope_type(d.message_type))
+            THEN 'envelope_type'
         WHEN NOT is_same_json(w.scope, d.envelope -> 'scope') THEN 'scope'
         WHEN w.is_event <> (d.envelope ->> 'is_event')::boolean THEN 'is_event'
         WHEN w.flags <> (d.envelope ->> 'flags')::int THEN 'flags'

@@ -7,7 +7,7 @@
     CROSS JOIN LATERAL (
         SELECT r.envelope || jsonb_build_object(
             'event_data', coalesce(r.envelope -> 'event_data', (SELECT e.event_data FROM events AS e WHERE e.event_id = r.source_id)),
-            'metadata', coalesce(r.envelope -> 'metadata', '{}'),
+            'metadata', r.metadata,
             'envelope_type', r.known -> 'envelope_type', 'is_event', r.known -> 'is_event', 'flags', r.known -> 'flags',
             'scope', r.known -> 'scope', 'priority', r.known -> 'priority', 'scheduled_for', NULL, 'coalesce_group', NULL
         ) AS envelope

@@ -5,7 +5,7 @@
         SELECT jsonb_agg(jsonb_build_object(
             'MessageId', r.source_id, 'HandlerName', r.known -> 'handler_name', 'MessageType', r.message_type,
             'EnvelopeType', r.known -> 'envelope_type', 'Envelope', r.envelope -> 'event_data',
-            'Metadata', coalesce(r.envelope -> 'metadata', '{}'), 'Scope', r.known -> 'scope', 'StreamId', r.stream_id,
+            'Metadata', r.metadata, 'Scope', r.known -> 'scope', 'StreamId', r.stream_id,
             'IsEvent', r.known -> 'is_event', 'Priority', r.priority, 'Flags', r.known -> 'flags',
             'SourceServiceId', r.known -> 'source_service_id', 'SourceCommitSequence', r.known -> 'source_commit_sequence',
             'RecoveredFromDeadLetterId', r.dead_letter_id

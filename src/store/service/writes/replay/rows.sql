@@ -7,7 +7,7 @@
         || jsonb_build_object(
             'message_id', r.source_id, 'destination', r.destination, 'message_type', r.message_type,
             'event_data', coalesce(r.envelope -> 'event_data', (SELECT e.event_data FROM events AS e WHERE e.event_id = r.source_id)),
-            'metadata', coalesce(r.envelope -> 'metadata', '{}'),
+            'metadata', r.metadata,
             'event_work_id', r.source_id, 'event_id', r.envelope -> 'event_id',
             'perspective_name', projection_of(r),
             'stream_id', r.stream_id, 'created_at', r.placed_at, 'received_at', r.placed_at, 'status', r.status,
