@@ -35,7 +35,8 @@ pub struct PromoteArgs {
         hide_possible_values = true
     )]
     failure_reason: Option<FailureReason>,
-    /// Generation to record [default: the generation of the newest dead letter]
+    /// Generation to record [default: that of the newest dead letter, or else the library's
+    /// version, or else `unknown`]
     #[arg(long, value_name = "TEXT")]
     generation: Option<String>,
     /// The service's maximum number of attempts

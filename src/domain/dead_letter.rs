@@ -8,10 +8,13 @@ use super::status::{Disposition, RecoveryStatus};
 use super::tables::{SourceTable, WorkTable};
 use crate::base::instant::Instant;
 
+/// The generation of a promoted message if nothing shows that of the service.
+pub const PLACEHOLDER_GENERATION: &str = "unknown";
+
 /// Whether a generation names a build. The event store uses a fixed one for the events that it
 /// refuses (facts §1.17).
 pub fn is_build(generation: &str) -> bool {
-    generation != "whizbang/event-store-copy"
+    !["whizbang/event-store-copy", PLACEHOLDER_GENERATION].contains(&generation)
 }
 
 /// Whether a generation is the library's own version, which an ordinary deploy doesn't change

@@ -3,9 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::cross_cutting::work_rows::{
-    first_item, item_codes, long_lived_instance, run_change, text,
-};
+use crate::cross_cutting::work_rows::{first_item, item_codes, run_change, text};
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
@@ -38,7 +36,7 @@ on_every_era_and_e!(
     the_error_is_kept_however_the_service_function_treats_it,
     an_error_with_a_backslash_is_promoted_and_undone_unchanged,
     the_reason_is_that_of_the_row_unless_it_is_at_the_cap,
-    without_a_generation_one_must_be_given,
+    a_placeholder_is_never_taken_for_the_services_generation,
 );
 on_eras!([A] without_dead_letters_nothing_is_promoted);
 on_eras!([B] a_shared_table_still_gives_the_services_own_generation);
@@ -442,43 +440,29 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     run_change(&db, 2, &["promote", &text(id), "--generation", " "]);
 }
 
-async fn without_a_generation_one_must_be_given(db: TestDatabase) {
-    let id = db.insert(Row::outbox()).await;
-    let before = db.checksum_wh_tables().await;
-    for selection in [text(id).as_str(), "--all"] {
-        let output = run_change(&db, 2, &["promote", selection]);
-        output.assert_stderr_contains(
-            "SELECT library_version FROM \"orders_svc\".wh_schema_versions",
-        );
-    }
-
-    if db.era() >= Era::C {
-        for version in ["0.4521.0", "0.4521.0", "0.4630.0"] {
-            db.insert(long_lived_instance().column("library_version", version))
-                .await;
-            let output = run_change(&db, 2, &["promote", &text(id)]);
-            let suggests_version = output.stderr.contains("--generation whizbang/0.4521.0");
-            assert_eq!(suggests_version, version == "0.4521.0", "{}", output.stderr);
-        }
-
-        db.execute("DELETE FROM wh_service_instances").await;
-    }
-
-    assert_eq!(before, db.checksum_wh_tables().await);
+async fn a_placeholder_is_never_taken_for_the_services_generation(db: TestDatabase) {
+    let promote = async |by_id: bool| {
+        let id = db.insert(Row::outbox()).await;
+        let selection = if by_id { text(id) } else { "--all".to_owned() };
+        run_change(&db, 0, &["promote", &selection]);
+        generation_of(&db, id).await
+    };
+    assert_eq!(promote(true).await, "unknown");
+    assert_eq!(promote(false).await, "unknown");
 
     db.execute("UPDATE wh_schema_versions SET library_version = '0.900.0'")
         .await;
-    for by_id in [true, false] {
-        db.execute("DELETE FROM wh_dead_letters").await;
-        let id = if by_id {
-            id
-        } else {
-            db.insert(Row::outbox()).await
-        };
-        let selection = if by_id { text(id) } else { "--all".to_owned() };
-        run_change(&db, 0, &["promote", &selection]);
-        assert_eq!(generation_of(&db, id).await, "whizbang/0.900.0");
-    }
+    assert_eq!(promote(false).await, "whizbang/0.900.0");
+
+    // A newer placeholder doesn't hide the generation of an older dead letter.
+    db.execute("UPDATE wh_dead_letters SET generation = 'unknown'")
+        .await;
+    db.execute(
+        "UPDATE wh_dead_letters SET generation = 'orders-7' WHERE dead_letter_id =
+             (SELECT dead_letter_id FROM wh_dead_letters ORDER BY dead_letter_id LIMIT 1)",
+    )
+    .await;
+    assert_eq!(promote(true).await, "orders-7");
 }
 
 async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: TestDatabase) {

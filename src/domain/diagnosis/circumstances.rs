@@ -64,7 +64,8 @@ pub struct ServiceCircumstances {
     pub ignores_lapsed_owners: bool,
     /// Whether projection items have a partition at all (facts §1.4).
     pub has_projection_partitions: bool,
-    pub promotion: PromotionSupport,
+    /// Whether the service keeps no dead letters (facts §0, era A).
+    pub lacks_dead_letters: bool,
     /// Whether there is an audit log that this role can't read, so that parks are unknown.
     pub is_audit_log_hidden: bool,
 }
@@ -95,17 +96,6 @@ pub struct PartitionOwner {
     pub instance_id: Option<Uuid>,
     /// The deadline of a pending handover to another instance.
     pub handover_deadline: Option<Instant>,
-}
-
-/// Whether the service's schema allows promoting a row to the dead letters.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum PromotionSupport {
-    #[default]
-    Ready,
-    /// The operator has to give the generation, because the schema does not reveal it.
-    NeedsGeneration,
-    /// The service keeps no dead letters (facts §0, era A).
-    Impossible,
 }
 
 /// A registered instance.
@@ -396,7 +386,7 @@ impl ServiceCircumstances {
 
     /// Whether the service has dead letters. One without them is unsupported.
     pub fn has_dead_letters(&self) -> bool {
-        self.promotion != PromotionSupport::Impossible
+        !self.lacks_dead_letters
     }
 
     /// Checks whether claims of inbox rows without a stream are restricted (facts §4, era D).

@@ -24,8 +24,8 @@ mod wording;
 pub use cause::{ClaimObstacle, WaitCause, diagnose_row};
 pub use circumstances::{
     EventState, HeldBackMessages, IdleInstance, InstanceFacts, OwnedPartitions, ParkedBy,
-    PartitionOwner, ProjectionCursorState, PromotionSupport, RowFacts, ScheduleOccurrence,
-    ServiceCircumstances, StreamOwner,
+    PartitionOwner, ProjectionCursorState, RowFacts, ScheduleOccurrence, ServiceCircumstances,
+    StreamOwner,
 };
 pub use condition::LaneCondition;
 pub use health::{HealthProblem, HealthSymptoms, HealthTopic};

@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
-use super::circumstances::{PromotionSupport, RowFacts, ServiceCircumstances};
+use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::health::{FINISH_REWIND_ADVICE, RESTORE_MAP_ADVICE, RESUME_INSTANCE_ADVICE};
 use super::lane::LaneDiagnosis;
 use super::wording::{describe_expiry, format_message_count, has_no_attempts_left, is_untried};
@@ -642,17 +642,14 @@ impl RemedyInputs<'_> {
             );
         }
 
-        let mut flags = match self.circumstances.promotion {
-            PromotionSupport::Impossible => {
-                return self.ineffective_remedy(
-                    "promote",
-                    "this is not available, because the service doesn't store dead letters",
-                );
-            }
-            PromotionSupport::NeedsGeneration => vec!["--generation '..'"],
-            PromotionSupport::Ready => Vec::new(),
-        };
+        if !self.circumstances.has_dead_letters() {
+            return self.ineffective_remedy(
+                "promote",
+                "this is not available, because the service doesn't store dead letters",
+            );
+        }
 
+        let mut flags = Vec::new();
         let can_never_run = matches!(
             self.cause,
             WaitCause::Obstructed(ClaimObstacle::EventBodyMissing)

@@ -37,7 +37,6 @@ use crate::store::operator::repairs;
 use crate::store::service::dead_letters;
 use crate::store::service::sagas::messages;
 use crate::store::service::streams::EntryContent;
-use crate::store::service::writes::promotion;
 use crate::store::{DecodedRow, OperationSpec, ReadTx};
 
 /// The pending messages of a saga.
@@ -56,8 +55,8 @@ pub struct PendingSagaMessages {
     /// Rows that are parked indefinitely. They are left as they are, because someone chose that,
     /// and only a change can release them.
     pub(super) parked_ids: Vec<Uuid>,
-    /// The generation for the new dead letters. `None` if the service has no dead-letter table.
-    generation: Option<String>,
+    /// Whether the service has a table for dead letters.
+    can_be_promoted: bool,
 }
 
 /// Refuses if a message of the saga can run although `held` were held. It has arrived since, or a
@@ -169,10 +168,7 @@ async fn read_pending(
     pending.lacks_record = !tx.capabilities().has_repaired_messages
         && *queries != SagaMessageMatch::Stream
         && !pending.all_message_ids.is_empty();
-    if tx.capabilities().has_dead_letters() {
-        let generation = promotion::find_generation(tx).await?;
-        pending.generation = Some(generation.unwrap_or_else(|| "unknown".to_owned()));
-    }
+    pending.can_be_promoted = tx.capabilities().has_dead_letters();
 
     Ok(pending)
 }
@@ -376,11 +372,8 @@ async fn hold_rows(
     author: NoteAuthor,
     parent: &OperationSpec,
 ) -> Result<()> {
-    if pending.generation.is_some() {
-        let options = PromoteOptions {
-            generation: pending.generation.clone(),
-            ..PromoteOptions::default()
-        };
+    if pending.can_be_promoted {
+        let options = PromoteOptions::default();
         let promote = PromoteVerb::new(author, options, WorkRowGuardArgs::default());
         held.add(context, &promote, &pending.row_ids, parent).await
     } else {

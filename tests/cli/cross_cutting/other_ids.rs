@@ -16,7 +16,7 @@ on_two_eras!(
     what_the_service_deleted_is_known_from_the_record,
     a_verb_names_the_row_that_a_projection_has_of_an_event,
     ids_of_a_change_are_those_that_were_changed,
-    a_time_that_has_passed_and_a_missing_generation_come_before_approval,
+    a_time_that_has_passed_comes_before_approval,
     every_command_explains_an_id_of_the_wrong_kind,
 );
 
@@ -310,12 +310,11 @@ async fn ids_of_a_change_are_those_that_were_changed(db: TestDatabase) {
     assert_eq!(unheld["data"][0]["message_id"], good.as_str(), "{unheld}");
 }
 
-async fn a_time_that_has_passed_and_a_missing_generation_come_before_approval(db: TestDatabase) {
+async fn a_time_that_has_passed_comes_before_approval(db: TestDatabase) {
     let row = db.insert(Row::outbox()).await.to_string();
     let cases = [
         vec!["park", &row, "--until", "2h ago"],
         vec!["retry", &row, "--at", "2h ago"],
-        vec!["promote", &row],
     ];
 
     for words in cases {

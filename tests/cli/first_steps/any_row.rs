@@ -185,10 +185,7 @@ async fn any_work_row_is_promoted_and_replayed_or_refused(db: TestDatabase) {
 
         read(&db, &format!("stream blocked {id}")).expect_status(0);
         is_done(&change(&db, &format!("park {id} -o json")));
-        if is_done(&change(
-            &db,
-            &format!("promote {id} --generation 1 -o json"),
-        )) {
+        if is_done(&change(&db, &format!("promote {id} -o json"))) {
             assert_eq!(fetch_contents(&db, table, id).await, Value::Null, "{seed}");
             read(&db, &format!("dlq show {id}")).expect_status(0);
 
@@ -269,7 +266,7 @@ async fn a_missing_envelope_type_is_filled_in_but_a_wrong_one_is_noticed(db: Tes
          VALUES ('{id}', 'SendEmail', '{{}}', '{{}}')"
     ))
     .await;
-    change(&db, &format!("promote {id} --generation 1")).expect_status(0);
+    change(&db, &format!("promote {id}")).expect_status(0);
 
     db.execute(
         "CREATE FUNCTION mangle() RETURNS trigger LANGUAGE plpgsql

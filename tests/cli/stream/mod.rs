@@ -90,13 +90,6 @@ fn run_remedy(db: &TestDatabase, lane: &Value, name: &str) {
         .unwrap()
         .replace("'..'", "test");
 
-    // If the schema has no generation, the command has a placeholder for it.
-    assert_eq!(
-        words.contains("--generation"),
-        name == "promote",
-        "{command}"
-    );
-
     Whizbang::new(db)
         .args(words.split(' '))
         .args(["--yes"])

@@ -17,7 +17,7 @@ use crate::changes::{self, done};
 use crate::domain::audit_record::PromoteRecord;
 use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, ScheduledWait};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
-use crate::domain::dead_letter::RecoveryRules;
+use crate::domain::dead_letter::{PLACEHOLDER_GENERATION, RecoveryRules};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::ChangeEffect;
@@ -30,7 +30,6 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::operator::images;
-use crate::store::postgres::quoting::quote_identifier;
 use crate::store::service::dead_letters::{self, LetterMatches};
 use crate::store::service::writes::dispositions::{self, LetterState, OperatorDecision};
 use crate::store::service::writes::linked;
@@ -156,6 +155,13 @@ impl PromoteRule {
                 .push(Objection::new(ObjectionCode::StateMissing, message));
         }
 
+        if self.generation() == PLACEHOLDER_GENERATION {
+            item.warnings.push(Warning::general(format!(
+                "The service's version isn't known yet, so the generation is recorded as \
+                 '{PLACEHOLDER_GENERATION}'."
+            )));
+        }
+
         if item.has_objection(ObjectionCode::Leased) {
             item.warnings.push(Warning::new(
                 "An instance may still process it, so a replay could run it twice.",
@@ -244,31 +250,6 @@ impl PromoteRule {
         }
         Ok(())
     }
-}
-
-/// Builds the error for an unknown generation.
-///
-/// Only dead letters show how a service names its builds. Most services use Whizbang's default,
-/// which is good enough for a hint but not safe to assume.
-async fn unknown_generation_error(tx: &mut ReadTx<'_>) -> Result<Error> {
-    let hint = match promotion::fetch_library_version(tx).await? {
-        Some(version) => {
-            format!(
-                "use `--generation whizbang/{version}`, unless the service uses its own build names"
-            )
-        }
-        None => format!(
-            "use `--generation whizbang/VERSION`, unless the service uses its own build names; \
-             `SELECT library_version FROM {}.wh_schema_versions ORDER BY id DESC LIMIT 1` shows \
-             the version",
-            quote_identifier(&tx.capabilities().service)
-        ),
-    };
-
-    Ok(Error::usage(
-        "can't determine the service's generation because no dead letter records it yet",
-    )
-    .hint(hint))
 }
 
 /// Warns about the earlier dead letters from which the service may requeue the message.
@@ -403,10 +384,9 @@ impl WorkRowRule for PromoteRule {
 
     async fn resolve_options(&self, tx: &mut ReadTx<'_>) -> Result<()> {
         if self.generation.get().is_none() {
-            let Some(generation) = promotion::find_generation(tx).await? else {
-                return Err(unknown_generation_error(tx).await?);
-            };
-            self.generation.get_or_init(|| generation);
+            let generation = promotion::find_generation(tx).await?;
+            self.generation
+                .get_or_init(|| generation.unwrap_or_else(|| PLACEHOLDER_GENERATION.to_owned()));
         }
         Ok(())
     }

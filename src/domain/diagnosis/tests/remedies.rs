@@ -136,7 +136,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
         facts.row.scheduled_for = Some(minutes_ahead(4));
         facts.row.attempts = 11;
     });
-    let advice_for = |promotion| {
+    let advice_for = |lacks_dead_letters| {
         let facts = lane_facts(
             Outbox,
             vec![head.clone()],
@@ -148,7 +148,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
             },
         );
         let circumstances = ServiceCircumstances {
-            promotion,
+            lacks_dead_letters,
             ..circumstances()
         };
         let lane = diagnose(facts, &circumstances, None);
@@ -161,7 +161,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
             wait.effect,
         )
     };
-    let (predicts_dead_lettering, claimable, effect) = advice_for(PromotionSupport::Ready);
+    let (predicts_dead_lettering, claimable, effect) = advice_for(false);
     assert_eq!((predicts_dead_lettering, claimable), (true, Some(9)));
     assert_eq!(
         effect,
@@ -169,7 +169,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
          messages behind it can then run."
     );
 
-    let (predicts_dead_lettering, claimable, effect) = advice_for(PromotionSupport::Impossible);
+    let (predicts_dead_lettering, claimable, effect) = advice_for(true);
     assert_eq!((predicts_dead_lettering, claimable), (false, Some(10)));
     assert!(effect.starts_with("It runs in 4m"), "{effect}");
 }
@@ -207,7 +207,7 @@ fn no_retry_is_promised_after_the_last_attempt() {
     let out_of_attempts = modified(row(Outbox, 8), |facts| facts.row.attempts = 11);
     let facts = lane_facts(Outbox, vec![out_of_attempts], blockers(1));
     let circumstances = ServiceCircumstances {
-        promotion: PromotionSupport::Ready,
+        lacks_dead_letters: false,
         ..circumstances()
     };
     let lane = diagnose(facts, &circumstances, None);

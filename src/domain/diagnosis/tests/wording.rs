@@ -141,7 +141,7 @@ fn the_requested_message_is_described_when_it_is_not_first() {
 #[test]
 fn a_service_without_dead_letters_is_not_said_to_dead_letter() {
     let circumstances = ServiceCircumstances {
-        promotion: PromotionSupport::Impossible,
+        lacks_dead_letters: true,
         ..circumstances()
     };
 

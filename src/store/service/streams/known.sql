@@ -3,7 +3,6 @@ SELECT
     EXISTS (SELECT FROM wh_active_streams AS a WHERE a.stream_id = $stream)
         OR dead.count > 0 AS is_stream,
     dead.unrecovered AS dead_letters,
-    EXISTS (SELECT FROM any_dead_letters AS d WHERE is_from_build(d)) AS any_dead_letter,
     is_large_work_table('wh_inbox') AS large_inbox
 FROM (
     SELECT count(*) AS count, count(*) FILTER (WHERE stands_for_message(d)) AS unrecovered

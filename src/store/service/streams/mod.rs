@@ -29,12 +29,10 @@ use uuid::Uuid;
 
 use super::health::{self, CheckupExtent, ServiceCheckup, instances};
 use super::work_rows::claim_window;
-use super::writes::promotion;
 use crate::base::instant::Instant;
 use crate::domain::claim_window::SMALLEST_WINDOW;
 use crate::domain::diagnosis::{
-    InstanceFacts, LaneCounts, LaneFacts, PromotionSupport, RowFacts, ServiceCircumstances,
-    StreamLane, diagnose_row,
+    InstanceFacts, LaneCounts, LaneFacts, RowFacts, ServiceCircumstances, StreamLane, diagnose_row,
 };
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
@@ -118,14 +116,12 @@ struct LaneRow {
 struct StreamSummary {
     is_stream: bool,
     dead_letters: i64,
-    any_dead_letter: bool,
     large_inbox: bool,
 }
 
 columns!(StreamSummary {
     is_stream,
     dead_letters,
-    any_dead_letter,
     large_inbox
 });
 
@@ -167,8 +163,6 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
     let mut circumstances = base_circumstances(tx, read(instances::ERROR_CONTEXT, &instances)?);
     delays::add_claim_results(&mut circumstances, &idle, &map)?;
     let checkup = health::run_checkup(tx, extent, &circumstances).await?;
-    circumstances.promotion =
-        check_promotion_support(tx, first_batch.summary.any_dead_letter).await?;
     let mut stream_facts = StreamFacts {
         resolved,
         circumstances,
@@ -283,25 +277,6 @@ impl FirstBatch {
     }
 }
 
-/// Determines whether rows can be promoted, which needs a generation. If this is the only service,
-/// any existing dead letter can supply it.
-async fn check_promotion_support(
-    tx: &mut ReadTx<'_>,
-    any_dead_letter: bool,
-) -> Result<PromotionSupport> {
-    let capabilities = tx.capabilities();
-    if !capabilities.has_dead_letters() {
-        return Ok(PromotionSupport::Impossible);
-    }
-
-    let has_own_dead_letter = any_dead_letter && capabilities.services.len() == 1;
-    if has_own_dead_letter || promotion::find_generation(tx).await?.is_some() {
-        Ok(PromotionSupport::Ready)
-    } else {
-        Ok(PromotionSupport::NeedsGeneration)
-    }
-}
-
 /// Reads the service-wide facts: instances, rules and stream owners.
 pub async fn fetch_circumstances(tx: &mut ReadTx<'_>) -> Result<ServiceCircumstances> {
     let queries = circumstances_queries(tx);
@@ -387,11 +362,7 @@ fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Service
         has_split_inbox: tx.capabilities().has_split_inbox(),
         has_inbox_chain: tx.capabilities().has_inbox_chain(),
         ignores_lapsed_owners: tx.capabilities().ignores_lapsed_owners(),
-        promotion: if tx.capabilities().has_dead_letters() {
-            PromotionSupport::default()
-        } else {
-            PromotionSupport::Impossible
-        },
+        lacks_dead_letters: !tx.capabilities().has_dead_letters(),
         has_projection_partitions: tx
             .capabilities()
             .has_column("wh_perspective_events", "partition_number"),

@@ -16,7 +16,6 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::fragments::PROMOTED;
-use crate::store::service::health::instances;
 
 queries! {
     // Like GENERATION for a shared table (era B), using only dead letters moved by this service's
@@ -43,15 +42,6 @@ queries! {
         SELECT 'whizbang/' || v.library_version AS generation FROM wh_schema_versions AS v
         WHERE v.library_version COLLATE \"default\" ~ '^[0-9]' ORDER BY v.id DESC LIMIT 1"],
         needs: ["wh_schema_versions"];
-
-    // The Whizbang versions that instances report, with null for any that report none.
-    LIBRARY_VERSIONS = ["
-        SELECT DISTINCT running.version
-        FROM (SELECT NULL::text AS library_version) AS absent
-        CROSS JOIN LATERAL (
-            SELECT library_version::text AS version FROM wh_service_instances AS i
-            WHERE i.instance_id = ANY ($instances)
-        ) AS running"];
 
     // Which of these events are no longer in the event store.
     EVENTS_GONE = ["
@@ -126,25 +116,6 @@ pub async fn find_generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     }
 
     Ok(latest.map(|row| row.generation))
-}
-
-#[derive(FromRow)]
-struct LibraryVersionRow {
-    version: Option<String>,
-}
-
-/// Reads the Whizbang version of the live instances, if they all report the same one.
-pub async fn fetch_library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
-    let live: Vec<Uuid> = instances::fetch_live_ids(tx).await?.into_iter().collect();
-    let find = statement(LIBRARY_VERSIONS).param("instances", live);
-    let mut versions: Vec<LibraryVersionRow> = tx
-        .fetch_all("check which Whizbang version the instances run", find)
-        .await?;
-
-    if versions.len() != 1 {
-        return Ok(None);
-    }
-    Ok(versions.remove(0).version)
 }
 
 /// Finds which of these events are missing from the event store.

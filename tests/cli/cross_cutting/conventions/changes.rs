@@ -117,21 +117,6 @@ async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase
         }
     }
 
-    db.execute(&format!(
-        "DELETE FROM {}.wh_dead_letters",
-        db.era().dead_letter_schema()
-    ))
-    .await;
-
-    for extra_args in [&[][..], &["--yes"], &["--dry-run"]] {
-        let output = run(&["promote", &id], extra_args).expect_status(2);
-        assert!(
-            output.stderr.contains("--generation"),
-            "{extra_args:?}: {}",
-            output.stderr
-        );
-    }
-
     assert_eq!(count_audit_records(&db).await, 0);
 }
 

@@ -70,8 +70,8 @@ has_refused_row($letter) :=
 was_refused_by_stream($letter) :=
     has_reason($letter, 'mixed-stream-refused', 'stream-sealed', 'stream-archived', 'awaiting-restore');
 
--- Whether its generation names a build. The event store has a fixed one for what it refuses (facts §1.17).
-is_from_build($letter) := $letter.generation <> 'whizbang/event-store-copy';
+-- Whether its generation names a build, like `is_build`.
+is_from_build($letter) := $letter.generation NOT IN ('whizbang/event-store-copy', 'unknown');
 
 is_projection_item($letter) := $letter.source_table = 'wh_perspective_events';
 

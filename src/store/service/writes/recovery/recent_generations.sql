@@ -7,7 +7,7 @@ WITH newest AS (
                THEN d.retried_on_generations[cardinality(d.retried_on_generations)] END AS last_sweep
     FROM wh_dead_letters AS d
     -- Most ids are UUIDv7s. Random ones would nearly all sort after those.
-    WHERE d.dead_letter_id < first_uuid_of_tomorrow()
+    WHERE d.dead_letter_id < first_uuid_of_tomorrow() AND is_from_build(d)
     ORDER BY d.dead_letter_id DESC
     LIMIT 200
 ), recent_generations (generation) AS (
