@@ -62,8 +62,8 @@ pub struct OtherBlockers {
     pub first_blocks_until: Option<Instant>,
 }
 
-/// Returns the ids of the waiting rows behind row `id`, nearest first, except those in `removed`.
-pub fn follower_ids(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> Vec<Uuid> {
+/// Returns the ids of the waiting rows behind row `id`, nearest first.
+pub fn follower_ids(queue: &[QueuedRow], id: Uuid) -> Vec<Uuid> {
     let Some(target) = queue.iter().find(|row| row.message_id == id) else {
         return Vec::new();
     };
@@ -73,7 +73,6 @@ pub fn follower_ids(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> 
     let mut rows: Vec<_> = queue
         .iter()
         .filter(|row| row.shares_queue_with(target) && row.waiting && order(row) > order(target))
-        .filter(|row| !removed.contains(&row.message_id))
         .map(order)
         .collect();
     rows.sort_unstable();

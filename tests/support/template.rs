@@ -230,6 +230,11 @@ async fn finish_schema(connection: &mut PgConnection) {
                   VALUES ('Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts',
                     'perspective', 'Catalogue', 'catalogue')";
     execute(connection, insert_association).await;
+
+    // Without a migration of the service's own, whizbang would know that none has ever run here.
+    let insert_migration = "INSERT INTO wh_schema_migrations (file_name, content_hash, version_id)
+                            SELECT '001', '', max(id) FROM wh_schema_versions";
+    execute(connection, insert_migration).await;
 }
 
 /// The SQL that a deploy runs to upgrade a service between two shapes.

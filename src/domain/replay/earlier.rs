@@ -35,8 +35,10 @@ pub struct StreamDeadLetter {
     pub version: Option<i32>,
     /// The service that sent a received message, and its commit sequence there.
     pub origin: Option<(String, i64)>,
-    /// When a received message arrived, if whizbang promoted it.
+    /// When the message entered its queue, if whizbang promoted it.
     pub first_arrival: Option<Instant>,
+    /// The position that orders it among the outbox messages that were stored at the same time.
+    pub first_position: Option<i64>,
     /// Whether a received message is an event, if that is known.
     pub is_event: Option<bool>,
     /// The service has stored the message's event, which fixes its version.
@@ -235,7 +237,13 @@ fn sort_queue(letters: &mut Vec<StreamDeadLetter>, follows_versions: bool) {
             .iter()
             .any(|letter| letter.ordering_id.get_version_num() != 7)
     {
-        letters.sort_by_key(|letter| (letter.first_arrival, letter.ordering_id));
+        letters.sort_by_key(|letter| {
+            (
+                letter.first_arrival,
+                letter.first_position,
+                letter.ordering_id,
+            )
+        });
     } else {
         // Projections are ordered by event id, whatever its kind. The other tables are ordered by
         // time, which only a UUIDv7 contains.
@@ -280,6 +288,7 @@ mod tests {
             is_open: true,
             ordering_id: message_id,
             first_arrival: None,
+            first_position: None,
             version: None,
             origin: None,
             is_event: None,

@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::choice::DeadLetterChoice;
-use super::order::{CursorPosition, LaterRan};
+use super::order::{CursorPosition, FormerFollowers, LaterRan};
 use super::placement::{FormerPlace, StreamPlacement};
 use crate::base::instant::Instant;
 use crate::domain::postponement::Postponement;
@@ -96,8 +96,9 @@ pub struct ReplayDetails {
     pub observation_count: Option<i32>,
     /// The position of the projection's cursor relative to the event.
     pub cursor: CursorPosition,
-    /// A message that waited behind this one when it was promoted has run since.
-    pub follower_ran: bool,
+    pub followers: FormerFollowers,
+    /// An earlier replay of the promoted message accepted that newer ones may have run.
+    pub was_replayed_late: bool,
 }
 
 /// The audit log's copy of a row from before it was changed.

@@ -42,15 +42,31 @@ pub struct LaterMessages {
     pub own_version: Option<i32>,
     /// The event store has a later version that is neither waiting nor dead-lettered.
     pub later_version_ran: bool,
-    /// A message that waited behind this one when it was promoted is neither waiting nor
-    /// dead-lettered.
-    pub follower_ran: bool,
+    pub followers: FormerFollowers,
+    /// An earlier replay of the promoted message accepted that newer ones may have run.
+    pub was_replayed_late: bool,
+    /// whizbang created the service's tables, and no instance has run on them.
+    pub service_never_ran: bool,
     pub cursor: CursorPosition,
     /// Set for a received event that is not stored yet.
     pub events: Option<LaterEvents>,
     /// A later event is stored, and nothing shows whether this received message is an event.
     pub may_be_overtaken: bool,
 }
+
+/// What became of the messages that waited behind one when whizbang promoted it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum FormerFollowers {
+    /// There were none, they weren't all recorded, or some have been claimed or dead-lettered.
+    #[default]
+    Unknown,
+    /// One of them is neither waiting nor dead-lettered.
+    OneRan,
+    /// All of them still wait unclaimed. Whatever was stored since waits behind them.
+    AllUnclaimed,
+}
+
+const SERVICE_NEVER_RAN: &str = "whizbang created the tables, and no instance has run on them";
 
 impl LaterMessages {
     /// Whether a later message waits in the same work table.
@@ -101,7 +117,7 @@ pub fn assess_later_messages(
             LaterRan::Yes,
             "a live instance is working on a newer row in the stream",
         ),
-        WorkTable::Perspective => assess_projection(later.cursor),
+        WorkTable::Perspective => assess_projection(later),
         WorkTable::Outbox => assess_outbox(later),
     };
 
@@ -110,7 +126,7 @@ pub fn assess_later_messages(
 
 fn assess_inbox(later: &LaterMessages) -> (LaterRan, &'static str) {
     match later.events {
-        Some(events) if events.is_stored || later.follower_ran => (
+        Some(events) if events.is_stored || later.followers == FormerFollowers::OneRan => (
             LaterRan::Yes,
             "a newer event of the stream is in the event store, and this one would be stored after \
              it",
@@ -134,11 +150,12 @@ fn assess_inbox(later: &LaterMessages) -> (LaterRan, &'static str) {
     }
 }
 
-fn assess_projection(cursor: CursorPosition) -> (LaterRan, &'static str) {
-    match cursor {
+fn assess_projection(later: &LaterMessages) -> (LaterRan, &'static str) {
+    match later.cursor {
         CursorPosition::Past => (LaterRan::Yes, "the projection's cursor is past its event"),
         CursorPosition::On => (LaterRan::No, "the projection's cursor is at its event"),
         CursorPosition::Before => (LaterRan::No, "the projection's cursor is before its event"),
+        CursorPosition::Missing if later.service_never_ran => (LaterRan::No, SERVICE_NEVER_RAN),
         CursorPosition::Missing => (
             LaterRan::Unknown,
             "the projection has no cursor on this stream",
@@ -152,7 +169,7 @@ fn assess_outbox(later: &LaterMessages) -> (LaterRan, &'static str) {
             LaterRan::Yes,
             "the event store has a newer version that is no longer waiting",
         ),
-        _ if later.follower_ran => (
+        _ if later.followers == FormerFollowers::OneRan => (
             LaterRan::Yes,
             "a message that was queued behind it at promotion has since left the outbox",
         ),
@@ -161,6 +178,13 @@ fn assess_outbox(later: &LaterMessages) -> (LaterRan, &'static str) {
             "a newer row may have run, because it is leased by an instance that may no longer be \
              live",
         ),
+        _ if later.followers == FormerFollowers::AllUnclaimed && !later.was_replayed_late => (
+            LaterRan::No,
+            "the messages that were queued behind it at promotion are all still unclaimed",
+        ),
+        _ if later.service_never_ran && !later.was_replayed_late => {
+            (LaterRan::No, SERVICE_NEVER_RAN)
+        }
         Some(_) if later.has_non_events => (
             LaterRan::Unknown,
             "no newer version in the event store has run, but the stream also has non-event \

@@ -18,7 +18,7 @@ pub struct WaitingNeighbours {
     pub earliest_after: Option<Instant>,
     /// Latest time among all waiting rows, or `None` if there are none.
     pub latest: Option<Instant>,
-    /// A waiting row has an id that is not ordered by time.
+    /// The message or a waiting row has an id that is not ordered by time.
     pub has_unordered_id: bool,
     /// Greatest stored position among rows with a smaller id, where the schema stores positions.
     pub position_before: Option<i64>,
@@ -57,6 +57,7 @@ impl FormerPlace {
     /// requeued while its stream was empty, and got a new position.
     pub fn overtakes(self, neighbours: &WaitingNeighbours) -> bool {
         self.position.is_some()
+            && !neighbours.has_unordered_id
             && neighbours.position_before > self.position
             && neighbours.latest_before <= Some(self.at)
     }
@@ -164,9 +165,19 @@ fn place_after(
     let preferred_time = item
         .first_stored_at
         .map_or(now, |original| original.min(now));
+    // A random id can't contradict the saved position, and nothing else could restore it later.
+    let has_random_ids = uuid_v7_millis(item.message_id).is_none() || neighbours.has_unordered_id;
+    let fixed_position = item
+        .former_place
+        .and_then(|saved| saved.position)
+        .filter(|_| has_random_ids && !at_tail);
+
     let Some(last) = neighbours.latest.max(latest_placed) else {
-        return (StreamPlacement::Alone(preferred_time), None);
+        return (StreamPlacement::Alone(preferred_time), fixed_position);
     };
+    if fixed_position.is_some() {
+        return (StreamPlacement::Between(preferred_time), fixed_position);
+    }
 
     let tail = |reason| {
         (
@@ -193,7 +204,7 @@ fn place_after(
         return (gap.at_former_time(saved.at), position);
     }
 
-    if uuid_v7_millis(item.message_id).is_none() || neighbours.has_unordered_id {
+    if has_random_ids {
         return tail(TailReason::NoOrder);
     }
 

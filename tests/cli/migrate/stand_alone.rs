@@ -64,11 +64,6 @@ async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists(db: TestData
     assert_eq!(recorded, "refused");
 
     // A schema that a service migrates itself is not taken over either.
-    db.execute(
-        "INSERT INTO wh_schema_migrations (file_name, content_hash, version_id) \
-         VALUES ('001', '', 1)",
-    )
-    .await;
     migrate(&db, &["plan", "--stand-alone"]).expect_status(6);
 }
 

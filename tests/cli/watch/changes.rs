@@ -61,9 +61,10 @@ async fn a_key_runs_the_command_in_a_dialog_and_can_be_undone() {
     let recorded_sql = "SELECT actor || ' ' || reason FROM whizbang_operator.operations";
     assert_eq!(db.scalar::<String>(recorded_sql).await, "ada INC-1");
 
+    // Once its followers have been claimed, nothing shows whether they have run.
+    db.execute("UPDATE wh_outbox SET attempts = 1").await;
     screen.select_problem("Your changes");
     screen.use_offer("u undo");
-    // Nothing shows whether later messages of its stream have run in between.
     screen.expect_screen("accept the risk");
     screen.press("\u{1b}[C", "(•) accept the risk");
     screen.confirm("a mistake");

@@ -22,6 +22,7 @@ use crate::store::ReadTx;
 use crate::store::service::dead_letters::replay_order::UnstoredLetter;
 use crate::store::service::dead_letters::replay_owners::{self, ReplayCandidates};
 use crate::store::service::dead_letters::{replay_facts, replay_order};
+use crate::store::service::health::instances;
 
 /// The earlier and later messages in the streams of some dead letters.
 pub struct StreamOrder {
@@ -46,6 +47,7 @@ impl StreamOrder {
         let requested = select_dead_letters(lookup, |id| ids.contains(id));
         let mut queries = vec![replay_facts::details_query(tx, lookup, dead_letter_ids)];
         queries.extend(replay_order::stream_letters_query(&requested));
+        queries.extend(instances::never_ran_query(tx));
         tx.prefetch("read the dead letters", queries).await;
 
         let (details, _) = replay_facts::fetch_details(tx, lookup, dead_letter_ids).await?;
@@ -83,6 +85,8 @@ impl StreamOrder {
         let doubtful = unstored_letters(&stream_letters, details, None);
         let overtaken = replay_order::find_overtaken(tx, &doubtful).await?;
 
+        let service_never_ran = instances::has_none_ever_run(tx).await?;
+
         let mut later = BTreeMap::new();
         let mut later_ran_by_id = BTreeMap::new();
         for letter in letters {
@@ -90,6 +94,7 @@ impl StreamOrder {
             let messages = LaterMessages {
                 events: later_events.get(&id).copied(),
                 may_be_overtaken: overtaken.contains(&id),
+                service_never_ran,
                 ..surroundings.later_messages(id, &details[&id])
             };
             if let Some(table) = replay_table(letter) {

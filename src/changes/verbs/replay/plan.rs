@@ -226,6 +226,10 @@ impl<'a> ReplayPlanner<'a> {
         letters: &[&DeadLetter],
         ids: &[Uuid],
     ) -> Result<Self> {
+        let mut queries = vec![replay_facts::details_query(tx, candidates, ids)];
+        queries.extend(instances::never_ran_query(tx));
+        tx.prefetch("read the dead letters", queries).await;
+
         let (details, unreadable_details) =
             replay_facts::fetch_details(tx, candidates, ids).await?;
         let order = StreamOrder::read_with_details(tx, candidates, &details).await?;

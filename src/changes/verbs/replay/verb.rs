@@ -485,7 +485,14 @@ fn items_in_stream_order<'a>(
         .filter_map(|(_, planned)| planned.facts.as_ref())
         .filter(|item| item.message.table == Some(table))
         .collect();
-    in_table.sort_by_key(|item| (item.message.stream_id, item.message.placement.created_at()));
+    in_table.sort_by_key(|ReplayItem { message, .. }| {
+        let former_position = message.details.before_image.and_then(|row| row.position);
+        (
+            message.stream_id,
+            message.placement.created_at(),
+            former_position,
+        )
+    });
     in_table
 }
 

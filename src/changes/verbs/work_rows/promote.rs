@@ -14,7 +14,7 @@ use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{followers, tails};
 use crate::changes::{self, done};
-use crate::domain::audit_record::PromoteRecord;
+use crate::domain::audit_record::{PromoteRecord, RecordedFollowers};
 use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, ScheduledWait};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::{PLACEHOLDER_GENERATION, RecoveryRules};
@@ -554,7 +554,7 @@ impl PromoteRule {
             at_most_once: row.at_most_once_schedule.is_some(),
             left: None,
             others: Vec::new(),
-            followers: Vec::new(),
+            followers: RecordedFollowers::default(),
         }
     }
 
@@ -597,7 +597,7 @@ impl PromoteRule {
             dead_letter_id: shown_id,
             left: state,
             others: other_images.map(|(_, image)| image).collect(),
-            followers: batch.queues.first_follower_ids(row, removed),
+            followers: batch.queues.followers_to_record(row, removed),
             ..self.planned_record(row)
         });
         moved

@@ -2,7 +2,6 @@
 //! version of this program created.
 
 use serde_json::Value;
-use sqlx::FromRow;
 
 use super::MigrationStatus;
 use crate::domain::change::{ItemOutcome, ItemResult};
@@ -15,15 +14,7 @@ use crate::store::service::health::instances;
 use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 queries! {
-    // The version mark that this program wrote when it created the schema. Returns no row if a
-    // service has migrated the schema since.
-    VERSION_MARK = ["
-        SELECT v.library_version::text AS mark
-        FROM wh_schema_versions AS v
-        WHERE v.library_version LIKE 'stand-alone%'
-          AND NOT EXISTS (SELECT FROM wh_schema_migrations)
-        ORDER BY v.id DESC
-        LIMIT 1"],
+    VERSION_MARK = ["SELECT stand_alone_mark() AS mark"],
         needs: ["wh_schema_versions", "wh_schema_migrations"];
 }
 
@@ -48,11 +39,6 @@ pub enum StandAloneTask {
         code: &'static str,
         why: String,
     },
-}
-
-#[derive(FromRow)]
-struct SchemaMark {
-    mark: String,
 }
 
 /// Plans the migration of `requested_schema`, which defaults to the existing one, or else `public`.
@@ -87,14 +73,13 @@ async fn task_for_existing(
     let has_bookkeeping = ["wh_schema_versions", "wh_schema_migrations"]
         .iter()
         .all(|table| tx.capabilities().has_table(table));
-    let mark_row: Option<SchemaMark> = if has_bookkeeping {
+    let (mark,): (Option<String>,) = if has_bookkeeping {
         let query = statement(VERSION_MARK);
-        tx.fetch_optional("check who created the schema", query)
-            .await?
+        tx.fetch_one("check who created the schema", query).await?
     } else {
-        None
+        (None,)
     };
-    let Some(SchemaMark { mark }) = mark_row else {
+    let Some(mark) = mark else {
         return Ok(refuse_foreign_tables(&status.whizbang_tables));
     };
 

@@ -16,7 +16,7 @@ use crate::domain::postponement::Postponement;
 use crate::domain::replay::facts::{
     BeforeImage, DeadLetterBody, EventFacts, ReplayDetails, TypicalColumns,
 };
-use crate::domain::replay::order::{CursorPosition, LaterMessages};
+use crate::domain::replay::order::{CursorPosition, FormerFollowers, LaterMessages};
 use crate::domain::replay::ownership::DeadLetterOwner;
 use crate::domain::replay::placement::WaitingNeighbours;
 use crate::domain::signature::{ErrorSignature, signature};
@@ -86,6 +86,8 @@ struct DetailsRow {
     observation_count: Option<i32>,
     cursor: String,
     follower_ran: bool,
+    followers_still_wait: bool,
+    was_replayed_late: bool,
     saved_is_event: Option<bool>,
     has_hops: bool,
     was_tried: bool,
@@ -193,7 +195,12 @@ impl DetailsRow {
             saved_is_event: self.saved_is_event,
             has_hops: self.has_hops,
             recovery_was_tried: self.was_tried,
-            follower_ran: self.follower_ran,
+            was_replayed_late: self.was_replayed_late,
+            followers: match (self.follower_ran, self.followers_still_wait) {
+                (true, _) => FormerFollowers::OneRan,
+                (false, true) => FormerFollowers::AllUnclaimed,
+                (false, false) => FormerFollowers::Unknown,
+            },
             cursor: match self.cursor.as_str() {
                 "past" => CursorPosition::Past,
                 "on" => CursorPosition::On,
@@ -308,7 +315,8 @@ impl StreamNeighbours {
         LaterMessages {
             own_version: details.event.map(|event| event.version),
             cursor: details.cursor,
-            follower_ran: details.follower_ran,
+            followers: details.followers,
+            was_replayed_late: details.was_replayed_late,
             ..self.later.get(&dead_letter).copied().unwrap_or_default()
         }
     }

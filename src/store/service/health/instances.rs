@@ -16,6 +16,11 @@ queries! {
     ALIVE_BY_RULE = [include_str!("instances/alive_by_rule.sql")],
         needs: ["function wh_instance_is_live"];
     ALIVE_BY_SIGNS = [include_str!("instances/alive_by_signs.sql")];
+    NEVER_RAN = [include_str!("instances/never_ran.sql")],
+        needs: [
+            "wh_dead_letters", "wh_instance_evictions", "wh_log", "wh_schema_migrations",
+            "wh_schema_versions"
+        ];
     OTHERS_WORK = [include_str!("instances/others_work.sql")];
 }
 
@@ -56,6 +61,30 @@ pub(in crate::store) fn live_ids(instances: Vec<InstanceFacts>) -> impl Iterator
         .into_iter()
         .filter(|instance| instance.live)
         .map(|instance| instance.instance_id)
+}
+
+/// The query behind [`has_none_ever_run`], for prefetching. Returns `None` if the role can't read
+/// all the evidence.
+pub fn never_ran_query(tx: &ReadTx<'_>) -> Option<Statement> {
+    let tables = [
+        "wh_instance_evictions",
+        "wh_log",
+        "wh_schema_migrations",
+        "wh_schema_versions",
+    ];
+    let can_read = |table: &&str| tx.capabilities().can_read(table);
+    tables.iter().all(can_read).then(|| statement(NEVER_RAN))
+}
+
+/// Whether `migrate run --stand-alone` created the tables, and no instance has left a trace in them.
+pub async fn has_none_ever_run(tx: &mut ReadTx<'_>) -> Result<bool> {
+    let Some(query) = never_ran_query(tx) else {
+        return Ok(false);
+    };
+    let (never_ran,) = tx
+        .fetch_one("check whether an instance has ever run", query)
+        .await?;
+    Ok(never_ran)
 }
 
 #[derive(FromRow)]

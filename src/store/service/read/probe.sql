@@ -37,7 +37,7 @@ WHERE c.relname = ANY ('{
     wh_dead_letters, wh_dlq_probe_campaigns, wh_stack_frames, wh_stack_links, wh_event_store, wh_event_body,
     wh_message_deduplication, wh_message_associations, wh_receptor_processing, wh_schedules, wh_schedule_runs,
     wh_service_instances, wh_instance_evictions, wh_service_config, wh_settings, wh_schema_versions,
-    wh_schema_migrations, wh_partition_ownership, wh_stream_purge_markers, wh_stream_lifecycle,
+    wh_log, wh_schema_migrations, wh_partition_ownership, wh_stream_purge_markers, wh_stream_lifecycle,
     wh_archive_restore_requests, wh_receptor_handled, wh_receptor_handled_coverage, wh_perspective_applied,
     wh_collective_apply_progress, wh_mixed_stream_allowances,
     wh_role_assignments, wh_published_partition_assignment, wh_perspective_registry, wh_unique_emission_claims,

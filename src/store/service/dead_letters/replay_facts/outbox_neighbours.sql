@@ -59,7 +59,7 @@ SELECT
     max(w.emission_position) FILTER (WHERE NOT is_after) AS position_before,
     min(w.emission_position) FILTER (WHERE is_after) AS position_after,
     coalesce(max(gap.later_count), 0) AS dead_letters_after,
-    coalesce(bool_or(NOT is_uuid_v7(w.message_id)), false) AS has_unordered_id,
+    NOT is_uuid_v7(d.source_id) OR coalesce(bool_or(NOT is_uuid_v7(w.message_id)), false) AS has_unordered_id,
     -- A claim that takes runs of rows orders those with the same time by their ids.
     EXISTS (
         SELECT FROM pg_proc AS p

@@ -13,35 +13,47 @@ WITH letter AS NOT MATERIALIZED (
     -- The newest dead letter of a message stands for it. Era B has no index to look up the others, but they are in the
     -- same stream.
     SELECT l.*,
-           (l.is_unclosed AND l.dead_lettered_at = max(l.dead_lettered_at) OVER same_message) IS NOT FALSE AS has_yet_to_run
+           (l.is_unclosed AND l.dead_lettered_at = max(l.dead_lettered_at) OVER same_message) IS NOT FALSE AS has_yet_to_run,
+           bool_or(l.queue = 'wh_outbox' AND NOT is_uuid_v7(l.source_id)) OVER (PARTITION BY l.stream_id) AS has_random_ids
     FROM letter AS l
     WINDOW same_message AS (PARTITION BY l.queue, l.source_id)
 ), open_member AS (
     SELECT m.*, m.dead_letter_id = ANY ($dead_letters) AS is_given,
            -- Only the event store has the order of ids that contain no time.
            CASE WHEN NOT is_uuid_v7(m.ordering_id)
-                THEN (SELECT e.version FROM event_rows AS e WHERE e.event_id = m.source_id) END AS version
+                THEN (SELECT e.version FROM event_rows AS e WHERE e.event_id = m.source_id) END AS version,
+           promoted.created_at, promoted.emission_position
     FROM member AS m
+    LEFT JOIN LATERAL (
+        -- So does the audit log, if whizbang promoted them from the outbox.
+        SELECT (i.before ->> 'created_at')::timestamptz AS created_at,
+               (i.before ->> 'emission_position')::bigint AS emission_position
+        FROM recorded_items AS i
+        WHERE m.has_random_ids AND m.queue = 'wh_outbox' AND i.dead_letter_id = m.dead_letter_id AND i.result = 'done'
+          AND i.before ? 'created_at'
+        LIMIT 1
+    ) AS promoted ON true
     WHERE m.has_yet_to_run
 ), chosen AS (
     -- Any earlier dead letter is enough to refuse a message, so a few stand for a long queue: the first 100 of each
     -- kind, and those just ahead of a given one.
-    SELECT other.dead_letter_id, true AS has_yet_to_run
+    SELECT other.dead_letter_id, true AS has_yet_to_run, other.created_at, other.emission_position
     FROM (
-        SELECT m.dead_letter_id, m.is_given, row_number() OVER same_kind AS place,
+        SELECT m.dead_letter_id, m.is_given, m.created_at, m.emission_position, row_number() OVER same_kind AS place,
                lead(m.is_given) OVER lane AS is_ahead_of_given
         FROM open_member AS m
-        WINDOW lane AS (PARTITION BY m.stream_id, m.queue, m.perspective_name ORDER BY m.version, m.ordering_id),
+        WINDOW lane AS (PARTITION BY m.stream_id, m.queue, m.perspective_name
+                        ORDER BY m.version, m.created_at, m.emission_position, m.ordering_id),
                same_kind AS (PARTITION BY m.stream_id, m.queue, m.perspective_name, m.kind, m.is_given
-                             ORDER BY m.version, m.ordering_id)
+                             ORDER BY m.version, m.created_at, m.emission_position, m.ordering_id)
     ) AS other
     WHERE NOT other.is_given AND (other.place <= 100 OR other.is_ahead_of_given)
     UNION ALL
-    SELECT m.dead_letter_id, m.has_yet_to_run FROM member AS m WHERE m.dead_letter_id = ANY ($dead_letters)
+    SELECT m.dead_letter_id, true, m.created_at, m.emission_position FROM open_member AS m WHERE m.is_given
     UNION ALL
-    -- The given dead letters that are in none of the streams.
-    (SELECT asked.id, false FROM unnest($dead_letters::uuid[]) AS asked (id)
-     EXCEPT SELECT m.dead_letter_id, false FROM member AS m)
+    -- The given dead letters that are closed, or in none of the streams.
+    SELECT rest.id, false, NULL, NULL
+    FROM (SELECT unnest($dead_letters::uuid[]) EXCEPT SELECT m.dead_letter_id FROM open_member AS m) AS rest (id)
 )
 SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id,
        coalesce(d.sent_type, '') AS message_type,
@@ -51,7 +63,8 @@ SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream
        -- What orders a received event that the service has yet to store.
        CASE WHEN is_received(d) THEN d.envelope #>> '{event_data,sid}' END AS origin,
        CASE WHEN is_received(d) THEN origin_sequence_of(d.envelope -> 'event_data') END AS origin_sequence,
-       (promoted.before ->> 'received_at')::timestamptz AS first_arrival,
+       coalesce((promoted.before ->> 'received_at')::timestamptz, chosen.created_at) AS first_arrival,
+       chosen.emission_position AS first_position,
        CASE
            WHEN NOT is_received(d) THEN NULL
            WHEN event.version IS NOT NULL OR was_refused_by_stream(d) THEN true

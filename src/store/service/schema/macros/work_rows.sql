@@ -158,3 +158,10 @@ projection_item_columns($row) :=
 work_state_columns($row) :=
     $row.status, $row.attempts, error_start($row.error) AS error, $row.failure_reason, $row.instance_id,
     $row.lease_expiry, $row.scheduled_for, $row.processed_at, $row.partition_number;
+
+-- The version that `migrate run --stand-alone` wrote. It is null if a service created the schema, or has migrated it since.
+stand_alone_mark() :=
+    SELECT v.library_version::text FROM wh_schema_versions AS v
+    WHERE v.library_version LIKE 'stand-alone%' AND NOT EXISTS (SELECT FROM wh_schema_migrations)
+    ORDER BY v.id DESC
+    LIMIT 1;
