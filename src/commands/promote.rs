@@ -83,7 +83,12 @@ impl PromoteArgs {
 
         let author = NoteAuthor::with_reason(context)?;
         let guards = self.guards.with_table(self.selection.table());
-        let verb = PromoteVerb::new(author, options, guards.with_rerun(self.rerun));
+        let verb = PromoteVerb::new(
+            author,
+            options,
+            guards.with_rerun(self.rerun),
+            &context.settings,
+        );
 
         if self.report && !context.console.layout().is_human_readable() {
             return Err(

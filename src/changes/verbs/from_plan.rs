@@ -52,12 +52,13 @@ pub async fn from_plan(
         | ChangeAction::Park
         | ChangeAction::Unpark
         | ChangeAction::Retry
-        | ChangeAction::Release => work_row_verb(spec.action, parameters, author)?,
+        | ChangeAction::Release => work_row_verb(context, spec.action, parameters, author)?,
         action => dead_letter_verb(context, action, parameters, author)?,
     })
 }
 
 fn work_row_verb(
+    context: &Context<'_>,
     action: ChangeAction,
     parameters: &Value,
     author: NoteAuthor,
@@ -69,6 +70,7 @@ fn work_row_verb(
             author,
             parse_options(parameters)?,
             WorkRowGuardArgs::from_recorded(parameters)?,
+            &context.settings,
         )),
         ChangeAction::Park => {
             let until = parse_options::<ParkOptions>(parameters)?.into_future_time()?;

@@ -113,6 +113,7 @@ pub(super) const BROKEN: &[&str] = &[
 /// Transient errors.
 pub(super) const TRANSIENT: &[&str] = &[
     "timeout expired",
+    "network timeout",
     "timed out",
     "connection refused",
     "connection reset",

@@ -374,7 +374,12 @@ async fn hold_rows(
 ) -> Result<()> {
     if pending.can_be_promoted {
         let options = PromoteOptions::default();
-        let promote = PromoteVerb::new(author, options, WorkRowGuardArgs::default());
+        let promote = PromoteVerb::new(
+            author,
+            options,
+            WorkRowGuardArgs::default(),
+            &context.settings,
+        );
         held.add(context, &promote, &pending.row_ids, parent).await
     } else {
         // Accept that the service may delete a parked row, because the audit log keeps a copy.

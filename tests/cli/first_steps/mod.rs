@@ -1,6 +1,7 @@
 //! The way from an empty database to a replay, with rows that were typed by hand.
 
 mod any_row;
+mod causes;
 mod order;
 
 use uuid::Uuid;

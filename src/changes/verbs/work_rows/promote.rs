@@ -2,6 +2,7 @@
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -19,6 +20,7 @@ use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, ScheduledWait};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::{PLACEHOLDER_GENERATION, RecoveryRules};
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::judgement::Judge;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::ChangeEffect;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
@@ -28,9 +30,11 @@ use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
+use crate::settings::Settings;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::operator::images;
 use crate::store::service::dead_letters::{self, LetterMatches};
+use crate::store::service::filters::row_verdicts::JudgedRow;
 use crate::store::service::writes::dispositions::{self, LetterState, OperatorDecision};
 use crate::store::service::writes::linked;
 use crate::store::service::writes::progress::{self, CollectiveProgress};
@@ -81,6 +85,8 @@ pub struct PromoteRule {
     options: PromoteOptions,
     /// Taken from the options, or looked up on first use.
     generation: OnceCell<String>,
+    /// `None` if the rules that classify errors can't be read.
+    judge: Option<Arc<Judge>>,
 }
 
 impl PromoteVerb {
@@ -88,6 +94,7 @@ impl PromoteVerb {
         author: NoteAuthor,
         options: PromoteOptions,
         guards: work_rows::WorkRowGuardArgs,
+        settings: &Settings,
     ) -> Self {
         let generation = options
             .generation
@@ -98,6 +105,11 @@ impl PromoteVerb {
             author,
             options,
             generation,
+            judge: settings
+                .judge
+                .require("how to classify errors")
+                .ok()
+                .cloned(),
         };
         Self { rule, guards }
     }
@@ -194,6 +206,30 @@ impl PromoteRule {
             item.warnings
                 .extend(lost_delay_warning(row, is_given_up, batch.now));
         }
+    }
+
+    /// Warns if the dead letter's failure reason hides the cause that the row's own reason showed.
+    fn changed_cause_warning(&self, row: &WorkRow, tx: &ReadTx<'_>) -> Option<Warning> {
+        let judge = self.judge.as_ref()?;
+        let reason = self.failure_reason(row);
+        let mut case = JudgedRow::from_work_row(row, tx).case;
+
+        let before = judge.judge(&case)?.cause;
+        case.reason = Some(reason);
+        let after = judge.judge(&case)?.cause;
+
+        (before != after && self.options.fate != PromotedFate::GiveUp).then(|| {
+            Warning::new(
+                format!(
+                    "Its dead letter has the failure reason {reason}, so `--cause {after}` \
+                     selects it instead of `--cause {before}`."
+                ),
+                format!(
+                    "Their dead letters have the failure reason {reason}, so `--cause {after}` \
+                     selects them instead of `--cause {before}`."
+                ),
+            )
+        })
     }
 
     /// Moves the rows of one table, and adds the results to `moved`.
@@ -415,6 +451,7 @@ impl WorkRowRule for PromoteRule {
                 continue;
             };
             let unreplayable = unreplayable_reason(row, &missing_events);
+            item.warnings.extend(self.changed_cause_warning(row, tx));
             if let Some(earlier) = earlier.remove(&row.message_id) {
                 item.warnings
                     .extend(earlier_dead_letter_warnings(row, &earlier));

@@ -60,7 +60,12 @@ pub async fn for_messages(
         guards(),
     );
     let author = NoteAuthor::with_reason(context)?;
-    let promote = PromoteVerb::new(author, PromoteOptions::default(), guards());
+    let promote = PromoteVerb::new(
+        author,
+        PromoteOptions::default(),
+        guards(),
+        &context.settings,
+    );
     let park = ParkVerb::new(
         FutureTime::none(),
         retention,
