@@ -299,8 +299,22 @@ impl OneStepChange {
         action: ChangeAction,
         result: &OperationResult,
     ) -> Result<Conclusion> {
+        Self::report_with_screen(context, action, result, None)
+    }
+
+    /// Like [`report`](Self::report), but people see `screen` in place of the items.
+    pub fn report_with_screen(
+        context: &mut Context<'_>,
+        action: ChangeAction,
+        result: &OperationResult,
+        screen: Option<Screen>,
+    ) -> Result<Conclusion> {
         context.update_layout();
-        ItemReport::new(action, ReportStage::Result, result).print(context)
+        let report = ItemReport {
+            screen,
+            ..ItemReport::new(action, ReportStage::Result, result)
+        };
+        report.print(context)
     }
 
     fn listed_outcomes(&self) -> &[ItemOutcome] {

@@ -181,6 +181,8 @@ pub(super) struct ItemReport<'a> {
     pub overrides: &'a [&'static str],
     /// The outcomes that a prompt previewed, if there was one. It has also shown the warnings.
     pub previewed: Option<&'a Vec<ItemOutcome>>,
+    /// What people see in place of the items.
+    pub screen: Option<Screen>,
 }
 
 impl<'a> ItemReport<'a> {
@@ -191,6 +193,7 @@ impl<'a> ItemReport<'a> {
             result: settled,
             overrides: &[],
             previewed: None,
+            screen: None,
         }
     }
 
@@ -304,6 +307,10 @@ impl<'a> ItemReport<'a> {
     }
 
     fn draw(&self, outcomes: &[ItemOutcome]) -> Screen {
+        if let Some(screen) = &self.screen {
+            return screen.clone();
+        }
+
         match self.stage {
             ReportStage::Preview => PreviewScreen::dry_run(self.action).draw_items(outcomes),
             ReportStage::Result => {

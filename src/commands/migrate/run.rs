@@ -9,9 +9,10 @@ use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
+use crate::output::format::{Entry, Mark, NextStep, Screen, Text, Tone};
 use crate::session::context::Context;
 use crate::store::operator::lock_holders::LockWaiter;
-use crate::store::operator::migrate::{self, MigrationStatus, StandAlonePlan};
+use crate::store::operator::migrate::{self, MigrationStatus, StandAlonePlan, StandAloneTask};
 use crate::store::service::schema::privileges;
 use crate::store::{OperationResult, Store};
 
@@ -33,7 +34,7 @@ impl MigrateRunArgs {
             expect: None,
             ..self.change.clone()
         };
-        let change = OneStepChange::new(context, ChangeAction::Migrate, &flags)?;
+        let mut change = OneStepChange::new(context, ChangeAction::Migrate, &flags)?;
 
         let (status, stand_alone) = fetch_status(context, self.stand_alone).await?;
         status.require_known()?;
@@ -57,10 +58,15 @@ impl MigrateRunArgs {
             .map(|migration| migration.version)
             .collect();
 
-        change
+        let installation = Installation::of(&status, stand_alone.as_ref());
+        if let Some(installation) = &installation {
+            change = change.screen(installation.draw_preview(flags.dry_run));
+        }
+
+        let conclusion = change
             .items(planned)
             .selection(json!({"migrations": versions}))
-            .parameters(json!({"stand_alone": stand_alone.map(|plan| plan.schema)}))
+            .parameters(json!({"stand_alone": stand_alone.as_ref().map(|plan| &plan.schema)}))
             .precondition(precondition)
             .run(context, async |context, spec| {
                 let result = if up_to_date {
@@ -75,9 +81,74 @@ impl MigrateRunArgs {
                     }
                 };
 
-                OneStepChange::report(context, ChangeAction::Migrate, &result)
+                // Another session may have migrated the database since the plan was made.
+                let tally = result.tally();
+                let screen = installation
+                    .filter(|_| tally.done == spec.requested_ids.len() as u64)
+                    .map(|installation| installation.draw_result());
+                OneStepChange::report_with_screen(context, ChangeAction::Migrate, &result, screen)
             })
-            .await
+            .await?;
+
+        if !self.stand_alone {
+            note_missing_service(context, &status);
+        }
+        Ok(conclusion)
+    }
+}
+
+/// A first installation. Its migrations are of no interest, because nothing existed before them.
+struct Installation {
+    /// What is installed, such as `the audit log`.
+    parts: String,
+}
+
+impl Installation {
+    fn of(status: &MigrationStatus, stand_alone: Option<&StandAlonePlan>) -> Option<Self> {
+        let audit_log = status.is_new().then_some("the audit log");
+        let parts = match (stand_alone, audit_log) {
+            (None, audit_log) => audit_log?.to_owned(),
+            (Some(plan), _) if !matches!(plan.task, StandAloneTask::Create) => return None,
+            (Some(plan), None) if status.pending().next().is_none() => {
+                format!("the Whizbang tables in schema {}", plan.schema)
+            }
+            (Some(plan), audit_log) => format!(
+                "{} and the Whizbang tables in schema {}",
+                audit_log?, plan.schema
+            ),
+        };
+        Some(Self { parts })
+    }
+
+    fn draw_preview(&self, is_dry_run: bool) -> Screen {
+        let verb = if is_dry_run {
+            "This would install"
+        } else {
+            "Install"
+        };
+        Screen::with_headline(format!("{verb} {}.", self.parts))
+    }
+
+    fn draw_result(&self) -> Screen {
+        let sentence = Text::from(format!("Installed {}.", self.parts));
+        let mut screen = Screen::default();
+        screen.entries([Entry::marked(Mark::Done, sentence.toned(Tone::Strong))]);
+        screen
+    }
+}
+
+/// Says so if the database has no service, because every other command would then fail.
+pub(super) fn note_missing_service(context: &mut Context<'_>, status: &MigrationStatus) {
+    if !status.whizbang_tables.is_empty() {
+        return;
+    }
+
+    let console = &mut *context.console;
+    console
+        .note("This database has no Whizbang tables yet. A service creates them when it starts.");
+    if console.layout().is_human_readable() {
+        let create = command!("migrate run --stand-alone");
+        console.suggest_first(NextStep::new(&create, "create them, if no service will"));
     }
 }
 

@@ -31,15 +31,25 @@ impl MigrateStatusArgs {
             context.show_or_emit(&KIND, &status.migrations, &summary, |_| draw(&status))?;
 
         if status.pending().next().is_some() {
-            context.suggest(&command!("migrate run"), "apply them");
+            let purpose = if status.is_new() {
+                "install the audit log"
+            } else {
+                "apply them"
+            };
+            context.suggest(&command!("migrate run"), purpose);
             context.suggest(&command!("migrate plan"), "print the SQL for a DBA");
         }
+        super::run::note_missing_service(context, &status);
         Ok(exit_status)
     }
 }
 
 /// Says whether the schema is current, and lists the migrations that keep it from being so.
 fn draw(status: &MigrationStatus) -> Screen {
+    if status.is_new() {
+        return Screen::with_headline("The audit log is not installed.");
+    }
+
     let unapplied: Vec<&Migration> = status
         .migrations
         .iter()

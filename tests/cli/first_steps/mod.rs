@@ -2,6 +2,7 @@
 
 mod any_row;
 mod causes;
+mod empty_database;
 mod order;
 
 use uuid::Uuid;

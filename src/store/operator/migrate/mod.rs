@@ -123,6 +123,11 @@ impl MigrationStatus {
             .filter(|migration| migration.state == MigrationState::Pending)
     }
 
+    /// Whether no migration has been applied yet.
+    pub fn is_new(&self) -> bool {
+        self.pending().count() == self.migrations.len()
+    }
+
     /// Whether the pending migrations may enable row-level security, which only a DBA should do.
     fn may_enable_row_security(&self) -> bool {
         !self.has_row_security
