@@ -42,7 +42,7 @@ use crate::runner::{self, CommandDispatch};
 use crate::session::context::Context;
 use crate::session::hosted::HostedCommand;
 use crate::session::launch::{Launch, StartClock, StopSwitch};
-use crate::settings::{COMPLETION_VARIABLE, ConnectTarget, Env, Origin, PARENT_SHOWS_PROGRESS};
+use crate::settings::{COMPLETION_VARIABLE, Env, Origin, PARENT_SHOWS_PROGRESS, demo_config_path};
 
 /// Runs one command line. All state is passed in, except the connection flags of suggested commands
 /// (see `invocation::suggest`).
@@ -316,7 +316,7 @@ fn run_on_database(
     };
 
     launch.run(console, async |context| match run(context).await {
-        Err(error) if is_overview => Err(with_first_run_hints(error, &context.settings.target)),
+        Err(error) => Err(with_first_run_hints(error, context, is_overview)),
         // `doctor` includes this warning in its report.
         Ok(conclusion) if !is_doctor => {
             context.warn_about_schema();
@@ -342,13 +342,22 @@ impl CommandDispatch for ClapDispatch {
     }
 }
 
-/// Adds first-run hints if no database was specified and the default one is unavailable.
-fn with_first_run_hints(error: Error, target: &ConnectTarget) -> Error {
+/// Adds first-run hints if no database was specified and the default one is of no use.
+fn with_first_run_hints(error: Error, context: &Context<'_>, is_overview: bool) -> Error {
+    let target = &context.settings.target;
     let is_configured = |origin: &Origin| !matches!(origin, Origin::Default | Origin::Derived(_));
-    if error.status() != ExitStatus::Unavailable
+    if !matches!(error.status(), ExitStatus::Unavailable | ExitStatus::Schema)
         || is_configured(&target.server.host.origin)
         || is_configured(&target.database.origin)
     {
+        return error;
+    }
+
+    // `demo stop` removes the file.
+    if demo_config_path(&context.env).is_some_and(|path| path.exists()) {
+        return error.hint("to use the demo, add `--profile demo` or set WHIZBANG_PROFILE=demo");
+    }
+    if !is_overview || error.status() != ExitStatus::Unavailable {
         return error;
     }
 

@@ -170,9 +170,26 @@ fn the_first_page_is_short_and_begins_with_the_main_commands() {
     assert_eq!(help_page(&["help"]), first.stdout);
     assert_eq!(help_page(&["-h"]), first.stdout);
 
-    assert!(first.stdout.lines().count() <= MAX_PAGE_LINES);
+    // The shell's prompt takes the last of 24 lines.
+    assert!(first.stdout.lines().count() < 24);
     assert!(first.stdout.lines().all(|line| line.chars().count() <= 80));
     Screens::new().add(&first);
+
+    let commands = every_command();
+    let listed = first.stdout.lines().filter_map(|it| it.strip_prefix("  "));
+    for name in listed.flat_map(|line| line.split("  ").next().unwrap().split(", ")) {
+        assert!(commands.iter().any(|(path, _)| path == name), "{name}");
+    }
+}
+
+#[test]
+#[ignore = "full suite"]
+fn the_words_of_other_tools_lead_to_what_was_meant() {
+    let mut screens = Screens::new();
+    screens.add(&run(&["help", "exit-codes"]).expect_status(0));
+    screens.add(&run(&["completions", "--help"]).expect_status(0));
+    screens.add(&run(&["dlq", "list", "--json"]).expect_status(2));
+    screens.add(&run(&["explain", "SO-4711"]).expect_status(2));
 }
 
 #[test]

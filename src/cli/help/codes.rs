@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 
+use super::flags::render_table;
 use super::{WIDTH, format_heading};
 use crate::error::{Error, Result};
 use crate::output::format::wrap;
@@ -42,6 +43,23 @@ pub(super) fn render(code: &str) -> Result<Option<String>> {
         }
     }
     Ok((!paragraphs.is_empty()).then(|| paragraphs.join("\n")))
+}
+
+/// Renders the page of `help exit-codes`.
+pub(super) fn render_exit_codes() -> Result<String> {
+    let entries = code_sections()?.into_iter().flat_map(|it| it.entries);
+    let is_exit_code = |entry: &CodeExplanation| entry.codes[0].parse::<u8>().is_ok();
+    let lines: Vec<(String, String)> = entries
+        .filter(is_exit_code)
+        .map(|entry| (entry.codes.join(", "), entry.cause))
+        .collect();
+
+    Ok(format!(
+        "{}\n{}\n`check` exits like a monitoring plugin instead: 0 for OK, 1 for a warning, 2 if\n\
+         critical and 3 if unknown.\n\nWhat to do about a code: whizbang help 6\n",
+        format_heading("Exit codes"),
+        render_table(&lines)
+    ))
 }
 
 fn render_paragraph(heading: &str, text: &str) -> String {

@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use clap::Command;
+use clap::builder::StyledStr;
 
 use super::examples::{HelpExample, examples};
 use super::flags::{
@@ -66,12 +67,14 @@ pub(super) fn render(command: &mut Command, length: PageLength) -> String {
             let common = select_common_flags(path, &flags);
             text.push_str(&render_common_flags(&common));
             text.push('\n');
+            text.push_str(&extra_help_section(command.get_after_help()));
             full_page_hint(command, path, flags.len() - common.len())
         }
         PageLength::Full => {
             text.push_str(&render_by_heading(&flags));
             text.push('\n');
-            text.push_str(&extra_help_section(command));
+            let help = command.get_after_long_help().or(command.get_after_help());
+            text.push_str(&extra_help_section(help));
             GLOBAL_FLAGS_HINT.to_owned()
         }
     };
@@ -180,8 +183,8 @@ pub(super) fn summary(command: &Command) -> String {
 }
 
 /// Renders the text after the flags, such as a file format. Lines that fit keep their indentation.
-fn extra_help_section(command: &Command) -> String {
-    let Some(help) = command.get_after_long_help() else {
+fn extra_help_section(help: Option<&StyledStr>) -> String {
+    let Some(help) = help else {
         return String::new();
     };
 

@@ -17,6 +17,11 @@ pub(super) fn explain_command(parent: Option<&str>, word: &str) -> Vec<String> {
     if matches!(word, "handover" | "handoff") {
         return vec![format!("did you mean {}?", command!("report"))];
     }
+    if parent.is_none() && matches!(word, "explain" | "why") {
+        let find = command!("find ID");
+        return vec![format!("to see where a message is and why, use {find}")];
+    }
+
     let is_about_messages = matches!(parent, None | Some("dlq" | "message" | "poison"));
     if !is_about_messages || !REMOVAL_VERBS.contains(&word) {
         return Vec::new();
@@ -49,6 +54,9 @@ pub(super) fn explain_flag(command: &Command, line: &str, flag: &str) -> Vec<Str
             .any(|arg| arg.get_long() == Some(name))
     };
 
+    if matches!(flag, "--json" | "--ndjson" | "--csv") {
+        return vec![format!("did you mean `-o {}`?", &flag[2..])];
+    }
     if flag == "--limit" && has_flag("max-items") && has_flag("all") {
         let list = if has_flag("status") { "dlq" } else { "poison" };
         return vec![

@@ -9,33 +9,54 @@ use super::{WIDTH, format_heading};
 use crate::invocation::catalog::TOPICS;
 use crate::output::format::wrap;
 
-/// Commands that an on-call engineer uses regularly.
-struct EverydayGroup {
-    title: &'static str,
-    on_first_page: &'static [&'static str],
-    /// The commands that only `help all` lists.
-    others: &'static [&'static str],
-}
+/// The sections of the first page. Related commands share a line, so that it fits on a screen.
+const FIRST_PAGE: [(&str, &[(&str, &str)]); 3] = [
+    (
+        "Investigate",
+        &[
+            ("overview, watch", "Show what needs attention, once or live"),
+            (
+                "dlq list, dlq groups",
+                "List dead letters, or group them by error",
+            ),
+            (
+                "poison list, poison histogram",
+                "List failing messages, or count them by reason",
+            ),
+            ("stream blocked", "List blocked streams, or explain one"),
+            ("find", "Search by order number, tenant, id or error"),
+        ],
+    ),
+    (
+        "Act",
+        &[
+            ("replay", "Requeue dead letters so that they run again"),
+            ("dlq hold", "Stop the service from retrying dead letters"),
+            ("retry, park", "Retry messages now, or pause them"),
+            ("promote", "Move messages to the dead letters"),
+            ("audit list, undo", "List past changes, or undo one"),
+        ],
+    ),
+    (
+        "Set up",
+        &[(
+            "connect, migrate run",
+            "Add a profile, and install the audit log",
+        )],
+    ),
+];
 
-impl EverydayGroup {
-    fn all(&self) -> Vec<&'static str> {
-        [self.on_first_page, self.others].concat()
-    }
-}
-
-/// Every other command is for specialists.
-const EVERYDAY_GROUPS: [EverydayGroup; 3] = [
-    EverydayGroup {
-        title: "Investigate",
-        on_first_page: &[
+/// The commands that an on-call engineer uses regularly. Every other one is for specialists.
+const EVERYDAY_GROUPS: [(&str, &[&str]); 3] = [
+    (
+        "Investigate",
+        &[
             "overview",
             "dlq groups",
             "dlq list",
             "stream blocked",
             "find",
             "watch",
-        ],
-        others: &[
             "dlq show",
             "message show",
             "poison list",
@@ -43,17 +64,22 @@ const EVERYDAY_GROUPS: [EverydayGroup; 3] = [
             "audit list",
             "report",
         ],
-    },
-    EverydayGroup {
-        title: "Act",
-        on_first_page: &["replay", "dlq hold", "retry", "park", "promote", "undo"],
-        others: &["unpark", "dlq unhold", "dlq give-up"],
-    },
-    EverydayGroup {
-        title: "Set up",
-        on_first_page: &[],
-        others: &["connect", "doctor", "demo", "help"],
-    },
+    ),
+    (
+        "Act",
+        &[
+            "replay",
+            "dlq hold",
+            "retry",
+            "park",
+            "promote",
+            "undo",
+            "unpark",
+            "dlq unhold",
+            "dlq give-up",
+        ],
+    ),
+    ("Set up", &["connect", "doctor", "demo", "help"]),
 ];
 
 /// Subcommands that repeat a top-level command. `help all` omits them.
@@ -69,14 +95,18 @@ pub(super) fn render(program: &Command) -> String {
         summary(program),
     );
 
-    for group in &EVERYDAY_GROUPS {
-        text.push_str(&render_commands(program, group.title, group.on_first_page));
+    let lines = FIRST_PAGE.iter().flat_map(|(_, lines)| *lines);
+    let width = lines.map(|(names, _)| names.len()).max().unwrap_or(0);
+    for (title, lines) in FIRST_PAGE {
+        text.push_str(&format!("\n{}\n", format_heading(title)));
+        for (names, description) in lines {
+            text.push_str(&format!("  {names:width$}  {description}\n"));
+        }
     }
 
     text + "
-Try it out:    whizbang demo
-Command help:  whizbang replay --help
-More help:     whizbang help all | flags | filters | overrides | CODE
+Try it out:  whizbang demo
+More help:   whizbang help COMMAND | all | filters | overrides | exit-codes
 "
 }
 
@@ -93,12 +123,8 @@ fn global_flags(program: &Command) -> Vec<&Arg> {
         .collect()
 }
 
-/// Renders a titled list of commands, preceded by a blank line. Returns nothing if there are none.
+/// Renders a titled list of commands, preceded by a blank line.
 fn render_commands(program: &Command, title: &str, paths: &[&str]) -> String {
-    if paths.is_empty() {
-        return String::new();
-    }
-
     let mut text = format!("\n{}\n", format_heading(title));
     for path in paths {
         let command = path
@@ -116,8 +142,8 @@ fn render_summary(path: &str, command: &Command) -> String {
 /// Renders the page of `help all`: the everyday commands, and then all others by topic.
 pub(super) fn render_all_commands(program: &Command) -> String {
     let mut text = "EVERYDAY COMMANDS\n".to_owned();
-    for group in &EVERYDAY_GROUPS {
-        text.push_str(&render_commands(program, group.title, &group.all()));
+    for (title, paths) in EVERYDAY_GROUPS {
+        text.push_str(&render_commands(program, title, paths));
     }
 
     text.push_str("\nSPECIALIST COMMANDS\n");
@@ -136,13 +162,18 @@ pub(super) fn render_all_commands(program: &Command) -> String {
         }
     }
 
-    text + "\nCommand help: whizbang help dlq sweep\nFor AI assistants: whizbang help skill\n"
+    text + "
+Command help: whizbang help dlq sweep
+Global flags: whizbang help flags
+The code of a skipped item: whizbang help out-of-order
+For AI assistants: whizbang help skill
+"
 }
 
 fn is_everyday(path: &str) -> bool {
     EVERYDAY_GROUPS
         .iter()
-        .any(|group| group.all().contains(&path))
+        .any(|(_, paths)| paths.contains(&path))
 }
 
 /// Renders a command's name and summary, followed by the names of its specialist subcommands.

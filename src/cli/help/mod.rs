@@ -35,7 +35,8 @@ const SKILL: &str = include_str!("../../../docs/skills/whizbang/SKILL.md");
 #[derive(Args, Clone, Debug)]
 pub struct HelpArgs {
     /// A command such as `dlq list`, a code such as `out-of-order` or `6`, or a topic: `all`
-    /// commands, global `flags`, `filters`, `overrides`, or a `skill` for an AI assistant
+    /// commands, global `flags`, `filters`, `overrides`, `exit-codes`, or a `skill` for an AI
+    /// assistant
     #[arg(value_name = "COMMAND")]
     command: Vec<String>,
 }
@@ -55,6 +56,7 @@ impl HelpArgs {
             [] => first_page::render(program),
             ["flags"] => first_page::render_global_flags(program),
             ["all"] => first_page::render_all_commands(program),
+            ["exit-codes"] => codes::render_exit_codes()?,
             ["skill"] => SKILL.to_owned(),
             ["filters"] => shared_flags::render_filters(program),
             ["overrides"] => shared_flags::render_overrides(program),

@@ -17,7 +17,16 @@ use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::program_name;
 use crate::output::terminal::Console;
 
+const INSTALLATION_HELP: &str = "\
+To install completions, add one of these lines to your shell's startup file:
+  bash        eval \"$(whizbang completions bash)\"
+  zsh         source <(whizbang completions zsh)    # after compinit
+  fish        whizbang completions fish | source
+  elvish      eval (whizbang completions elvish | slurp)
+  PowerShell  whizbang completions powershell | Out-String | Invoke-Expression";
+
 #[derive(Args, Clone, Debug)]
+#[command(after_help = INSTALLATION_HELP)]
 pub struct CompletionsArgs {
     /// Shell to generate completions for
     #[arg(value_enum)]

@@ -66,8 +66,8 @@ impl ProgressReader {
         self.describe_with("")
     }
 
-    /// Adds the rate, and the remaining time if the total is known. Until the rate is known, it
-    /// adds how long the step has taken.
+    /// Adds the rate, and a bar and the remaining time if the total is known. Until the rate is
+    /// known, it adds how long the step has taken.
     pub(super) fn describe_with_pace(&self) -> Option<String> {
         let bar = &self.0;
         let rate = Some(bar.per_sec()).filter(|rate| *rate > 0.0);
@@ -76,7 +76,17 @@ impl ProgressReader {
             (Some(rate), None) => format!(", {rate:.0}/s"),
             (Some(rate), Some(_)) => format!(", {rate:.0}/s, {} left", HumanDuration(bar.eta())),
         };
-        self.describe_with(&pace)
+        Some(self.draw_bar().unwrap_or_default() + &self.describe_with(&pace)?)
+    }
+
+    /// Draws the share that is done, if the total is known. The bar is narrow, so that the count
+    /// and the pace still fit on 80 columns.
+    fn draw_bar(&self) -> Option<String> {
+        const WIDTH: usize = 16;
+
+        let total = self.0.length().filter(|total| *total > 0)?;
+        let filled = self.0.position().min(total) * WIDTH as u64 / total;
+        Some(format!("[{:-<WIDTH$}] ", "#".repeat(filled as usize)))
     }
 
     fn describe_with(&self, pace: &str) -> Option<String> {
@@ -106,7 +116,10 @@ mod tests {
         progress.advance(500);
 
         let text = progress.reader().describe_with_pace().unwrap();
-        assert!(text.starts_with("replay: 500 of 2,000, "), "{text}");
+        assert!(
+            text.starts_with("[####------------] replay: 500 of 2,000, "),
+            "{text}"
+        );
         assert!(text.ends_with("s so far"), "{text}");
     }
 }
