@@ -225,12 +225,10 @@ impl PreviewScreen {
     fn name(self, item: &ItemOutcome, subjects: &ItemSubjects) -> String {
         let subject = subjects.get(&item.requested_id);
         let name = subject.map(|subject| short_type(&subject.name));
-        let name = name.filter(|name| !name.is_empty());
-        format!(
-            "{} {}",
-            name.as_deref().unwrap_or(self.wording.noun),
-            item.requested_id
-        )
+        match name.filter(|name| !name.is_empty()) {
+            Some(name) => format!("{name} {}", item.requested_id),
+            None => self.wording.name(item),
+        }
     }
 
     fn begin_list(

@@ -89,8 +89,7 @@ pub(super) fn draw_items(
         match items[..] {
             [] => {}
             [only] => {
-                let name = format!("{} {}", wording.noun, only.requested_id);
-                section.begin(&mut screen, wording, &name);
+                section.begin(&mut screen, wording, &wording.name(only));
                 screen.indented(|details| {
                     details.lines(news(only).iter());
                 });

@@ -1,7 +1,7 @@
 //! The words with which previews and results describe each kind of change.
 
 use crate::base::text::counted;
-use crate::domain::change::ChangeAction;
+use crate::domain::change::{ChangeAction, ItemOutcome};
 
 /// The parts of a sentence such as "Move 3 messages to the dead letters".
 #[derive(Clone, Copy, Debug)]
@@ -113,6 +113,20 @@ impl ActionWording {
             ),
             Action::Migrate => Self::new("Apply", "Applied", "migration"),
             Action::Request => Self::new("Request", "Requested", "command"),
+        }
+    }
+
+    /// Names one item by the id that was given for it. That may belong to a message or to its dead
+    /// letter, whichever the change is about.
+    pub fn name(self, item: &ItemOutcome) -> String {
+        let id = &item.requested_id;
+        let letter_id = item.target.as_ref().and_then(|it| it.dead_letter_id);
+        match letter_id.map(|letter_id| letter_id.to_string() == *id) {
+            Some(false) if self.noun == DEAD_LETTER => {
+                format!("the {DEAD_LETTER} of {MESSAGE} {id}")
+            }
+            Some(true) if self.noun == MESSAGE => format!("{DEAD_LETTER} {id}"),
+            _ => format!("{} {id}", self.noun),
         }
     }
 

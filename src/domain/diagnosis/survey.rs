@@ -81,9 +81,13 @@ impl LaneSurvey {
 
     /// Like [`summary`](Self::summary), in whole sentences for the end of a list.
     pub fn describe(&self, standstill: Option<&str>, scope: SurveyScope) -> String {
-        let mut sentences = vec![as_sentence(&self.describe_stuck(scope))];
-
         let resuming_count = self.streams.resuming_count();
+        let mut sentences = Vec::new();
+        // "No streams are stuck" would reassure, although none of them can move.
+        if self.streams.stuck != 0 || resuming_count == 0 || standstill.is_none() {
+            sentences.push(as_sentence(&self.describe_stuck(scope)));
+        }
+
         if resuming_count != 0 {
             let streams = if self.streams.stuck == 0 {
                 counted(resuming_count, "stream", "streams")
@@ -92,7 +96,7 @@ impl LaneSurvey {
             };
             sentences.push(match standstill {
                 None => format!("{streams} will resume automatically."),
-                Some(reason) => format!("{streams} would resume automatically, but {reason}."),
+                Some(reason) => format!("{streams} can't resume, because {reason}."),
             });
         }
         if self.is_incomplete {

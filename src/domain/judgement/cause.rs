@@ -52,6 +52,12 @@ impl ErrorCause {
         }
     }
 
+    /// Returns the cause, unless it is unknown only because there is no error to read.
+    pub fn if_informative(self, error: Option<&str>) -> Option<Self> {
+        let has_error = error.is_some_and(|text| !text.trim().is_empty());
+        (has_error || self != Self::Unknown).then_some(self)
+    }
+
     /// Says what the cause means for running the message again.
     pub fn advice(self) -> &'static str {
         match self {

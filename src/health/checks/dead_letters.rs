@@ -50,8 +50,16 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
             counted(to_decide, "needs", "need")
         ),
     };
+    let held = match totals.on_hold() {
+        Some((count, _)) => format!(" (not counting {count} {})", totals.describe_hold()),
+        None => String::new(),
+    };
     let message = format!("{open}{period_suffix}{share}");
-    let reading = CheckReading::new([MeasuredValue::from_count(total)], message.clone(), command);
+    let reading = CheckReading::new(
+        [MeasuredValue::from_count(total)],
+        format!("{message}{held}"),
+        command,
+    );
     if to_decide == 0 {
         return Ok(reading);
     }

@@ -1,5 +1,8 @@
 //! The commands that a new user runs on an empty database, with no flags but the required ones.
 
+use uuid::Uuid;
+
+use super::{change, id, insert_failing, insert_plain, read, stand_alone_database};
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
@@ -22,5 +25,57 @@ async fn a_migration_says_that_the_services_tables_are_missing() {
         "migrate status",
     ] {
         screens.add(&run_as_owner(&db, line).expect_status(0));
+    }
+}
+
+#[tokio::test]
+async fn a_row_that_was_typed_by_hand_is_promoted_and_replayed() {
+    let db = stand_alone_database().await;
+    let message = insert_failing(&db, 1, 1).await;
+    insert_plain(&db, 2, 1).await;
+
+    let mut screens = Screens::new();
+    let mut add = |output: Output| screens.add(&output.expect_status(0));
+    add(read(&db, "poison list"));
+    add(read(&db, "poison histogram"));
+    add(read(&db, "stream blocked"));
+    add(read(&db, &format!("stream blocked {message}")));
+    add(change(&db, &format!("park {message}")));
+    add(change(&db, &format!("promote {message}")));
+    add(read(&db, "dlq list"));
+    add(read(&db, "check dead-letters"));
+    add(change(&db, &format!("replay {message}")));
+
+    let actions = read(&db, "audit list -o csv --columns action").expect_status(0);
+    let actions = Vec::from_iter(actions.stdout.lines().skip(1));
+    assert_eq!(actions, ["replay", "promote", "park", "migrate"]);
+
+    let queued: Vec<Uuid> = db
+        .scalar("SELECT array_agg(message_id ORDER BY created_at) FROM wh_outbox")
+        .await;
+    assert_eq!(queued, [message, id(2)]);
+}
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn a_prompt_needs_no_flags_and_no_screen_says_to_read_a_missing_error() {
+    let db = stand_alone_database().await;
+    let message = insert_plain(&db, 1, 1).await;
+    insert_plain(&db, 2, 1).await;
+    db.execute("UPDATE wh_outbox SET failure_reason = 0").await;
+
+    for verb in ["park", "promote", "replay"] {
+        let command = Whizbang::new(&db).args([verb, &message.to_string()]);
+        let mut terminal = command.spawn_on_terminal();
+        terminal.expect("Reason");
+        terminal.send_line("test");
+        terminal.expect("[y/N]");
+        terminal.send_line("y");
+
+        let changed = terminal.finish().expect_status(0);
+        let explained = read(&db, &format!("stream blocked {message}")).expect_status(0);
+        for output in [changed, explained] {
+            assert!(!output.stdout.contains("Read the error"), "{output:#?}");
+        }
     }
 }

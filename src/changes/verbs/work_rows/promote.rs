@@ -345,9 +345,10 @@ fn lost_delay_warning(row: &WorkRow, is_given_up: bool, now: Instant) -> Option<
         ),
         None if is_given_up => return None,
         None => Warning::new(
-            "A replay by filter would run it at once. If it must never run, give it up.",
-            "A replay by filter would run them at once, although they are parked or delayed. If \
-             they must never run, give them up.",
+            "A replay by filter could include it. If it must never run, add --give-up, or give \
+             up its dead letter afterwards.",
+            "A replay by filter could include them, although they are parked or delayed. If they \
+             must never run, add --give-up, or give up their dead letters afterwards.",
         ),
     })
 }

@@ -105,6 +105,7 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
             .line("A circuit breaker has paused its type, because many of those messages failed.");
     }
     if !matches!(cause, WaitCause::BrokerDown { .. }) {
+        let error_cause = error_cause.and_then(|it| it.if_informative(facts.row.error.as_deref()));
         screen.lines(error_cause.map(ErrorCause::advice));
     }
     screen.lines(advise_waiting(lane, cause));

@@ -18,7 +18,7 @@ pub struct ItemSubject {
     /// The message type, or the name of the projection.
     pub name: String,
     pub error: Option<String>,
-    /// `None` if the row has not failed, or was not judged.
+    /// `None` if the row has not failed, was not judged, or has nothing to judge it by.
     pub cause: Option<ErrorCause>,
 }
 
@@ -65,7 +65,7 @@ pub async fn of_dead_letters(
         let subject = ItemSubject {
             name: letter.subject_name().to_owned(),
             error: letter.error_text.clone(),
-            cause,
+            cause: cause.and_then(|cause| cause.if_informative(letter.error_text.as_deref())),
         };
         (letter.dead_letter_id, subject)
     });
@@ -92,7 +92,7 @@ async fn of_work_rows(
         let subject = ItemSubject {
             name: name.cloned().unwrap_or_default(),
             error: row.error.clone(),
-            cause,
+            cause: cause.and_then(|cause| cause.if_informative(row.error.as_deref())),
         };
         (row.message_id, subject)
     });
