@@ -121,6 +121,7 @@ pub struct Error {
     not_found: bool,
     login_refused: bool,
     answered_no: bool,
+    missing_flag: bool,
 }
 
 impl Error {
@@ -133,6 +134,7 @@ impl Error {
             not_found: false,
             login_refused: false,
             answered_no: false,
+            missing_flag: false,
         }
     }
 
@@ -256,6 +258,17 @@ impl Error {
         self
     }
 
+    /// Marks the lack of a flag that every change needs. The command may lack others too.
+    #[must_use]
+    pub fn with_missing_flag(mut self) -> Self {
+        self.missing_flag = true;
+        self
+    }
+
+    pub fn is_missing_flag(&self) -> bool {
+        self.missing_flag
+    }
+
     pub fn is_login_refused(&self) -> bool {
         self.login_refused
     }
@@ -296,6 +309,7 @@ impl From<anyhow::Error> for Error {
             not_found: false,
             login_refused: false,
             answered_no: false,
+            missing_flag: false,
         }
     }
 }

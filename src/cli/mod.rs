@@ -4,6 +4,7 @@ pub mod args;
 mod fleet;
 pub mod help;
 mod misplaced_url;
+mod missing_flags;
 mod parse;
 mod passwords;
 pub mod report_kinds;

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use clap::{CommandFactory, FromArgMatches};
 
 use crate::cli::args::{Cli, TopLevelCommand};
-use crate::cli::help;
+use crate::cli::{help, missing_flags};
 use crate::commands::overview::OverviewArgs;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
@@ -75,6 +75,9 @@ impl ParsedCommand {
                 }
                 partial_reads::warn(context);
                 Ok(conclusion)
+            }
+            Err(error) if error.is_missing_flag() && !context.console.is_interactive() => {
+                Err(missing_flags::add_hints(error, &self.invocation))
             }
             Err(error) if allows_partial_reads => Err(partial_reads::suggest_quick(context, error)),
             Err(error) => Err(error),

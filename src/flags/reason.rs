@@ -68,7 +68,8 @@ impl ChangeArgs {
         let reason = input.unwrap_or(default);
         if reason.is_empty() {
             return Err(Error::usage("a change needs a reason")
-                .hint("use `--reason TEXT` or set WHIZBANG_REASON"));
+                .hint("use `--reason TEXT` or set WHIZBANG_REASON")
+                .with_missing_flag());
         }
 
         let reason = redact_credentials(reason);

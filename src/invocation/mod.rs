@@ -146,6 +146,16 @@ impl Invocation {
         }
     }
 
+    /// Whether the command needs `--yes` unless it has a terminal.
+    pub fn needs_confirmation(&self) -> bool {
+        // Scripts run these without it, and a runbook's file may confirm its steps.
+        let is_exempt = matches!(
+            self.command,
+            CommandId::Check | CommandId::Reconcile | CommandId::Runbook
+        );
+        self.is_change() && self.command.spec().prompts && !is_exempt && !self.has(Flag::PlanOnly)
+    }
+
     /// Whether the command is a change that has yet to be given its reason.
     pub fn lacks_reason(&self) -> bool {
         self.effect() == CommandEffect::Changes && !self.has(Flag::Reason)

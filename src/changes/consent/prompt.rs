@@ -278,4 +278,5 @@ pub fn confirmation_required_error(action: ChangeAction) -> Error {
         format!("{} needs confirmation", action.name()),
     )
     .hint("preview the change with `--dry-run`, then confirm it with `--yes`")
+    .with_missing_flag()
 }

@@ -67,7 +67,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::ConfirmedPreview;
 use crate::domain::filter::MessageFilter;
 use crate::domain::no_op::{NoOp, NoOpCounts};
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::terminal::ProgressIndicator;
 use crate::session::context::{ChangeRoute, Context};
@@ -297,7 +297,7 @@ impl<'a> ChangeRun<'a> {
         // `--expect` is checked later, against the number of ids that name a row.
         let count = ids.len() as u64;
         let expected = self.flags.expect.map(|_| count);
-        check_count(count, expected, self.bulk.max_items, self.count_is_optional)?;
+        self.check_count(count, expected, self.count_is_optional)?;
 
         self.require_canary_choice(count)
     }
@@ -356,7 +356,20 @@ impl<'a> ChangeRun<'a> {
             }
             expected => expected,
         };
-        check_count(count, expected, self.bulk.max_items, count_is_optional)
+        self.check_count(count, expected, count_is_optional)
+    }
+
+    /// Refuses an unexpected number of items. If the flag for that is missing, the error also says
+    /// whether a canary is.
+    fn check_count(&self, count: u64, expected: Option<u64>, is_optional: bool) -> Result<()> {
+        check_count(count, expected, self.bulk.max_items, is_optional).map_err(|error| {
+            match self.require_canary_choice(count) {
+                Err(canary) if error.status() == ExitStatus::Usage => {
+                    error.hint(format!("{canary}, so also {}", canary.hints().join(" ")))
+                }
+                _ => error,
+            }
+        })
     }
 
     async fn ask_and_apply(&mut self, context: &mut Context<'_>) -> Result<Conclusion> {

@@ -36,7 +36,7 @@ pub struct ReplayFacts {
     pub position: Option<i64>,
     /// How often the message was dead-lettered with the same signature in the same generation.
     pub same_error_incarnations: usize,
-    /// Those repeats are excused, because the error is transient and only the service has retried
+    /// Those repeats exceed the limit, but the error is transient and only the service has retried
     /// the message.
     pub failed_in_outage: bool,
     /// Another item of this operation that is the same message.

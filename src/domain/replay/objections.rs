@@ -44,6 +44,8 @@ pub struct ReplayRules {
     /// Whether to refuse a dead letter that an operator holds. This is set if a filter selected it
     /// without asking for held ones.
     pub skip_held: bool,
+    /// Whether somebody confirms the replay, which excuses the failures of an outage.
+    pub includes_outage: bool,
 }
 
 /// Collects the objections that are specific to a replay, the most serious first.
@@ -438,7 +440,9 @@ fn guarantee_objections(
         objections.push(Objection::unless(AGAIN, ObjectionCode::RanSince, message));
     }
 
-    objections.extend(repeated_failure_objection(facts, rules));
+    if script_flag(facts, rules.includes_outage).is_none() {
+        objections.extend(repeated_failure_objection(facts, rules));
+    }
 
     objections.extend(
         restoration
@@ -454,20 +458,42 @@ fn guarantee_objections(
 /// probably run.
 fn repeated_failure_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection> {
     let count = facts.same_error_incarnations;
-    if count < rules.max_incarnations || facts.failed_in_outage {
+    if count < rules.max_incarnations {
         return None;
     }
 
-    let message =
-        format!("It has failed {count} times in the same way on one version of the service.");
-    let higher_limit = SuggestedFlag {
-        name: MAX_INCARNATIONS,
-        value: Some(count + 1),
+    let higher_limit = limit_above(count);
+    let times = match count {
+        1 => "once".to_owned(),
+        2 => "twice".to_owned(),
+        _ => format!("{count} times"),
     };
-    Some(
+    let objection = if facts.failed_in_outage {
+        let message = format!(
+            "It has failed {times} with a transient error, and only the service has retried it. A \
+             prompt would include it, but a script needs {higher_limit}."
+        );
+        Objection::unless(AGAIN, ObjectionCode::DiedAgain, message).with_plural(
+            "Only the service has retried their transient errors, so a prompt would include them.",
+        )
+    } else {
+        let message =
+            format!("It has failed {times} in the same way on one version of the service.");
         Objection::unless(AGAIN, ObjectionCode::DiedAgain, message)
-            .with_suggestion(Some(higher_limit)),
-    )
+    };
+    Some(objection.with_suggestion(Some(higher_limit)))
+}
+
+fn limit_above(failure_count: usize) -> SuggestedFlag {
+    SuggestedFlag {
+        name: MAX_INCARNATIONS,
+        value: Some(failure_count + 1),
+    }
+}
+
+/// The flag that a script needs for repeated failures, if only the prompt has excused them.
+pub fn script_flag(facts: &ReplayFacts, includes_outage: bool) -> Option<SuggestedFlag> {
+    (facts.failed_in_outage && includes_outage).then(|| limit_above(facts.same_error_incarnations))
 }
 
 /// The objection to a replay that can't restore `column`.

@@ -4,6 +4,7 @@ mod any_row;
 mod causes;
 mod empty_database;
 mod order;
+mod refusals;
 
 use uuid::Uuid;
 

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 
 use crate::base::sentences::Sentences;
 use crate::domain::change::ItemOutcome;
-use crate::domain::objection::{Objection, ObjectionCode, SuggestedFlag, with_flag};
+use crate::domain::objection::{
+    Objection, ObjectionCode, SuggestedFlag, describe_script_flag, with_flag,
+};
 
 #[derive(Debug, Default)]
 pub struct SkipReasons {
@@ -22,6 +24,7 @@ struct SkippedItems {
     needs_details: bool,
     /// The flag for each sentence of the key.
     flags: Vec<Option<SuggestedFlag>>,
+    script_flag: Option<SuggestedFlag>,
 }
 
 /// Why some items would be skipped.
@@ -46,12 +49,14 @@ impl SkipReasons {
                 about_one,
                 needs_details: objections.iter().any(|known| known.code.needs_details()),
                 flags: vec![None; objections.len()],
+                script_flag: None,
             }
         });
 
         group.count += 1;
         for (flag, objection) in group.flags.iter_mut().zip(objections) {
             *flag = objection.suggested_flag.max(*flag);
+            group.script_flag = objection.script_flag.max(group.script_flag);
         }
     }
 
@@ -73,6 +78,7 @@ impl SkipReasons {
                 continue;
             };
             known.count += items.count;
+            known.script_flag = items.script_flag.max(known.script_flag);
             for (flag, other_flag) in known.flags.iter_mut().zip(items.flags) {
                 *flag = other_flag.max(*flag);
             }
@@ -119,7 +125,7 @@ impl SkippedItems {
         let details = self.needs_details.then(|| self.about_one.to_string());
         with_flags
             .map(|(sentence, flag)| with_flag(sentence, *flag))
-            .chain(details)
+            .chain(details.or(self.script_flag.map(describe_script_flag)))
             .collect()
     }
 }

@@ -114,7 +114,7 @@ pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     options: &ReplayOptions,
-    outage_judge: Option<&Judge>,
+    judge: Option<&Judge>,
 ) -> Result<Vec<PlannedItem<ReplayItem>>> {
     let (candidates, choices) = resolve_ids(tx, ids, options).await?;
     let letters: Vec<&DeadLetter> = choices
@@ -134,7 +134,7 @@ pub async fn plan(
     }
 
     let mut planner = ReplayPlanner::read(tx, options, &candidates, &letters, &chosen_ids).await?;
-    if let Some(judge) = outage_judge {
+    if let Some(judge) = judge {
         planner.find_outage_failures(tx, judge).await?;
     }
 
@@ -257,6 +257,7 @@ impl<'a> ReplayPlanner<'a> {
                 has_split_inbox: tx.capabilities().has_split_inbox(),
                 follows_message,
                 skip_held: options.skip_held,
+                includes_outage: options.includes_outage,
             },
             capabilities: tx.capabilities().clone(),
             inbox_retention,

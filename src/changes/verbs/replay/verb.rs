@@ -25,10 +25,11 @@ use crate::domain::audit_record::ReplayRecord;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::judgement::Judge;
 use crate::domain::no_op::NoOp;
-use crate::domain::objection::{ObjectionCode, Warning};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::{ChangeEffect, PostponementKind};
 use crate::domain::recovery_policy::longest_wait;
 use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
+use crate::domain::replay::objections::script_flag;
 use crate::domain::replay::warnings::postponement_warning;
 use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::status::RecoveryStatus;
@@ -52,8 +53,8 @@ pub struct ReplayVerb {
     options: ReplayOptions,
     /// The kinds of saga that are checked, which a plan records.
     saga_names: Vec<String>,
-    /// Recognizes the failures of an outage, if the replay includes those.
-    outage_judge: Option<Arc<Judge>>,
+    /// Recognizes the failures of an outage.
+    judge: Option<Arc<Judge>>,
     /// The service's number of partitions, cached on first use.
     partition_count: Cell<Option<i32>>,
     pub retried_anyway: RetriedAnyway,
@@ -94,15 +95,35 @@ impl ReplayVerb {
         Ok(Self {
             options,
             saga_names: sagas.iter().map(|saga| saga.name.clone()).collect(),
-            outage_judge: settings
+            judge: settings
                 .judge
                 .require("how to classify errors")
                 .ok()
-                .filter(|_| options.includes_outage)
                 .cloned(),
             partition_count: Cell::new(None),
             retried_anyway: RetriedAnyway::default(),
         })
+    }
+
+    /// Lets the last objection that names a flag also name the one that only a script needs.
+    fn name_script_flags(
+        &self,
+        planned: &mut [PlannedItem<ReplayItem>],
+        overrides: &[&'static str],
+    ) {
+        if self.options.overrides.again {
+            return;
+        }
+
+        for item in planned {
+            let names_flag =
+                |it: &&mut Objection| it.suggested_flag.is_some() && it.applies_despite(overrides);
+            if let Some(replay) = &item.facts
+                && let Some(last) = item.objections.iter_mut().rfind(names_flag)
+            {
+                last.script_flag = script_flag(&replay.message, self.options.includes_outage);
+            }
+        }
     }
 
     /// Says in an objection who holds the dead letter. A skipped item shows no warnings, and
@@ -184,7 +205,7 @@ impl Verb for ReplayVerb {
         tx: &mut ReadTx<'_>,
         batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
-        plan(tx, batch.ids, &self.options, self.outage_judge.as_deref()).await
+        plan(tx, batch.ids, &self.options, self.judge.as_deref()).await
     }
 
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<ReplayItem>) -> Option<RunnableMessage<'i>> {
@@ -198,6 +219,7 @@ impl Verb for ReplayVerb {
     /// the messages that are handed to it.
     fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], overrides: &[&'static str]) {
         Self::name_holders(planned);
+        self.name_script_flags(planned, overrides);
         self.retried_anyway.update(planned, overrides);
 
         let handed_over = |item: &PlannedItem<ReplayItem>| {
