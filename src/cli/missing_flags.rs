@@ -16,7 +16,7 @@ pub(super) fn add_hints(mut error: Error, invocation: &Invocation) -> Error {
         error = error.hint("without a terminal, it also needs `--yes`");
     }
 
-    let has_count = invocation.has_option("--expect") || invocation.has_option("--max-items");
+    let has_count = invocation.has(Flag::Expect) || invocation.has(Flag::MaxItems);
     let may_be_large =
         invocation.operands.is_empty() || invocation.operands.len() as u64 > MAX_UNATTENDED_ITEMS;
     if may_be_large && !has_count && takes_flag(invocation, "all") {

@@ -13,11 +13,14 @@ pub enum Flag {
     Columns,
     DatabaseUrl,
     DryRun,
+    Expect,
     FailIfFound,
     FailIfNew,
     Fleet,
     Follow,
     Ledger,
+    MaxIncarnations,
+    MaxItems,
     NoCanary,
     NoRecord,
     Notify,
@@ -51,9 +54,12 @@ impl Flag {
                 | Self::Chunk
                 | Self::Columns
                 | Self::DatabaseUrl
+                | Self::Expect
                 | Self::FailIfNew
                 | Self::Fleet
                 | Self::Ledger
+                | Self::MaxIncarnations
+                | Self::MaxItems
                 | Self::Notify
                 | Self::Output
                 | Self::Profile

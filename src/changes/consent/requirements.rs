@@ -184,12 +184,17 @@ impl RunRequirements {
         }
     }
 
+    /// All the flags that would allow more items, and how many.
+    pub fn override_flags(&self) -> (SuggestedFlags, u64) {
+        let sets = self.ready_with_flags.keys();
+        let flags = sets.flat_map(SuggestedFlags::iter).collect();
+        (flags, self.ready_with_flags.values().sum())
+    }
+
     /// Prints which flags would allow more items.
     pub fn print_override_flags(&self, console: &mut Console) {
         let more = if self.ready_count > 0 { " more" } else { "" };
-        let sets = self.ready_with_flags.keys();
-        let flags: SuggestedFlags = sets.flat_map(SuggestedFlags::iter).collect();
-        let count: u64 = self.ready_with_flags.values().sum();
+        let (flags, count) = self.override_flags();
 
         if count > 0 {
             let at_least = if self.is_partial { "At least " } else { "" };

@@ -39,6 +39,7 @@ mod plan;
 mod precedence;
 pub mod preview;
 mod read_preview;
+mod refusal;
 mod requested;
 pub mod selected;
 pub mod side_effects;
@@ -175,6 +176,7 @@ pub async fn run(
         change.excluded.warn_about_unmatched(context.console);
     }
 
+    let is_own_run = matches!(mode, RunMode::AskAndApply);
     context.console.mark_change_start();
     let result = match mode {
         RunMode::DryRun => change.dry_run(context).await,
@@ -191,6 +193,10 @@ pub async fn run(
     context.console.mark_change_end();
 
     change.note_ignored_matches(context);
+    if is_own_run && matches!(&result, Ok(conclusion) if conclusion.status == ExitStatus::Conflict)
+    {
+        change.suggest_after_refusal(context).await;
+    }
     result
 }
 

@@ -11,8 +11,6 @@ use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
 use crate::domain::objection::SuggestedFlags;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
 use crate::error::Result;
-use crate::invocation::shell::quote_argument;
-use crate::invocation::suggest::program_name;
 use crate::invocation::{Flag, TypedCommand};
 use crate::output::format::NextStep;
 use crate::session::context::Context;
@@ -108,12 +106,7 @@ impl ChangeRun<'_> {
         typed.remove(Flag::DryRun);
         let has_reason = typed.outline().is_some_and(|it| !it.lacks_reason());
 
-        // `--yes` accepts only whole ids.
-        let words = typed.into_words().into_iter();
-        let words = words.map(|word| quote_argument(&self.complete_id(&word).unwrap_or(word)));
-
-        let words = Vec::from_iter(words).join(" ");
-        let mut line = format!("{} {words}{}", program_name(), flags.as_suffix());
+        let mut line = self.format_again(typed, &[], flags);
         let has_limit = self.flags.expect.is_some() || self.bulk.max_items.is_some();
         if count > MAX_UNATTENDED_ITEMS && !has_limit {
             line += &format!(" --max-items {count}");
@@ -128,11 +121,10 @@ impl ChangeRun<'_> {
 
 /// Finds the flags among `names` that would admit more items of a script's preview, and how many.
 fn flags_like_prompt(script: &Preview, names: &[&str]) -> (SuggestedFlags, u64) {
-    let mut sets = script.requirements().ready_with_flags;
+    let mut requirements = script.requirements();
+    let sets = &mut requirements.ready_with_flags;
     sets.retain(|flags, _| flags.iter().all(|flag| names.contains(&flag.name)));
-
-    let flags = sets.keys().flat_map(SuggestedFlags::iter).collect();
-    (flags, sets.values().sum())
+    requirements.override_flags()
 }
 
 fn describe_prompt(prompt: &Preview) -> String {

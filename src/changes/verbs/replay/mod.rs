@@ -13,6 +13,6 @@ mod verb;
 
 pub use edit::{EditVerb, object_to_uneditable};
 pub use options::ReplayOptions;
-pub use order::StreamOrder;
+pub use order::{StreamOrder, find_earlier_letters};
 pub use preview::{ReplayPreview, harmless_flag, preview_replays};
 pub use verb::{ReplayVerb, from_plan};

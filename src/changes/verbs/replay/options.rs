@@ -19,7 +19,7 @@ overrides! {
         /// Give up older dead letters of the same message, from which the service could run it
         /// again
         supersede_older = "supersede-older",
-        /// Include dead letters that were given up, and those that somebody holds
+        /// Include dead letters that were given up, and those on hold that a filter matches
         override_disposition = "override-disposition",
         /// Include dead letters that may be another service's
         assume_own = "assume-own",
