@@ -46,8 +46,6 @@ pub enum TourSubject {
     /// The outbox row that an operator parked.
     ParkedMessage,
     ParkedStream,
-    /// The operation that promoted the parked message.
-    Promotion,
 }
 
 /// What a database holds.

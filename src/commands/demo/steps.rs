@@ -8,8 +8,7 @@ pub(super) struct TourStep {
     pub explanation: &'static str,
     /// The command and its flags, separated by spaces.
     command: &'static str,
-    /// The command gets this id. Someone may be using the demo in another terminal, so no step may
-    /// rely on a default such as "the latest change".
+    /// The command gets this id, which differs in each demo.
     subject: Option<TourSubject>,
     consent: StepConsent,
 }
@@ -35,24 +34,6 @@ pub(super) const STEPS: &[TourStep] = &[
         consent: StepConsent::Unnecessary,
     },
     TourStep {
-        explanation: "Two streams are stuck. Find out what blocks this one.",
-        command: "stream blocked",
-        subject: Some(TourSubject::ParkedStream),
-        consent: StepConsent::Unnecessary,
-    },
-    TourStep {
-        explanation: "Its note says that finance has cancelled it, so move it out of the way.",
-        command: "promote",
-        subject: Some(TourSubject::ParkedMessage),
-        consent: StepConsent::Given("finance cancelled it"),
-    },
-    TourStep {
-        explanation: "Every change is recorded, and most can be undone. Try that now.",
-        command: "undo",
-        subject: Some(TourSubject::Promotion),
-        consent: StepConsent::Given("trying undo"),
-    },
-    TourStep {
         explanation: "The broker was down for hours. Group the dead letters by error.",
         command: "dlq groups --limit 3",
         subject: None,
@@ -68,21 +49,33 @@ pub(super) const STEPS: &[TourStep] = &[
         },
     },
     TourStep {
+        explanation: "Two streams are stuck too. Find out what blocks this one.",
+        command: "stream blocked",
+        subject: Some(TourSubject::ParkedStream),
+        consent: StepConsent::Unnecessary,
+    },
+    TourStep {
+        explanation: "Finance has cancelled that invoice, so take it out of the queue for good.",
+        command: "promote --give-up",
+        subject: Some(TourSubject::ParkedMessage),
+        consent: StepConsent::Given("finance cancelled it"),
+    },
+    TourStep {
         explanation: "Let the demo's service run the messages.",
         command: "demo work",
         subject: None,
         consent: StepConsent::Unnecessary,
     },
     TourStep {
-        explanation: "See what is left.",
-        command: "overview",
-        subject: None,
+        explanation: "Check that the stream is free.",
+        command: "stream blocked",
+        subject: Some(TourSubject::ParkedStream),
         consent: StepConsent::Unnecessary,
     },
 ];
 
 impl TourStep {
-    /// Builds the step's arguments. Its subject may be the result of the previous step.
+    /// Builds the step's arguments.
     pub async fn fetch_args(
         &self,
         database: &DemoDatabase,

@@ -1,8 +1,10 @@
 -- Forty dead letters of many causes, which have nothing to do with the outage. The newest twelve died minutes ago. Each
--- of those is the last message of its stream or an inbox message, so replaying it puts nothing out of order.
+-- of those is the last message of its stream or an inbox message, so replaying it puts nothing out of order. The first
+-- five are newer than the outage's, so that a replay of what `dlq list` shows first needs no override.
 
 CREATE TEMP TABLE death ON COMMIT DROP AS
-SELECT n, source_table, cause, attempts, pg_temp.generation() AS generation, now() - n_ago * interval '97 seconds' - interval '1 minute' AS at
+SELECT n, source_table, cause, attempts, pg_temp.generation() AS generation,
+       now() - n_ago * CASE WHEN n_ago <= 5 THEN interval '3 seconds' ELSE interval '97 seconds' END - interval '1 minute' AS at
 FROM (VALUES (172, 'wh_outbox', 'broker busy', 10, 1), (171, 'wh_inbox', 'bug', 11, 2), (170, 'wh_outbox', 'broker busy', 10, 3),
              (169, 'wh_outbox', 'broker busy', 10, 4), (168, 'wh_inbox', 'lease expired', 11, 5), (167, 'wh_outbox', 'broker busy', 10, 6),
              (166, 'wh_outbox', 'too large', 1, 7), (164, 'wh_inbox', 'unreadable', 1, 8), (163, 'wh_outbox', 'broker busy', 10, 9),

@@ -70,3 +70,39 @@ fn every_search_and_filter_matches_something() {
     report.assert_stdout_contains("EUR + ");
     report.assert_stdout_contains(" in unrecovered dead letters");
 }
+
+#[test]
+#[ignore = "full suite"]
+fn a_script_can_replay_the_first_dead_letters_of_the_list() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+
+    let first = demo.run_on_profile(&["dlq", "list", "--limit", "5", "-o", "ids"]);
+    for id in first.expect_status(0).stdout.lines() {
+        demo.run_on_profile(&["replay", id, "--reason", "test", "--yes"])
+            .expect_status(0);
+    }
+
+    // Whether the others are in order is unknown, although whizbang created the demo's tables.
+    let outage = demo.run_on_profile(&["replay", "--group", "60eb09a6", "--dry-run"]);
+    outage.assert_stdout_contains("--allow-unknown-order");
+}
+
+#[test]
+#[ignore = "full suite"]
+fn a_command_without_a_database_names_the_running_demo() {
+    let demo = Demo::new();
+    // A port at which nothing listens, whatever runs on this machine.
+    let list = demo.command(&["dlq", "list"]).env("PGPORT", "1");
+    assert!(
+        !list
+            .run()
+            .expect_status(8)
+            .stderr
+            .contains("--profile demo")
+    );
+
+    demo.run(&["demo", "start"]).expect_status(0);
+    let error = list.run().expect_status(8);
+    error.assert_stderr_contains("--profile demo");
+}

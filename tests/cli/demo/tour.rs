@@ -9,14 +9,21 @@ use crate::support::database::TestDatabase;
 use crate::support::terminal::Terminal;
 
 const PAUSE: &str = "q to quit";
+const REPLAY_STEP: usize = 3;
 
 /// Takes the tour on a terminal, up to the pause after `step`.
 fn tour_until(demo: &Demo, db: &TestDatabase, step: usize) -> Terminal {
     let command = demo.command(&["demo", "--into", &db.url()]);
     let mut tour = command.spawn_on_terminal();
     tour.expect(PAUSE);
-    for _ in 1..step {
+    for number in 2..=step {
         tour.send("\r");
+        if number == REPLAY_STEP {
+            tour.expect("Reason");
+            tour.send_line("the broker is back");
+            tour.expect("? explains]");
+            tour.send_line("o");
+        }
         tour.expect(PAUSE);
     }
     tour
@@ -27,7 +34,7 @@ fn every_step_of_the_tour_succeeds() {
     let demo = Demo::new();
     let tour = demo.run(&["demo"]).expect_status(0);
 
-    for step in ["overview", "stream blocked", "promote", "undo", "replay"] {
+    for step in ["overview", "replay", "stream blocked", "promote --give-up"] {
         assert!(
             tour.stdout
                 .contains(&format!("$ whizbang --profile demo {step}")),
@@ -53,9 +60,15 @@ fn every_step_of_the_tour_succeeds() {
         demo.run_on_profile(&["audit", "list", "--action", action, "-o", "ids"])
             .expect_status(0)
     };
-    for action in ["promote", "undo", "replay"] {
+    for action in ["promote", "replay"] {
         assert_eq!(operations(action).stdout.lines().count(), 1, "{action}");
     }
+
+    // The stream is free, and no replay can send the cancelled invoice.
+    let last_step = tour.stdout.rsplit("$ whizbang").next().unwrap();
+    assert!(last_step.contains("is not blocked"), "{last_step}");
+    let promoted = demo.run_on_profile(&["dlq", "list", "--status", "promoted", "-o", "json"]);
+    assert!(!promoted.expect_status(0).stdout.contains("9763fc6e"));
 }
 
 #[test]
@@ -66,7 +79,7 @@ fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
 
     let mut tour = demo.command(&["demo"]).spawn_on_terminal();
     tour.expect("Resetting the incident");
-    for _ in 1..6 {
+    for _ in 1..REPLAY_STEP {
         tour.expect(PAUSE);
         tour.send("\r");
     }
@@ -79,7 +92,7 @@ fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
     tour.expect("--type");
     tour.expect("? explains]");
     tour.send_line("o");
-    for _ in 6..8 {
+    for _ in REPLAY_STEP..7 {
         tour.expect(PAUSE);
         tour.send("\r");
     }
@@ -104,13 +117,13 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
     let mut tour = program.spawn_on_terminal();
     tour.expect(PAUSE);
     tour.send("\r");
-    tour.expect("stream blocked");
+    tour.expect("dlq groups");
     tour.expect(PAUSE);
     tour.send("q");
 
     let ended = tour.finish().expect_status(0);
     assert!(
-        ended.stdout.contains("demo stop") && !ended.stdout.contains("[3/8]"),
+        ended.stdout.contains("demo stop") && !ended.stdout.contains("[3/"),
         "{}",
         ended.stdout
     );
@@ -148,20 +161,9 @@ fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
 
 #[tokio::test]
 #[ignore = "full suite"]
-async fn the_tour_undoes_only_its_own_change() {
+async fn ctrl_c_at_a_pause_says_that_the_tours_changes_remain() {
     let (demo, db) = (Demo::new(), TestDatabase::empty().await);
-    let mut tour = tour_until(&demo, &db, 3);
-
-    let pending = [
-        "dlq", "list", "--status", "pending", "--limit", "1", "-o", "ids",
-    ];
-    let other = demo.run_on_profile(&pending).expect_status(0).stdout;
-    demo.run_on_profile(&["dlq", "hold", other.trim(), "--yes", "--reason", "mine"])
-        .expect_status(0);
-
-    tour.send("\r");
-    tour.expect("This undoes operation");
-    tour.expect(PAUSE);
+    let mut tour = tour_until(&demo, &db, 4);
 
     // The tour has made changes by now, although the prompt itself hasn't.
     tour.wait_for_raw_mode();
@@ -178,14 +180,14 @@ async fn the_tour_undoes_only_its_own_change() {
 #[ignore = "full suite"]
 async fn the_tour_ends_at_the_first_step_that_fails() {
     let (demo, db) = (Demo::new(), TestDatabase::empty().await);
-    let mut tour = tour_until(&demo, &db, 2);
+    let mut tour = tour_until(&demo, &db, 4);
 
     db.execute("DELETE FROM orders.wh_outbox").await;
     tour.send("\r");
 
     let ended = tour.finish().expect_status(1);
-    assert!(ended.stdout.contains("step 3 failed"), "{ended:#?}");
-    assert!(!ended.stdout.contains("[4/8]"), "{ended:#?}");
+    assert!(ended.stdout.contains("step 5 failed"), "{ended:#?}");
+    assert!(!ended.stdout.contains("[6/"), "{ended:#?}");
 }
 
 #[tokio::test]
@@ -200,5 +202,5 @@ async fn the_tour_does_not_follow_the_demo_to_another_database() {
     tour.send("\r");
 
     let ended = tour.finish().expect_status(6);
-    assert!(!ended.stdout.contains("[2/8]"), "{ended:#?}");
+    assert!(!ended.stdout.contains("[2/"), "{ended:#?}");
 }

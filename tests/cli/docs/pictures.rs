@@ -68,21 +68,20 @@ fn the_pictures_show_what_the_program_prints() {
 fn film_tour(demo: &Demo) -> Vec<Scene> {
     const PAUSE: &str = "q to quit";
 
-    let program = demo.command(&["demo"]);
+    // The first screen begins with the tour, and not with the start of the server.
+    let program = demo.command(&["demo", "--quiet"]);
     let mut tour = program.spawn_on_terminal_with_size(30, 100);
 
     let mut scenes = Vec::new();
     for (prompt, seconds, keys) in [
-        (PAUSE, 5.0, "\r"),
+        (PAUSE, 4.0, "\r"),
+        (PAUSE, 3.5, "\r"),
+        ("Reason", 0.0, "the broker is back\r"),
+        ("? explains]", 6.0, "o\r"),
+        (PAUSE, 3.5, "\r"),
         (PAUSE, 6.0, "\r"),
         (PAUSE, 3.5, "\r"),
-        // The undo names whoever records the film.
-        (PAUSE, 0.0, "\r"),
-        (PAUSE, 4.5, "\r"),
-        ("Reason", 0.0, "the broker is back\r"),
-        ("? explains]", 7.0, "o\r"),
-        (PAUSE, 3.5, "\r"),
-        (PAUSE, 3.0, "\r"),
+        (PAUSE, 2.0, "\r"),
         ("[y/N]", 7.0, "n\r"),
     ] {
         tour.expect(prompt);
