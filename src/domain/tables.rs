@@ -18,7 +18,7 @@ pub enum WorkTable {
     #[value(alias = "wh_inbox")]
     Inbox,
     /// Events to apply to projections.
-    #[value(aliases = ["wh_perspective_events", "perspective-events", "perspectives"])]
+    #[value(aliases = ["wh_perspective_events", "perspective-events", "perspectives", "projection"])]
     Perspective,
 }
 
@@ -65,7 +65,7 @@ pub enum SourceTable {
     #[value(alias = "wh_inbox")]
     Inbox,
     /// A projection item.
-    #[value(aliases = ["wh_perspective_events", "perspective-events", "perspectives"])]
+    #[value(aliases = ["wh_perspective_events", "perspective-events", "perspectives", "projection"])]
     Perspective,
     /// The broker's own dead-letter queue.
     Broker,

@@ -11,6 +11,7 @@ use uuid::Uuid;
 
 use crate::demo::Demo;
 use crate::support::command::Whizbang;
+use crate::support::database::TestDatabase;
 use crate::support::redact::{for_comparison, number_ids};
 
 pub(super) fn root() -> &'static Path {
@@ -111,10 +112,8 @@ fn find_answer(line: &str) -> Option<&str> {
 
 /// Runs a command on a terminal, gives the answers that the page has `shown`, and returns its
 /// output.
-fn run_example(demo: &Demo, command: &str, shown: &str) -> String {
-    let program = Whizbang::without_database()
-        .env("WHIZBANG_DEMO_DIR", demo.0.path())
-        .env("WHIZBANG_PROFILE", "demo")
+fn run_example(program: Whizbang, command: &str, shown: &str) -> String {
+    let program = program
         .env("WHIZBANG_ACTOR", "maria@oncall-2")
         .env("NO_COLOR", "1");
     let words = split_command(command);
@@ -164,23 +163,41 @@ fn normalizing_removes_only_ids_and_times() {
     assert_ne!(normalize("2 rows"), normalize("3 rows"));
 }
 
-/// Runs the examples of a page one after the other, on an incident of their own.
-fn examples_are_what_the_program_prints(name: &str) {
+/// Runs the examples of a page on an incident of their own.
+fn check_on_demo(name: &str) {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    check_examples(
+        name,
+        || demo.command(&[]).env("WHIZBANG_PROFILE", "demo"),
+        |_| {},
+    );
+}
+
+const INSTALLATION: &str = "docs/install.md";
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn the_walk_from_an_empty_database_is_true() {
+    let db = TestDatabase::empty().await;
+    let run_sql = |sql: &str| drop(db.psql(sql).expect_status(0));
+    check_examples(INSTALLATION, || Whizbang::new(&db).by_owner(), run_sql);
+}
+
+/// Runs the commands and the SQL of a page one after the other.
+fn check_examples(name: &str, program: impl Fn() -> Whizbang, run_sql: impl Fn(&str)) {
     let path = root().join(name);
     let text = std::fs::read_to_string(&path).unwrap();
-    let demo = Demo::new();
-    // The README's reader has just taken the tour.
-    let start: &[&str] = match name {
-        "README.md" => &["demo"],
-        _ => &["demo", "start"],
-    };
-    demo.run(start).expect_status(0);
 
     let mut page = String::new();
     let mut different = Vec::new();
     let mut lines = text.lines().peekable();
     while let Some(line) = lines.next() {
         page.extend([line, "\n"]);
+        if line == "```sql" {
+            let statement = lines.clone().take_while(|line| *line != "```");
+            run_sql(&Vec::from_iter(statement).join("\n"));
+        }
         if line != "```console" {
             continue;
         }
@@ -192,7 +209,7 @@ fn examples_are_what_the_program_prints(name: &str) {
             }
 
             let command = &command[2..];
-            let printed = run_example(&demo, command, &shown);
+            let printed = run_example(program(), command, &shown);
             if normalize(&shown) != normalize(&printed) {
                 different.push(format!(
                     "$ {command}\n{printed}--- but the page has\n{shown}"
@@ -216,12 +233,12 @@ fn examples_are_what_the_program_prints(name: &str) {
 /// The pages that have examples, each with its test. Paths are relative to the repository.
 macro_rules! examples {
     ($($(#[$attribute:meta])? $test:ident $page:literal)+) => {
-        const WITH_EXAMPLES: &[&str] = &[$($page),+];
+        const WITH_EXAMPLES: &[&str] = &[INSTALLATION, $($page),+];
         $(
             #[test]
             $(#[$attribute])?
             fn $test() {
-                examples_are_what_the_program_prints($page);
+                check_on_demo($page);
             }
         )+
     };
