@@ -4,8 +4,10 @@ use clap::{Args, ValueEnum};
 
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::filter::WorkFilter;
 use crate::domain::histogram::{HistogramBuilder, HistogramGroup, HistogramOrder, age_bucket_name};
 use crate::domain::signature::SignatureCache;
+use crate::domain::sort_order::CandidateOrder;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFilterArgs;
@@ -15,7 +17,10 @@ use crate::reporting::histogram::{
     self, GroupLimitArgs, GroupListCommand, HistogramBar, HistogramKey, HistogramSubject,
 };
 use crate::session::context::Context;
-use crate::store::service::work_rows::poison::{self, FailedRowCount, FailedRowCountBy};
+use crate::store::ReadTx;
+use crate::store::service::work_rows::poison::{
+    self, FailedRowCount, FailedRowCountBy, PoisonSelection,
+};
 
 #[derive(Args, Clone, Debug)]
 pub struct PoisonHistogramArgs {
@@ -166,15 +171,41 @@ impl PoisonHistogramArgs {
             histograms,
             &list_command,
         )?;
-        if has_groups
-            && is_unfiltered
+        if is_unfiltered
             && context.console.layout().shows_screen()
             && context.fleet_member().is_none()
         {
-            compare_with_list(context);
+            if has_groups {
+                compare_with_list(context);
+            } else {
+                mention_unmarked_candidates(context).await?;
+            }
         }
         Ok(status)
     }
+}
+
+/// Keeps an empty histogram from reassuring while `poison list` has messages. Those lack the Failed
+/// bit if no worker has reported their failure.
+async fn mention_unmarked_candidates(context: &mut Context<'_>) -> Result<()> {
+    let mut filter = WorkFilter::default();
+    filter.messages.attempts.min = Some(DEFAULT_MAX_ATTEMPTS);
+    let selection = PoisonSelection {
+        filter: &filter,
+        judge_up_front: false,
+        order: CandidateOrder::Attempts,
+    };
+
+    let first_page = async |tx: &mut ReadTx<'_>| poison::list(tx, selection, None, 1).await;
+    let candidates = context.store.read_each(first_page).await?;
+    if candidates.iter().any(|rows| !rows.is_empty()) {
+        context.console.note(&format!(
+            "Only messages whose status marks them as failed are counted. Others have \
+             {DEFAULT_MAX_ATTEMPTS} or more attempts without that mark."
+        ));
+        context.suggest(&command!("poison list"), "list those");
+    }
+    Ok(())
 }
 
 /// Says why `poison list` and the overview have another number. Stating that number would take a

@@ -79,3 +79,16 @@ async fn a_prompt_needs_no_flags_and_no_screen_says_to_read_a_missing_error() {
         }
     }
 }
+
+#[tokio::test]
+#[ignore = "full suite"]
+async fn an_empty_histogram_mentions_candidates_that_are_not_marked_as_failed() {
+    let db = stand_alone_database().await;
+    insert_plain(&db, 1, 1).await;
+
+    let mut screens = Screens::new();
+    screens.add(&read(&db, "poison histogram").expect_status(0));
+    db.execute("UPDATE wh_outbox SET attempts = 12, error = 'Network timeout'")
+        .await;
+    screens.add(&read(&db, "poison histogram").expect_status(0));
+}
