@@ -37,6 +37,11 @@ impl<T> FileSetting<T> {
         Err(Error::config(format!("cannot determine {subject}: {file_error}")).hint(hint))
     }
 
+    /// Returns the value, or `None` if the file is unreadable.
+    pub fn if_known(&self) -> Option<&T> {
+        self.file_error.is_none().then_some(&self.value)
+    }
+
     /// Returns the value, or the default if the file is unreadable. Use this only for display.
     pub fn or_default(&self) -> &T {
         &self.value

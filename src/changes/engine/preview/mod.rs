@@ -105,7 +105,7 @@ pub(super) enum PreviewDetail {
 
 impl PreviewDetail {
     pub fn for_people(action: ChangeAction, settings: &Settings) -> Self {
-        let judge = settings.judge.require("how to classify errors").ok();
+        let judge = settings.judge.if_known();
         Self::Description(judge.filter(|_| runs_messages(action)).cloned())
     }
 }

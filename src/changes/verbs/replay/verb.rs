@@ -95,11 +95,7 @@ impl ReplayVerb {
         Ok(Self {
             options,
             saga_names: sagas.iter().map(|saga| saga.name.clone()).collect(),
-            judge: settings
-                .judge
-                .require("how to classify errors")
-                .ok()
-                .cloned(),
+            judge: settings.judge.if_known().cloned(),
             partition_count: Cell::new(None),
             retried_anyway: RetriedAnyway::default(),
         })

@@ -105,11 +105,7 @@ impl PromoteVerb {
             author,
             options,
             generation,
-            judge: settings
-                .judge
-                .require("how to classify errors")
-                .ok()
-                .cloned(),
+            judge: settings.judge.if_known().cloned(),
         };
         Self { rule, guards }
     }

@@ -246,11 +246,14 @@ pub async fn advise(
 
 /// Returns `None` if the configured rules for verdicts are unknown.
 fn verdict_rules(context: &Context<'_>) -> Option<MessageFilter> {
-    let judge = context.settings.judge.require("how to classify errors");
-    judge.ok().map(|judge| MessageFilter {
-        judge: Arc::clone(judge),
-        ..MessageFilter::default()
-    })
+    context
+        .settings
+        .judge
+        .if_known()
+        .map(|judge| MessageFilter {
+            judge: Arc::clone(judge),
+            ..MessageFilter::default()
+        })
 }
 
 type ShownDeadLetter = InService<DecodedRow<DeadLetterDetails>>;
