@@ -82,10 +82,11 @@ impl MigrateRunArgs {
                 };
 
                 // Another session may have migrated the database since the plan was made.
-                let tally = result.tally();
-                let screen = installation
-                    .filter(|_| tally.done == spec.requested_ids.len() as u64)
-                    .map(|installation| installation.draw_result());
+                let applied_all = result.tally().done == spec.requested_ids.len() as u64;
+                let screen = match installation {
+                    Some(installation) if applied_all => Some(installation.draw_result()),
+                    _ => None,
+                };
                 OneStepChange::report_with_screen(context, ChangeAction::Migrate, &result, screen)
             })
             .await?;

@@ -321,7 +321,9 @@ fn defect_objections(facts: &ReplayFacts) -> Vec<Objection> {
     let details = &facts.details;
     let mut objections = Vec::new();
 
-    if let (Some(column), Some(table)) = (&details.overlong_column, facts.table) {
+    if let Some(column) = &details.overlong_column
+        && let Some(table) = facts.table
+    {
         let message = format!("its {column} is too long for the {table}");
         objections.push(Objection::new(ObjectionCode::TooLong, message));
     }

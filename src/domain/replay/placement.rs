@@ -167,10 +167,11 @@ fn place_after(
         .map_or(now, |original| original.min(now));
     // A random id can't contradict the saved position, and nothing else could restore it later.
     let has_random_ids = uuid_v7_millis(item.message_id).is_none() || neighbours.has_unordered_id;
-    let fixed_position = item
-        .former_place
-        .and_then(|saved| saved.position)
-        .filter(|_| has_random_ids && !at_tail);
+    let fixed_position = if has_random_ids && !at_tail {
+        item.former_place.and_then(|saved| saved.position)
+    } else {
+        None
+    };
 
     let Some(last) = neighbours.latest.max(latest_placed) else {
         return (StreamPlacement::Alone(preferred_time), fixed_position);
