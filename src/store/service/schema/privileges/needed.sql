@@ -56,21 +56,19 @@ WITH RECURSIVE need AS (
         ON t.tgtype & event.bit <> 0
     JOIN routine AS f ON strpos(f.source, r.name) > 0
     WHERE NOT t.tgisinternal AND f.source ~* (event.verb || '\s+(only\s+)?("?\w+"?\.)?"?' || r.name || '\M')
-), reached AS (
-    -- Every function that an entry point can lead to. strpos spares most pairs the regular expression.
-    SELECT oid FROM entry_point
+), reached_routine AS (
+    -- Every function that an entry point can lead to. Each brings its source along, because with a join the planner
+    -- would search the source of every function. strpos spares most pairs the regular expression.
+    SELECT f.oid, f.source FROM entry_point JOIN routine AS f USING (oid)
     UNION
-    SELECT next.oid
-    FROM reached
-    JOIN routine AS c ON c.oid = reached.oid
+    SELECT next.oid, next.source
+    FROM reached_routine AS c
     CROSS JOIN LATERAL (
-        SELECT f.oid FROM routine AS f WHERE strpos(c.source, f.name) > 0 AND c.source ~ ('\m' || f.name || '"?\s*\(')
+        SELECT f.oid, f.source
+        FROM routine AS f WHERE strpos(c.source, f.name) > 0 AND c.source ~ ('\m' || f.name || '"?\s*\(')
         UNION ALL
-        SELECT t.called FROM trigger_call AS t WHERE t.caller = c.oid
+        SELECT f.oid, f.source FROM trigger_call AS t JOIN routine AS f ON f.oid = t.called WHERE t.caller = c.oid
     ) AS next
-), reached_routine AS MATERIALIZED (
-    -- Otherwise the planner would search the source of every function before it joins.
-    SELECT f.oid, f.source FROM reached JOIN routine AS f USING (oid)
 ), call AS MATERIALIZED (
     -- The calls among those, searched once and then followed for each verb.
     SELECT c.oid AS caller, f.oid AS called
