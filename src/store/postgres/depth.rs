@@ -44,7 +44,7 @@ impl ScanBounds {
 
 /// Restricts a scan to the rows for which `column operator edge` holds. Lookups in the same
 /// statement still see the whole table.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::store) struct ScanCutoff {
     pub column: &'static str,
     pub operator: &'static str,

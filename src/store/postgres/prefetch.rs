@@ -12,7 +12,7 @@ use sqlx::postgres::PgRow;
 use super::batch::StatementReply;
 use super::failure::convert_error;
 use super::read::ReadTx;
-use super::statement::{Statement, WireStatement};
+use super::statement::{Statement, TextKey, WireStatement};
 use crate::error::{ExitStatus, Result};
 
 /// The timeout for queries whose result is useful but optional.
@@ -25,31 +25,31 @@ pub(in crate::store) const ROLL_BACK_SAVEPOINT: &str =
 
 type StatementResult = Result<StatementReply, sqlx::Error>;
 
-/// Prefetched results that have not been used yet, keyed by statement text.
+/// Prefetched results that have not been used yet.
 #[derive(Default)]
-pub(in crate::store) struct PrefetchedResults(BTreeMap<String, StatementResult>);
+pub(in crate::store) struct PrefetchedResults(BTreeMap<TextKey, StatementResult>);
 
 impl ReadTx<'_> {
     /// Prefetches the results of `statements`. A failure is reported when its result is requested,
     /// and does not abort the transaction. Statements with bound arguments are left for later,
     /// because they can't share a round trip. `task` describes them all, as an error context would.
     pub async fn prefetch(&mut self, task: &str, statements: Vec<Statement>) {
-        let mut seen: BTreeSet<String> = self.prefetched.0.keys().cloned().collect();
+        let mut seen: BTreeSet<TextKey> = self.prefetched.0.keys().cloned().collect();
         let mut to_send = Vec::new();
-        let mut texts = Vec::new();
+        let mut keys = Vec::new();
         for statement in statements {
-            if let Some(text) = self.inlined_sql(&statement)
-                && (statement.changes_setting() || seen.insert(text.clone()))
+            if let Some(key) = statement.text_key()
+                && (statement.changes_setting() || seen.insert(key.clone()))
             {
                 to_send.push(statement);
-                texts.push(text);
+                keys.push(key);
             }
         }
 
         let results = self.run_isolated(task, &to_send, None).await;
-        for ((statement, text), result) in to_send.iter().zip(texts).zip(results) {
+        for ((statement, key), result) in to_send.iter().zip(keys).zip(results) {
             if statement.returns_result() {
-                self.prefetched.0.insert(text, result);
+                self.prefetched.0.insert(key, result);
             }
         }
     }
@@ -59,34 +59,29 @@ impl ReadTx<'_> {
         self.prefetched.0.clear();
     }
 
-    /// The statement's SQL with its arguments inlined, or `None` if they have to be bound.
-    fn inlined_sql(&self, statement: &Statement) -> Option<String> {
-        self.to_wire(statement.clone()).text().map(str::to_owned)
-    }
-
     /// Takes the prefetched results of `statements`, provided that all of them were prefetched.
     fn take_results(&mut self, statements: &[Statement]) -> Option<Vec<StatementResult>> {
         if self.prefetched.0.is_empty() || !statements.iter().any(Statement::returns_result) {
             return None;
         }
 
-        let texts: Vec<String> = statements
+        let keys: Vec<TextKey> = statements
             .iter()
-            .map(|statement| self.inlined_sql(statement))
+            .map(Statement::text_key)
             .collect::<Option<_>>()?;
-        let all_prefetched = statements.iter().zip(&texts).all(|(statement, text)| {
-            !statement.returns_result() || self.prefetched.0.contains_key(text)
+        let all_prefetched = statements.iter().zip(&keys).all(|(statement, key)| {
+            !statement.returns_result() || self.prefetched.0.contains_key(key)
         });
         if !all_prefetched {
             return None;
         }
 
-        let results = texts
+        let results = keys
             .iter()
-            .map(|text| {
+            .map(|key| {
                 self.prefetched
                     .0
-                    .remove(text)
+                    .remove(key)
                     .unwrap_or(Ok(StatementReply::default()))
             })
             .collect();

@@ -41,6 +41,16 @@ pub struct Statement {
     pub(super) error_context: Option<&'static str>,
 }
 
+/// All that decides a statement's text on one schema. Comparing it is much cheaper than rewriting
+/// the statement.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct TextKey {
+    sql: Cow<'static, str>,
+    names: Vec<&'static str>,
+    literals: Vec<String>,
+    scan_cutoff: Option<ScanCutoff>,
+}
+
 /// Creates a statement from a declared query, with no arguments yet.
 pub(in crate::store) fn statement(query: Query) -> Statement {
     Statement {
@@ -170,6 +180,27 @@ impl Statement {
         !self.changes_setting() && !self.sql.is_empty()
     }
 
+    /// Returns `None` if the statement can't be sent as text, because it has to bind an argument.
+    pub(super) fn text_key(&self) -> Option<TextKey> {
+        let literals = if self.is_nothing() {
+            Vec::new()
+        } else {
+            self.literals.clone()?
+        };
+
+        Some(TextKey {
+            sql: self.sql.clone(),
+            names: self.names.clone(),
+            literals,
+            scan_cutoff: self.scan_cutoff,
+        })
+    }
+
+    /// Whether [`statement_if`] has left the statement out.
+    fn is_nothing(&self) -> bool {
+        self.is_built_in() && self.sql.is_empty()
+    }
+
     /// Returns the SQL for a schema, with its parameters still in place.
     pub(in crate::store) fn rewritten_sql(
         &self,
@@ -185,7 +216,7 @@ impl Statement {
 
     /// Converts the statement to the cheapest form in which it can be sent.
     pub(super) fn into_wire(self, rewrite: SqlRewriter, schema: &Capabilities) -> WireStatement {
-        if self.is_built_in() && self.sql.is_empty() {
+        if self.is_nothing() {
             return WireStatement::Text(String::new());
         }
 
@@ -239,15 +270,6 @@ pub(super) enum WireStatement {
     Bound(BoundStatement),
 }
 
-impl WireStatement {
-    pub fn text(&self) -> Option<&str> {
-        match self {
-            Self::Text(text) => Some(text),
-            Self::Bound(_) => None,
-        }
-    }
-}
-
 #[derive(Clone)]
 pub(super) struct BoundStatement {
     sql: String,
@@ -281,10 +303,10 @@ mod tests {
     #[test]
     fn trusted_arguments_are_written_into_the_text() {
         let select = select_two().param("number", -4_i32).param("text", "o'b\\c");
-        assert_eq!(
-            to_wire(select).text(),
-            Some(r"SELECT (E'o''b\\c'::TEXT), (E'-4'::INT4) ")
-        );
+        let WireStatement::Text(text) = to_wire(select) else {
+            panic!("the statement is bound");
+        };
+        assert_eq!(text, r"SELECT (E'o''b\\c'::TEXT), (E'-4'::INT4) ");
     }
 
     #[test]
@@ -362,12 +384,17 @@ mod tests {
 
     #[test]
     fn configured_sql_never_goes_as_text() {
-        assert_eq!(
-            to_wire(Statement::from_configured_sql(
-                "SELECT 1; SELECT 2".to_owned()
-            ))
-            .text(),
-            None
-        );
+        let configured = Statement::from_configured_sql("SELECT 1; SELECT 2".to_owned());
+        assert!(configured.text_key().is_none());
+        assert!(matches!(to_wire(configured), WireStatement::Bound(_)));
+    }
+
+    #[test]
+    fn statements_have_the_same_key_only_if_they_have_the_same_text() {
+        let key = |number: i32| select_two().param("number", number).text_key();
+        assert!(key(1) == key(1) && key(1) != key(2));
+
+        let swapped = select_two().param("text", 1_i32);
+        assert!(swapped.text_key() != key(1));
     }
 }

@@ -24,20 +24,45 @@
 //! the column without its table, inside `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN
 //! LATERAL (..)`, so that the name falls back to the outer null.
 
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
+
 use super::capabilities::Capabilities;
 use super::macros;
 use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::quoting::quote_identifier;
 use crate::store::postgres::sql_text::strip_comments;
 
+/// The names that a statement mentions. They are collected once, and only if a shape asks for one.
+struct Mentions<'s> {
+    statement: &'s str,
+    names: OnceCell<BTreeSet<&'s [u8]>>,
+}
+
+impl Mentions<'_> {
+    fn contains(&self, name: &str) -> bool {
+        let names = self.names.get_or_init(|| {
+            let is_separator = |byte: &u8| !matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_');
+            let mut names = BTreeSet::new();
+            for name in self.statement.as_bytes().split(is_separator) {
+                if !name.is_empty() {
+                    names.insert(name);
+                }
+            }
+            names
+        });
+        names.contains(name.as_bytes())
+    }
+}
+
 /// The definition of a shape on this schema, or `None` if `name` is not a shape.
 fn shape_definition(
     name: &str,
-    statement: &str,
+    mentions: &Mentions,
     schema: &Capabilities,
     cutoff: Option<ScanCutoff>,
 ) -> Option<String> {
-    let table = |table| with_stand_ins(table, statement, schema);
+    let table = |table| with_stand_ins(table, |column| mentions.contains(column), schema);
     let subquery = |sql| to_subquery(sql, schema);
     let up_to_cutoff = |name| match cutoff {
         Some(ScanCutoff {
@@ -45,13 +70,17 @@ fn shape_definition(
             operator,
             edge,
         }) => {
-            let rows = with_stand_ins(name, &format!("{statement} {column}"), schema);
+            let rows = with_stand_ins(
+                name,
+                |read| read == column || mentions.contains(read),
+                schema,
+            );
             format!("(SELECT * FROM {rows} AS t WHERE t.{column} {operator} '{edge}'::uuid)")
         }
         None => table(name),
     };
 
-    let with_is_unstored = |rows| with_is_unstored(rows, statement, schema);
+    let with_is_unstored = |rows| with_is_unstored(rows, mentions, schema);
 
     Some(match name {
         "outbox_rows" => table("wh_outbox"),
@@ -141,8 +170,8 @@ fn audit_shape(name: &str, schema: &Capabilities) -> Option<String> {
 
 /// Adds the column `is_unstored` to inbox rows. Its lookup is costly to plan, so that happens only
 /// if the statement mentions it.
-fn with_is_unstored(rows: String, statement: &str, schema: &Capabilities) -> String {
-    if !statement.contains("is_unstored") {
+fn with_is_unstored(rows: String, mentions: &Mentions, schema: &Capabilities) -> String {
+    if !mentions.contains("is_unstored") {
         return rows;
     }
 
@@ -286,6 +315,10 @@ pub(in crate::store) fn rewrite(
     cutoff: Option<ScanCutoff>,
 ) -> String {
     let statement = &macros::expand(statement, schema);
+    let mentions = Mentions {
+        statement,
+        names: OnceCell::new(),
+    };
     let mut rewritten = String::with_capacity(statement.len());
 
     let mut rest = statement.as_str();
@@ -295,7 +328,7 @@ pub(in crate::store) fn rewrite(
             from_name.split_at(from_name.find([' ', '\n']).unwrap_or(from_name.len()));
 
         rewritten.push_str(before);
-        match shape_definition(name.trim_end(), statement, schema, cutoff) {
+        match shape_definition(name.trim_end(), &mentions, schema, cutoff) {
             Some(definition) => rewritten.push_str(&definition),
             None => rewritten.push_str(name),
         }
@@ -342,10 +375,10 @@ fn find_relation(sql: &str) -> Option<usize> {
 /// Returns a relation with all columns of `table` that the statement may read. This is the table
 /// itself unless it lacks one of them, so most shapes cost the server nothing. A column counts as
 /// read if its name occurs anywhere in the text, since an extra column is harmless.
-fn with_stand_ins(table: &str, statement: &str, schema: &Capabilities) -> String {
+fn with_stand_ins(table: &str, is_read: impl Fn(&str) -> bool, schema: &Capabilities) -> String {
     let missing: Vec<String> = stand_ins(table, schema)
         .iter()
-        .filter(|(column, _)| !schema.has_column(table, column) && statement.contains(column))
+        .filter(|(column, _)| !schema.has_column(table, column) && is_read(column))
         .map(|(column, value)| format!("{value} AS {column}"))
         .collect();
     if missing.is_empty() {
@@ -355,7 +388,7 @@ fn with_stand_ins(table: &str, statement: &str, schema: &Capabilities) -> String
     // With `*`, a deploy that adds a lacking column after the probe would make its name ambiguous.
     let columns: Vec<String> = schema
         .columns(table)
-        .filter(|column| statement.contains(column))
+        .filter(|column| is_read(column))
         .map(quote_identifier)
         .chain(missing)
         .collect();
@@ -391,6 +424,15 @@ mod tests {
         assert_eq!(
             rewrite("SELECT w.status FROM outbox_rows AS w", &old, None),
             "SELECT w.status FROM wh_outbox AS w"
+        );
+    }
+
+    #[test]
+    fn a_part_of_a_name_is_not_a_column() {
+        let statement = "SELECT w.status AS coalesce_groups FROM outbox_rows AS w";
+        assert_eq!(
+            rewrite(statement, &outbox_with(&["status"]), None),
+            statement.replace("outbox_rows", "wh_outbox")
         );
     }
 
