@@ -26,12 +26,7 @@ env:
 jobs:
   check:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        # Without a name, `.ci/run` runs its usual steps.
-        steps: ["", second-eras]
+    timeout-minutes: 150
     permissions:
       contents: read
     steps:
@@ -54,7 +49,7 @@ jobs:
           sudo /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y
           sudo apt-get install -y --no-install-recommends postgresql-14 postgresql-16 postgresql-18 pgbouncer
       - name: Run the checks
-        run: .ci/run ${{ matrix.steps }}
+        run: .ci/run full
         env:
           WHIZBANG_PG_BIN: /usr/lib/postgresql/16/bin
           WHIZBANG_PG_BINS: /usr/lib/postgresql/14/bin:/usr/lib/postgresql/18/bin

@@ -8,12 +8,6 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_every_era!(verdicts_are_the_same_in_lists_changes_and_explanations);
-on_two_eras!(errors_that_repeat_are_found_by_type);
-on_eras!([C] rare_matches_are_found_in_few_queries);
-on_eras!([C] quick: invalid_rules_stop_only_commands_that_need_a_verdict);
 
 const CONFIG: &str = r#"
 [[classify]]
@@ -114,6 +108,7 @@ fn assert_work_row_verdict(db: &TestDatabase, id: &str, verdict: &str, rule: &st
     assert_eq!(preview["summary"]["matched"], 1, "{verdict}");
 }
 
+#[suite::test(each_era)]
 async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let mut expected = Vec::new();
@@ -162,6 +157,7 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
     }
 }
 
+#[suite::test(any_era)]
 async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
     let mut repeating = Vec::new();
     for table in WorkTable::ALL {
@@ -200,6 +196,7 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(C))]
 async fn rare_matches_are_found_in_few_queries(db: TestDatabase) {
     let rare = db
         .insert(
@@ -243,6 +240,7 @@ async fn rare_matches_are_found_in_few_queries(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, era(C))]
 async fn invalid_rules_stop_only_commands_that_need_a_verdict(db: TestDatabase) {
     let broken = |args: &[&str]| {
         let whizbang = Whizbang::new(&db)

@@ -8,10 +8,6 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(quick: database_values_are_offered_with_descriptions);
-on_eras!([C] completion_is_silent_when_the_database_does_not_answer);
 
 /// Requests completions as the fish script does, with the cursor at the end of the line.
 fn complete(program: Whizbang, line: &str) -> Output {
@@ -46,6 +42,7 @@ fn parse_candidates(output: &Output) -> Vec<(String, String)> {
     output.stdout.lines().map(split_candidate).collect()
 }
 
+#[suite::test(quick, any_era)]
 async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -132,6 +129,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(C))]
 async fn completion_is_silent_when_the_database_does_not_answer(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let stalled = Proxy::new(&db);
@@ -158,8 +156,7 @@ async fn completion_is_silent_when_the_database_does_not_answer(db: TestDatabase
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn profiles_and_commands_need_no_database() {
     let mut screens = Screens::new();
     let program = || {
@@ -182,8 +179,7 @@ fn profiles_and_commands_need_no_database() {
     screens.add(&complete(program(), "whizbang invariant check past"));
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_script_uses_the_name_that_whizbang_was_called_by() {
     let dir = tempfile::tempdir().unwrap();
     let link = dir.path().join("whizbang-ops");

@@ -1,12 +1,9 @@
 //! `config show` and `config check`: what the settings are, without a database.
 
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_eras!([C] a_typo_in_the_file_stops_only_commands_that_need_it);
 
 const CONFIG: &str = r#"
 [profile.live]
@@ -15,7 +12,7 @@ environment = "production"
 schema = "orders_svc"
 "#;
 
-#[test]
+#[suite::test(quick)]
 fn show_prints_each_value_and_its_origin_but_no_password() {
     let mut screens = Screens::new();
     let program = Whizbang::without_database()
@@ -43,7 +40,7 @@ fn show_prints_each_value_and_its_origin_but_no_password() {
 }
 
 /// Scripts select a setting by its name, so the names are as stable as JSON fields.
-#[test]
+#[suite::test(quick)]
 fn show_keeps_the_released_names_of_the_settings() {
     let released = [
         "profile",
@@ -99,8 +96,7 @@ fn show_keeps_the_released_names_of_the_settings() {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn show_without_origin_leaves_it_out_of_the_table_only() {
     let program = |extra_args: &[&str]| {
         let program =
@@ -128,7 +124,7 @@ fn show_without_origin_leaves_it_out_of_the_table_only() {
     assert_eq!(host["origin"].as_str(), Some("DATABASE_URL"));
 }
 
-#[test]
+#[suite::test(quick)]
 fn check_lists_everything_that_is_wrong_and_exits_78() {
     let program = Whizbang::without_database()
         .config(CONFIG)
@@ -152,8 +148,7 @@ fn check_lists_everything_that_is_wrong_and_exits_78() {
     );
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn check_of_valid_settings_names_the_database() {
     let mut screens = Screens::new();
     let program = Whizbang::without_database()
@@ -165,6 +160,7 @@ fn check_of_valid_settings_names_the_database() {
     screens.add(&output);
 }
 
+#[suite::test(era(C))]
 async fn a_typo_in_the_file_stops_only_commands_that_need_it(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await.to_string();
@@ -199,8 +195,7 @@ async fn a_typo_in_the_file_stops_only_commands_that_need_it(db: TestDatabase) {
     run(named(), &["config", "check"]).expect_status(78);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_file_that_cannot_be_used_is_reported_with_its_line_and_exits_78() {
     let mut screens = Screens::new();
     for text in [

@@ -62,7 +62,7 @@ fn config_path(program: &Whizbang) -> PathBuf {
     program.home().join("config/whizbang/config.toml")
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_profile_refers_to_the_string_that_the_service_would_use() {
     let db = TestDatabase::new(Era::EPlus).await;
     let before = "# my settings\r\n[redact]\r\nkeys = [\"iban\"]  # keep";
@@ -111,8 +111,7 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();
@@ -143,8 +142,7 @@ async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
     assert_eq!(saved["source"], "appsettings.Development.json");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_parameter_that_cannot_be_honoured_is_overridden_only_on_request() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();
@@ -174,8 +172,7 @@ async fn a_parameter_that_cannot_be_honoured_is_overridden_only_on_request() {
         .expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn on_a_terminal_the_user_chooses() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();
@@ -199,8 +196,7 @@ async fn on_a_terminal_the_user_chooses() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() {
     let db = TestDatabase::new(Era::EPlus).await;
     let connect = |extra_args: &[&str]| {
@@ -243,8 +239,7 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
     assert_eq!(connect(&[]).0.status, 2, "there is no terminal");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_search_path_chooses_among_several_services() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.execute(
@@ -276,8 +271,7 @@ fn profile_config(db: &TestDatabase, password_command: &str) -> String {
     )
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn each_new_connection_gets_a_fresh_token() {
     let db = TestDatabase::new(Era::EPlus).await;
     let (role, _) = db.create_role().await;
@@ -325,8 +319,7 @@ async fn each_new_connection_gets_a_fresh_token() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_password_command_may_prompt_only_on_a_terminal() {
     let db = TestDatabase::new(Era::EPlus).await;
     let config = profile_config(&db, "echo Token: >&2; read token && echo $token");
@@ -349,8 +342,7 @@ async fn a_password_command_may_prompt_only_on_a_terminal() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_message_links_to_its_trace() {
     const TRACE: &str = "4bf92f3577b34da6a3ce929d0e0e4736";
 
@@ -392,8 +384,7 @@ async fn a_message_links_to_its_trace() {
 }
 
 /// Every connection string in the manual and in the manifests is accepted as it is written.
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_shipped_connection_strings_are_valid() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let folders = ["docs", "docs/jobs", "docs/tasks", "packaging/kubernetes"]
@@ -428,8 +419,7 @@ fn the_shipped_connection_strings_are_valid() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_cron_job_runs_with_the_services_own_connection_string() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(crate::support::row::Row::live_instance()).await;
@@ -458,8 +448,7 @@ async fn the_cron_job_runs_with_the_services_own_connection_string() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_database_without_tables_gets_no_hint_that_acts_on_another() {
     let db = TestDatabase::empty().await;
     let program = Whizbang::without_database();

@@ -11,24 +11,6 @@ use crate::support::era::Era;
 use crate::support::pooler::Pooler;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_every_era!(quick: a_healthy_service_has_no_problem);
-on_every_era!(missing_indexes_come_with_a_statement_that_works);
-on_two_eras!(
-    a_missing_operator_schema_names_migrate_run,
-    a_stale_overload_is_found_with_the_statement_that_drops_it,
-    a_service_without_a_live_instance_gets_a_warning,
-    a_missing_privilege_stops_no_other_check,
-);
-on_eras!([A] changes_that_the_schema_does_not_support_are_not_listed_as_allowed);
-on_eras!([C]
-    dead_letters_in_public_and_in_the_service_are_counted,
-    a_read_only_server_is_noted,
-    every_service_of_the_database_is_checked,
-);
-on_eras!([EPlus] a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup);
-on_eras!([D] inbox_rows_without_a_state_row_are_a_problem);
 
 fn run_doctor(db: &TestDatabase, url: &str) -> Output {
     Whizbang::new(db)
@@ -68,6 +50,7 @@ fn status(findings: &[Value], check: &str) -> String {
         .to_owned()
 }
 
+#[suite::test(quick, each_era)]
 async fn a_healthy_service_has_no_problem(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
 
@@ -110,8 +93,7 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
     assert!(era.contains(&format!("from {period},")), "{era}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_outbox_row_that_waits_for_its_sequence_number_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     assert_eq!(
@@ -148,6 +130,7 @@ async fn an_outbox_row_that_waits_for_its_sequence_number_is_named() {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_missing_operator_schema_names_migrate_run(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
 
@@ -162,6 +145,7 @@ async fn a_missing_operator_schema_names_migrate_run(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_stale_overload_is_found_with_the_statement_that_drops_it(db: TestDatabase) {
     db.execute(&format!(
         "CREATE FUNCTION {SCHEMA}.mark_dead_letter_holding(p_id uuid, p_note text) RETURNS void \
@@ -180,6 +164,7 @@ async fn a_stale_overload_is_found_with_the_statement_that_drops_it(db: TestData
     );
 }
 
+#[suite::test(any_era)]
 async fn a_service_without_a_live_instance_gets_a_warning(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::gone_instance()).await;
@@ -189,6 +174,7 @@ async fn a_service_without_a_live_instance_gets_a_warning(db: TestDatabase) {
     assert_eq!(found["status"], "warning");
 }
 
+#[suite::test(any_era)]
 async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     // With no privileges, the server is checked and the service is skipped with a reason.
@@ -221,6 +207,7 @@ async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
     assert!(remedies.contains(&Value::from(grant)), "{findings:#?}");
 }
 
+#[suite::test(each_era)]
 async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
     let missing = |findings: Vec<Value>| -> Vec<String> {
         let missing = findings
@@ -253,6 +240,7 @@ async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(C))]
 async fn dead_letters_in_public_and_in_the_service_are_counted(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute(&format!(
@@ -277,6 +265,7 @@ async fn dead_letters_in_public_and_in_the_service_are_counted(db: TestDatabase)
     assert_eq!(found["status"], "warning");
 }
 
+#[suite::test(era(D))]
 async fn inbox_rows_without_a_state_row_are_a_problem(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::inbox()).await;
@@ -318,8 +307,7 @@ async fn inbox_rows_without_a_state_row_are_a_problem(db: TestDatabase) {
     snapshot_finding(&mut screens, &db, "inbox-state");
 }
 
-#[tokio::test]
-#[ignore = "needs PgBouncer"]
+#[suite::test]
 async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
     let db = TestDatabase::new(Era::C).await;
     let pooler = Pooler::new(&db);
@@ -343,6 +331,7 @@ async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
     assert_eq!(status(&fetch_findings(&db, &plain), "tls"), "warning");
 }
 
+#[suite::test(era(C))]
 async fn a_read_only_server_is_noted(db: TestDatabase) {
     db.execute(&format!(
         "ALTER DATABASE {} SET default_transaction_read_only = on",
@@ -352,6 +341,7 @@ async fn a_read_only_server_is_noted(db: TestDatabase) {
     assert_eq!(status(&fetch_findings(&db, &db.url()), "access"), "note");
 }
 
+#[suite::test(era(C))]
 async fn every_service_of_the_database_is_checked(db: TestDatabase) {
     db.execute(
         "CREATE SCHEMA billing_svc;
@@ -373,8 +363,7 @@ async fn every_service_of_the_database_is_checked(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_database_without_a_service_names_the_stand_alone_schema() {
     let db = TestDatabase::empty().await;
 
@@ -387,8 +376,7 @@ async fn a_database_without_a_service_names_the_stand_alone_schema() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn without_a_server_it_exits_8() {
     let id = Uuid::now_v7().simple();
     let url = format!("postgresql://postgres@127.0.0.1:1/{id}");
@@ -398,7 +386,7 @@ async fn without_a_server_it_exits_8() {
         .expect_status(8);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn the_screen_begins_with_the_problems_and_their_remedies() {
     let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
@@ -414,14 +402,14 @@ async fn the_screen_begins_with_the_problems_and_their_remedies() {
     screens.add_part(&output, "first finding", paragraphs[1]);
 }
 
+#[suite::test(era(A))]
 async fn changes_that_the_schema_does_not_support_are_not_listed_as_allowed(db: TestDatabase) {
     let mut screens = Screens::new();
 
     snapshot_finding(&mut screens, &db, "privileges");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_connection_string_given_as_the_schema_is_not_repeated() {
     for text in ["Host=x;PSW=secret", "User Id=a;Password=secret"] {
         let doctor = || Whizbang::without_database().args(["doctor"]);
@@ -436,6 +424,7 @@ fn a_connection_string_given_as_the_schema_is_not_repeated() {
     }
 }
 
+#[suite::test(era(EPlus))]
 async fn a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup(db: TestDatabase) {
     // The role of an operator can't see when another role's transaction began.
     let find_bloat = || {

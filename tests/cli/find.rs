@@ -9,22 +9,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(quick: the_first_command_frees_an_order_that_is_stuck);
-on_two_eras!(
-    matches_in_troubled_rows_come_first,
-    every_kind_of_id_is_found,
-    the_suggested_command_is_accepted,
-    a_dead_letter_is_found_by_its_tenant,
-);
-on_eras!([D]
-    a_text_is_found_behind_many_rows_that_lack_it,
-    a_search_that_may_finish_finds_text_anywhere_in_a_large_table,
-    payloads_are_searched_before_the_hops_use_up_the_time,
-    a_batch_with_very_many_near_matches_is_searched_in_parts,
-    many_older_matches_in_payloads_do_not_hide_a_newer_one_in_the_hops,
-);
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()
@@ -61,6 +45,7 @@ fn order_body(number: &str) -> Value {
     json!({"p": {"orderNumber": number}, "h": []})
 }
 
+#[suite::test(any_era)]
 async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -105,6 +90,7 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     late.assert_stderr_contains("find so-77 --in dead-letters --within 1m");
 }
 
+#[suite::test(any_era)]
 async fn every_kind_of_id_is_found(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
@@ -129,6 +115,7 @@ async fn every_kind_of_id_is_found(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn the_suggested_command_is_accepted(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let envelope = |number: &str| json!({"event_data": order_body(number), "metadata": {}});
@@ -186,6 +173,7 @@ async fn the_suggested_command_is_accepted(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, any_era)]
 async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -250,6 +238,7 @@ fn shell_words(line: &str) -> Vec<String> {
     words
 }
 
+#[suite::test(any_era)]
 async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
     let hop = |tenant: &str| json!({"sc": {"v": {"Sc": {"t": tenant}}}});
     let hops = json!([hop("first"), hop("zeta"), {"ty": 1, "sc": hop("cause")["sc"]}]);
@@ -295,6 +284,7 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
     assert_eq!(list.stdout.matches("zeta").count(), 3, "{}", list.stdout);
 }
 
+#[suite::test(era(D))]
 async fn a_text_is_found_behind_many_rows_that_lack_it(db: TestDatabase) {
     let oldest = db
         .insert(
@@ -321,8 +311,7 @@ async fn a_text_is_found_behind_many_rows_that_lack_it(db: TestDatabase) {
     assert_eq!(rows, 3001);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
     for row in [Row::outbox, Row::inbox] {
         let db = TestDatabase::new(Era::C).await;
@@ -362,8 +351,7 @@ async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn text_is_found_behind_json_escapes() {
     let db = TestDatabase::new(Era::EPlus).await;
     let escaped = concat!(
@@ -400,8 +388,7 @@ async fn text_is_found_behind_json_escapes() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_suggested_filter_selects_escaped_errors_too() {
     let db = TestDatabase::new(Era::EPlus).await;
     for error in ["no Böhm", r"no B\u00F6hm", "no Bahm"] {
@@ -418,8 +405,7 @@ async fn the_suggested_filter_selects_escaped_errors_too() {
     assert_eq!(listed.stdout.lines().count(), 2, "{command:?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_empty_result_says_what_narrowed_the_search() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
@@ -442,6 +428,7 @@ async fn insert_newer_rows(db: &TestDatabase, count: u32) {
     .await;
 }
 
+#[suite::test(era(D))]
 async fn a_search_that_may_finish_finds_text_anywhere_in_a_large_table(db: TestDatabase) {
     insert_newer_rows(&db, 3000).await;
     db.execute(
@@ -461,6 +448,7 @@ async fn a_search_that_may_finish_finds_text_anywhere_in_a_large_table(db: TestD
     assert_eq!(counts.sum::<u64>(), 4, "{rows:?}");
 }
 
+#[suite::test(era(D))]
 async fn payloads_are_searched_before_the_hops_use_up_the_time(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_newer_rows(&db, 3000).await;
@@ -480,6 +468,7 @@ async fn payloads_are_searched_before_the_hops_use_up_the_time(db: TestDatabase)
     screens.add(&run(&db, &["find", "SO-78"]).expect_status(0));
 }
 
+#[suite::test(era(D))]
 async fn a_batch_with_very_many_near_matches_is_searched_in_parts(db: TestDatabase) {
     let oldest = Row::outbox().id(Uuid::from_u128(1));
     let oldest = db.insert(oldest.body(order_body("needle"))).await;
@@ -493,6 +482,7 @@ async fn a_batch_with_very_many_near_matches_is_searched_in_parts(db: TestDataba
     assert_eq!(rows[0]["ids"], json!([oldest]));
 }
 
+#[suite::test(era(D))]
 async fn many_older_matches_in_payloads_do_not_hide_a_newer_one_in_the_hops(db: TestDatabase) {
     insert_newer_rows(&db, 3000).await;
     db.execute(
@@ -511,8 +501,7 @@ async fn many_older_matches_in_payloads_do_not_hide_a_newer_one_in_the_hops(db: 
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_metadata_of_the_dead_letter_is_searched_beside_that_of_its_message() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
@@ -528,8 +517,7 @@ async fn the_metadata_of_the_dead_letter_is_searched_beside_that_of_its_message(
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn notes_and_tickets_are_searched() {
     let db = TestDatabase::new(Era::EPlus).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();

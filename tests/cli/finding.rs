@@ -73,8 +73,7 @@ fn finding_states(db: &TestDatabase) -> Vec<String> {
     states
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_finding_is_opened_once_closed_and_opened_again() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -128,8 +127,7 @@ async fn a_finding_is_opened_once_closed_and_opened_again() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn concurrent_checks_open_each_finding_once() {
     let db = database_with_captures().await;
     for saga in 0..40 {
@@ -156,8 +154,7 @@ async fn concurrent_checks_open_each_finding_once() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_incomplete_check_closes_nothing() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -193,8 +190,7 @@ async fn an_incomplete_check_closes_nothing() {
     assert_eq!(state, "open");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_check_of_an_older_snapshot_changes_nothing() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -213,7 +209,7 @@ async fn a_check_of_an_older_snapshot_changes_nothing() {
     assert_eq!(finding_states(&db), ["s-1 closed 1 0"]);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_resolved_finding_stays_resolved_until_its_details_change() {
     let mut screens = Screens::new();
     let db = database_with_captures().await;
@@ -268,8 +264,7 @@ async fn a_resolved_finding_stays_resolved_until_its_details_change() {
     assert_eq!(finding_states(&db), ["s-1 open 3 1"]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_resolved_finding_reopens_when_it_goes_away_and_returns() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -294,8 +289,7 @@ async fn a_resolved_finding_reopens_when_it_goes_away_and_returns() {
     assert_eq!(finding_states(&db), ["s-1 open 2 1"]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_closed_or_unknown_finding_cannot_be_resolved() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -329,8 +323,7 @@ async fn a_closed_or_unknown_finding_cannot_be_resolved() {
         .expect_status(6);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn findings_are_filtered_and_paged() {
     let db = database_with_captures().await;
     for saga in ["s-1", "s-2", "s-3"] {
@@ -369,8 +362,7 @@ async fn findings_are_filtered_and_paged() {
     assert_eq!(sagas(&["--after", &next]), ["s-1"]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn findings_are_not_stored_when_disabled_or_not_permitted() {
     let db = database_with_captures().await;
     set_captures(&db, "s-1", 2).await;
@@ -416,8 +408,7 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
         .expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_missing_migration_is_reported_with_its_remedy() {
     let db = database_with_captures().await;
     db.execute(
@@ -494,22 +485,20 @@ async fn assert_second_run_ends_at_once(db: &TestDatabase, url: &str) {
         .expect_status(10);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_second_run_of_the_same_check_ends_at_once() {
     let db = database_with_captures().await;
     assert_second_run_ends_at_once(&db, &db.operator_url()).await;
 }
 
-#[tokio::test]
-#[ignore = "needs PgBouncer"]
+#[suite::test]
 async fn a_second_run_ends_at_once_behind_a_pooler() {
     let db = database_with_captures().await;
     let pooler = Pooler::new(&db);
     assert_second_run_ends_at_once(&db, pooler.url()).await;
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_check_leads_to_its_findings_on_a_terminal() {
     let mut screens = Screens::new();
     let db = database_with_captures().await;

@@ -1,18 +1,18 @@
-//! The harness itself: how it runs whizbang, and which tests `cargo test` runs.
+//! The harness itself: how it runs whizbang, and how it spreads tests over the eras.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::process::Command;
 
 use crate::support::command::Whizbang;
 
-#[test]
+#[suite::test(quick)]
 fn a_run_has_status_and_output() {
     let output = Whizbang::without_database().args(["--version"]).run();
     assert_eq!(output.status, 0);
     assert_eq!(output.stderr.as_str(), "");
 }
 
-#[test]
+#[suite::test(quick)]
 fn a_run_on_a_terminal_has_an_exit_code() {
     let terminal = Whizbang::without_database()
         .args(["--version"])
@@ -20,55 +20,31 @@ fn a_run_on_a_terminal_has_an_exit_code() {
     assert_eq!(terminal.finish().status, 0);
 }
 
-/// Asks this test program for the names of its tests.
-fn list_tests(flags: &[&str]) -> BTreeSet<String> {
-    let output = Command::new(std::env::current_exe().unwrap())
-        .arg("--list")
-        .args(flags)
-        .output()
-        .unwrap();
+#[suite::test(quick)]
+fn a_rule_for_any_era_runs_on_one_before_the_full_tier_and_each_era_gets_a_share() {
+    let program = std::env::current_exe().unwrap();
+    let list = Command::new(program).arg("--list").output().unwrap().stdout;
+    let list = String::from_utf8(list).unwrap();
 
-    String::from_utf8(output.stdout)
-        .unwrap()
-        .lines()
-        .filter_map(|line| line.strip_suffix(": test"))
-        .map(str::to_owned)
-        .collect()
-}
+    let mut tests_by_function: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for name in list.lines().filter_map(|line| line.strip_suffix(": test")) {
+        let (function, test) = name.rsplit_once("::").unwrap();
+        tests_by_function.entry(function).or_default().push(test);
+    }
 
-/// Whether `test` is the test that `entry` names, or is in the module that it names.
-fn is_named_by(entry: &str, test: &str) -> bool {
-    test.strip_prefix(entry)
-        .is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
-}
+    let mut chosen = Vec::new();
+    for (function, tests) in tests_by_function {
+        let (in_full, earlier): (Vec<&str>, Vec<&str>) = tests
+            .iter()
+            .partition(|test| test.starts_with("only_in_full_era_"));
+        if !in_full.is_empty() {
+            assert!(earlier.len() <= 1, "{function}: {earlier:?}");
+            chosen.extend(earlier);
+        }
+    }
 
-/// Rust runs a test unless it is marked, so without this check every new test would slow down
-/// `cargo test`.
-#[test]
-fn the_quick_suite_has_only_the_chosen_tests() {
-    let quick = &list_tests(&[]) - &list_tests(&["--ignored"]);
-    let entries: Vec<&str> = include_str!("quick.txt")
-        .lines()
-        .filter(|line| !line.is_empty() && !line.starts_with('#'))
-        .collect();
-
-    let not_chosen: Vec<&String> = quick
-        .iter()
-        .filter(|test| !entries.iter().any(|entry| is_named_by(entry, test)))
-        .collect();
-    assert!(
-        not_chosen.is_empty(),
-        "mark these tests `#[ignore = \"full suite\"]`, or choose them in tests/cli/quick.txt: \
-         {not_chosen:#?}"
-    );
-
-    let not_run: Vec<&str> = entries
-        .into_iter()
-        .filter(|entry| !quick.iter().any(|test| is_named_by(entry, test)))
-        .collect();
-    assert!(
-        not_run.is_empty(),
-        "tests/cli/quick.txt names tests that are missing or marked for the full suite: \
-         {not_run:#?}"
-    );
+    for era in ["era_b", "era_c", "era_d", "era_e_plus"] {
+        let share = chosen.iter().filter(|test| **test == era).count();
+        assert!(share > chosen.len() / 8, "{era}: {share}");
+    }
 }

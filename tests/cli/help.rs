@@ -71,8 +71,7 @@ fn every_command() -> Vec<(String, bool)> {
     found
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn every_example_works_when_pasted() {
     for example in examples() {
         assert!(
@@ -88,7 +87,7 @@ fn every_example_works_when_pasted() {
     }
 }
 
-#[test]
+#[suite::test(quick)]
 fn every_command_that_does_something_has_an_example() {
     let shown: BTreeSet<&str> = examples().map(|example| example.command).collect();
     let missing: Vec<String> = every_command()
@@ -104,8 +103,7 @@ fn every_command_that_does_something_has_an_example() {
     );
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_short_page_fits_a_screen_and_the_full_one_has_every_flag() {
     let root = Cli::full_command();
     let mut program = with_pages(Cli::full_command(), |_| true);
@@ -164,7 +162,7 @@ fn a_short_page_fits_a_screen_and_the_full_one_has_every_flag() {
     }
 }
 
-#[test]
+#[suite::test(quick)]
 fn the_first_page_is_short_and_begins_with_the_main_commands() {
     let first = run(&["--help"]).expect_status(0);
     assert_eq!(help_page(&["help"]), first.stdout);
@@ -182,8 +180,7 @@ fn the_first_page_is_short_and_begins_with_the_main_commands() {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_words_of_other_tools_lead_to_what_was_meant() {
     let mut screens = Screens::new();
     screens.add(&run(&["help", "exit-codes"]).expect_status(0));
@@ -192,8 +189,7 @@ fn the_words_of_other_tools_lead_to_what_was_meant() {
     screens.add(&run(&["explain", "SO-4711"]).expect_status(2));
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn every_global_flag_is_listed() {
     let page = help_page(&["help", "flags"]);
     assert!(page.lines().all(|line| line.chars().count() <= 80));
@@ -204,8 +200,7 @@ fn every_global_flag_is_listed() {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn every_command_is_listed_for_everyday_use_or_for_specialists() {
     let all = run(&["help", "all"]).expect_status(0);
     for command in Cli::command().get_subcommands() {
@@ -214,8 +209,7 @@ fn every_command_is_listed_for_everyday_use_or_for_specialists() {
     Screens::new().add(&all);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn overrides_and_tuning_flags_are_only_in_the_full_help() {
     let short = run(&["replay", "--help"]).expect_status(0);
     let full = help_page(&["help", "replay"]);
@@ -237,14 +231,12 @@ fn overrides_and_tuning_flags_are_only_in_the_full_help() {
     Screens::new().add(&short);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn help_for_an_unknown_command_says_where_to_look() {
     Screens::new().add(&run(&["help", "dlq", "lost"]).expect_status(2));
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_mistyped_command_line_gets_a_suggestion() {
     let mut screens = Screens::new();
     for args in [
@@ -262,8 +254,7 @@ fn a_mistyped_command_line_gets_a_suggestion() {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_misplaced_connection_string_is_not_printed_with_its_password() {
     for secret in ["postgresql://ann:s3cret@db/shop", "Host=db;Password=s3cret"] {
         for command in [
@@ -285,8 +276,7 @@ fn a_misplaced_connection_string_is_not_printed_with_its_password() {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_misplaced_connection_string_is_sent_to_its_flag() {
     const URL: &str = "postgresql://ann:s3cret@db/shop";
 

@@ -13,35 +13,6 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 use crate::support::worker::Worker;
-use crate::{on_eras, on_every_era_and_e};
-
-on_every_era_and_e!(
-    quick:
-    promote_frees_the_followers_of_an_outbox_row,
-    a_promoted_row_is_kept_from_recovery_and_deploys,
-    a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it,
-);
-on_every_era_and_e!(
-    an_id_in_two_tables_keeps_the_error_of_each,
-    promote_frees_the_followers_of_a_projection,
-    promote_names_the_rows_that_still_block_the_stream,
-    give_up_settles_the_dead_letter,
-    let_service_recover_leaves_it_due_and_says_what_follows,
-    the_last_real_error_is_kept_exactly_once,
-    the_generation_is_that_of_the_newest_dead_letter,
-    the_row_is_recorded_as_it_was,
-    a_dry_run_names_no_dead_letter,
-    an_earlier_dead_letter_that_brings_it_back_is_reported,
-    an_unreplayable_row_gets_a_warning_and_can_be_undone,
-    the_error_is_kept_however_the_service_function_treats_it,
-    an_error_with_a_backslash_is_promoted_and_undone_unchanged,
-    the_reason_is_that_of_the_row_unless_it_is_at_the_cap,
-    a_placeholder_is_never_taken_for_the_services_generation,
-);
-on_eras!([A] without_dead_letters_nothing_is_promoted);
-on_eras!([B] a_shared_table_still_gives_the_services_own_generation);
-on_eras!([C] a_report_says_when_it_leaves_messages_of_the_operation_out);
-on_eras!([D] an_inbox_row_without_state_row_is_refused_by_name);
 
 const ERROR: &str = "System.TimeoutException: no answer\n   at Shop.Orders.Publisher.Send()";
 
@@ -50,6 +21,7 @@ async fn seed_generation(db: &TestDatabase) {
     db.insert(DeadLetter::outbox().status(4)).await;
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -76,6 +48,7 @@ async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
     let id = db.insert(Row::outbox().failed("not sent")).await;
     db.insert(Row::inbox().id(id).failed("not handled")).await;
@@ -88,6 +61,7 @@ async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
     assert_eq!(errors, ["not handled", "not sent"]);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -123,6 +97,7 @@ async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
     assert_ne!(elsewhere, follower);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -170,8 +145,7 @@ async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
     let mut screens = Screens::new();
     for era in [Era::C, Era::D] {
@@ -202,6 +176,7 @@ async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
     }
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
@@ -236,6 +211,7 @@ async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
     assert_eq!(worker.recover_due(10).await, []);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn give_up_settles_the_dead_letter(db: TestDatabase) {
     seed_generation(&db).await;
     let id = db.insert(Row::outbox()).await;
@@ -251,6 +227,7 @@ async fn give_up_settles_the_dead_letter(db: TestDatabase) {
     assert!(kept);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn let_service_recover_leaves_it_due_and_says_what_follows(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -272,6 +249,7 @@ async fn error_text(db: &TestDatabase, id: Uuid) -> Option<String> {
     .await
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -291,6 +269,7 @@ async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_error_with_a_backslash_is_promoted_and_undone_unchanged(db: TestDatabase) {
     const WITH_BACKSLASH: &str = r"cannot open C:\temp\x.json";
 
@@ -322,6 +301,7 @@ async fn an_error_with_a_backslash_is_promoted_and_undone_unchanged(db: TestData
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDatabase) {
     seed_generation(&db).await;
 
@@ -357,6 +337,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_reason_is_that_of_the_row_unless_it_is_at_the_cap(db: TestDatabase) {
     seed_generation(&db).await;
     let reason = async |row: Row, args: &[&str]| {
@@ -420,6 +401,7 @@ async fn generation_of(db: &TestDatabase, id: Uuid) -> String {
     .await
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     db.insert(DeadLetter::outbox().generation("0.9").at("0s"))
         .await;
@@ -440,6 +422,7 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     run_change(&db, 2, &["promote", &text(id), "--generation", " "]);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_placeholder_is_never_taken_for_the_services_generation(db: TestDatabase) {
     let promote = async |by_id: bool| {
         let id = db.insert(Row::outbox()).await;
@@ -465,6 +448,7 @@ async fn a_placeholder_is_never_taken_for_the_services_generation(db: TestDataba
     assert_eq!(promote(true).await, "orders-7");
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: TestDatabase) {
     seed_generation(&db).await;
     let good = db.insert(Row::outbox()).await;
@@ -507,6 +491,7 @@ async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: Te
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -529,6 +514,7 @@ async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(D))]
 async fn an_inbox_row_without_state_row_is_refused_by_name(db: TestDatabase) {
     seed_generation(&db).await;
     let id = db.insert(Row::inbox().without_state()).await;
@@ -546,6 +532,7 @@ async fn an_inbox_row_without_state_row_is_refused_by_name(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
+#[suite::test(era(A))]
 async fn without_dead_letters_nothing_is_promoted(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
 
@@ -554,6 +541,7 @@ async fn without_dead_letters_nothing_is_promoted(db: TestDatabase) {
     output.assert_stderr_contains("wh_dead_letters");
 }
 
+#[suite::test(era(B))]
 async fn a_shared_table_still_gives_the_services_own_generation(db: TestDatabase) {
     add_billing_service(&db).await;
 
@@ -578,6 +566,7 @@ async fn a_shared_table_still_gives_the_services_own_generation(db: TestDatabase
     assert_eq!(generation_of(&db, id).await, "own");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -598,6 +587,7 @@ async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase) {
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
@@ -631,6 +621,7 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -669,6 +660,7 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
     );
 }
 
+#[suite::test(era(C))]
 async fn a_report_says_when_it_leaves_messages_of_the_operation_out(db: TestDatabase) {
     const PROMOTE: &str = "promote --report --generation g --reason test --yes";
 

@@ -3,25 +3,12 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
-
-on_eras!([C, EPlus] quick: only_the_window_counts_and_a_message_counts_once);
-on_eras!(
-    [EPlus]
-    the_html_report_escapes_text_and_leaves_out_bodies,
-    a_slow_part_is_left_out_and_names_the_flag,
-);
-on_eras!(
-    [C]
-    a_missing_part_hides_no_other,
-    a_saga_that_several_services_see_counts_once,
-);
 
 const REPORT: [&str; 5] = ["report", "--since", "3h", "--within", "1m"];
 
@@ -41,6 +28,7 @@ fn order_dead_letter(tenant: &str, total: &str, currency: &str) -> Row {
     }))
 }
 
+#[suite::test(quick, each_era(C, EPlus))]
 async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
     let twice = Uuid::now_v7();
     let first = db
@@ -91,6 +79,7 @@ async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
     assert_eq!(report["money"][1]["currency"], "USD");
 }
 
+#[suite::test(era(EPlus))]
 async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
     let id = db
         .insert(
@@ -154,6 +143,7 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
         .expect_status(2);
 }
 
+#[suite::test(era(C))]
 async fn a_missing_part_hides_no_other(db: TestDatabase) {
     db.insert(Row::outbox()).await;
     db.execute("DROP TABLE wh_dead_letters CASCADE").await;
@@ -168,6 +158,7 @@ async fn a_missing_part_hides_no_other(db: TestDatabase) {
     assert_eq!(report["backlog"], 1);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_slow_part_is_left_out_and_names_the_flag(db: TestDatabase) {
     let slow =
         "[saga.slow]\nquery = \"SELECT 1 AS saga_id FROM pg_sleep(600)\"\nterminal = [\"DONE\"]\n";
@@ -185,6 +176,7 @@ async fn a_slow_part_is_left_out_and_names_the_flag(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(C))]
 async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
     let mut screens = Screens::new();
     add_billing_service(&db).await;

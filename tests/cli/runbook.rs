@@ -11,26 +11,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(quick: steps_run_in_order_as_parts_of_one_operation);
-on_two_eras!(
-    a_dry_run_runs_every_step_and_changes_nothing,
-    a_failed_step_ends_the_runbook_with_its_exit_code,
-);
-on_eras!([C, EPlus] the_example_replays_transient_failures_and_pages_once_for_the_rest);
-on_eras!([C]
-    a_read_only_runbook_needs_no_operator_schema,
-    a_runbook_runs_once_at_a_time,
-    a_step_that_times_out_ends_the_runbook,
-    killing_a_runbook_ends_its_step,
-    a_runbook_that_is_stopped_stops_its_step_and_records_the_result,
-    a_step_suggests_commands_for_the_database_of_its_runbook,
-    a_change_is_measured_by_its_messages,
-    no_password_appears_in_step_arguments,
-    an_invalid_runbook_runs_nothing,
-);
-on_eras!([D] a_dry_run_changes_nothing_however_a_step_is_written);
 
 const HOLD: &str = r#"
 reason = "quiet hours"
@@ -102,6 +82,7 @@ async fn fetch_dispositions(db: &TestDatabase) -> Value {
         .await
 }
 
+#[suite::test(quick, any_era)]
 async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db).await;
@@ -163,6 +144,7 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     screens.add(&refused);
 }
 
+#[suite::test(era(D))]
 async fn a_dry_run_changes_nothing_however_a_step_is_written(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox().reason(8)).await;
     let before = db.checksum_wh_tables().await;
@@ -205,6 +187,7 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_dry_run_runs_every_step_and_changes_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db).await;
@@ -256,6 +239,7 @@ when = { step = "hold", summary = { matched = ">3", done = ">0" } }
     assert_eq!(fetch_dispositions(&db).await, json!([0, 0, 0]));
 }
 
+#[suite::test(any_era)]
 async fn a_failed_step_ends_the_runbook_with_its_exit_code(db: TestDatabase) {
     insert_dead_letters(&db).await;
 
@@ -284,6 +268,7 @@ async fn a_failed_step_ends_the_runbook_with_its_exit_code(db: TestDatabase) {
 /// The example of `whizbang help runbook`.
 const EXAMPLE: &str = include_str!("../../docs/jobs/transient.toml");
 
+#[suite::test(each_era(C, EPlus))]
 async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: TestDatabase) {
     let help = Whizbang::without_database()
         .args(["help", "runbook"])
@@ -327,8 +312,7 @@ async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: 
     assert!(message.contains("allow_skipped = true"), "{message}");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
     let mut screens = Screens::new();
     let run = |text: &str| {
@@ -353,6 +337,7 @@ fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
     screens.add(&run(steps).expect_status(78));
 }
 
+#[suite::test(era(C))]
 async fn a_read_only_runbook_needs_no_operator_schema(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let runbook = Runbook::new("[[step]]\nname = \"a\"\nrun = [\"overview\"]\n");
@@ -362,6 +347,7 @@ async fn a_read_only_runbook_needs_no_operator_schema(db: TestDatabase) {
     changing.assert_stderr_contains("migrate run");
 }
 
+#[suite::test(era(C))]
 async fn a_runbook_runs_once_at_a_time(db: TestDatabase) {
     let mut screens = Screens::new();
 
@@ -391,6 +377,7 @@ async fn a_runbook_runs_once_at_a_time(db: TestDatabase) {
     first.wait().expect_status(0);
 }
 
+#[suite::test(era(C))]
 async fn a_step_that_times_out_ends_the_runbook(db: TestDatabase) {
     let runbook = Runbook::new(
         "[[step]]\nname = \"slow\"\nrun = [\"dlq\", \"list\", \"--lock-timeout\", \"30s\"]\n\
@@ -439,6 +426,7 @@ async fn start_blocked(db: &TestDatabase, runbook: &Runbook) -> (Running, sqlx::
     (running, blocker)
 }
 
+#[suite::test(era(C))]
 async fn killing_a_runbook_ends_its_step(db: TestDatabase) {
     let (running, _blocker) = start_blocked(&db, &Runbook::new(HOLD)).await;
     running.signal(nix::sys::signal::Signal::SIGKILL);
@@ -454,6 +442,7 @@ async fn killing_a_runbook_ends_its_step(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(C))]
 async fn a_runbook_that_is_stopped_stops_its_step_and_records_the_result(db: TestDatabase) {
     let runbook = Runbook::new(HOLD);
     let (running, mut blocker) = start_blocked(&db, &runbook).await;
@@ -480,8 +469,7 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_records_the_result(db: Tes
     runbook.run(&db, &["--dry-run"]).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runbook_that_was_killed_shows_its_changes_and_is_ended_with_its_steps() {
     const OPEN_SQL: &str =
         "SELECT count(*) FROM whizbang_operator.operations WHERE settled_at IS NULL";
@@ -527,8 +515,7 @@ async fn a_runbook_that_was_killed_shows_its_changes_and_is_ended_with_its_steps
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runbook_that_is_stopped_waits_for_a_refund() {
     let (db, id) = repair::database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -555,6 +542,7 @@ async fn a_runbook_that_is_stopped_waits_for_a_refund() {
     );
 }
 
+#[suite::test(era(C))]
 async fn a_step_suggests_commands_for_the_database_of_its_runbook(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let runbook = Runbook::new(&format!(
@@ -569,6 +557,7 @@ async fn a_step_suggests_commands_for_the_database_of_its_runbook(db: TestDataba
     assert!(undo.unwrap().contains("--schema orders_svc"), "{output:#?}");
 }
 
+#[suite::test(era(C))]
 async fn a_change_is_measured_by_its_messages(db: TestDatabase) {
     insert_dead_letters(&db).await;
 
@@ -579,6 +568,7 @@ async fn a_change_is_measured_by_its_messages(db: TestDatabase) {
     assert!(hold.unwrap().contains("3 matched"), "{output:#?}");
 }
 
+#[suite::test(era(C))]
 async fn no_password_appears_in_step_arguments(db: TestDatabase) {
     let runbook =
         Runbook::new("[[step]]\nname = \"who\"\nrun = [\"config\", \"show\", \"--origin\"]\n");
@@ -597,6 +587,7 @@ async fn no_password_appears_in_step_arguments(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(C))]
 async fn an_invalid_runbook_runs_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db).await;
@@ -616,8 +607,7 @@ async fn an_invalid_runbook_runs_nothing(db: TestDatabase) {
     screens.add_stderr(&valid);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn all_steps_use_the_same_server_if_the_url_names_several() {
     let db = TestDatabase::new(Era::EPlus).await;
     let proxies = [Proxy::new(&db), Proxy::new(&db)];

@@ -7,18 +7,10 @@ use proptest::test_runner::TestRunner;
 use serde_json::Value;
 use whizbang::testing::{PolicyStep, next_step};
 
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
-
-// These eras differ in where they keep dead letters, the inbox and the bodies of events.
-on_eras!(
-    [B, C, EPlus]
-    dead_letters_are_counted_alike,
-    work_rows_are_counted_alike,
-);
 
 const ROWS: usize = 40;
 /// The number of random filters to try. It is small because each count starts a process.
@@ -138,6 +130,8 @@ fn needs_attention(row: &Value) -> bool {
     }
 }
 
+// These eras differ in where they keep dead letters, the inbox and the bodies of events.
+#[suite::test(each_era(B, C, EPlus))]
 async fn dead_letters_are_counted_alike(db: TestDatabase) {
     let mut runner = TestRunner::deterministic();
     for _ in 0..ROWS {
@@ -221,6 +215,8 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
     assert!(total_listed > 0);
 }
 
+// These eras differ in where they keep dead letters, the inbox and the bodies of events.
+#[suite::test(each_era(B, C, EPlus))]
 async fn work_rows_are_counted_alike(db: TestDatabase) {
     let mut runner = TestRunner::deterministic();
     for _ in 0..ROWS {

@@ -1,13 +1,11 @@
 //! Checks what the model assumes of the simulated worker: after any step, a message is in a work
 //! table, is a dead letter, or is done.
 
-use crate::on_every_era;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::worker::{RowOutcome, Worker};
 
-on_every_era!(quick: a_worker_loses_no_message);
-
+#[suite::test(quick, each_era)]
 async fn a_worker_loses_no_message(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {

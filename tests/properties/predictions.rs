@@ -12,6 +12,7 @@ use proptest::sample::select;
 use serde_json::Value;
 use uuid::Uuid;
 
+use crate::EXIT_OK;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable::{self, Inbox, Outbox, Perspective};
 use crate::support::database::TestDatabase;
@@ -19,7 +20,6 @@ use crate::support::era::Era;
 use crate::support::living_service::{Broker, LivingService};
 use crate::support::row::Row;
 use crate::support::seeds::{generate, seeds};
-use crate::{EXIT_OK, on_eras};
 
 const RUNS: u64 = 6;
 /// The minutes until the `oldest` check is critical.
@@ -43,10 +43,8 @@ const PROJECTIONS: [&str; 2] = ["Revenue", "OrderSummary"];
 const PARK: &str = "park --accept-deletion";
 const TIMED_PARK: &str = "park --until +24h";
 
-on_eras!([EPlus] quick: chosen_predictions_come_true);
-on_eras!([C, D, EPlus] generated_predictions_come_true);
-
 /// These show that the model makes both kinds of prediction.
+#[suite::test(quick, era(EPlus))]
 async fn chosen_predictions_come_true(db: TestDatabase) {
     assert!(run(db.era(), &[Step::Send(3)]).await.is_all_clear);
     assert!(!run(db.era(), &[Step::Set(Broker::Down)]).await.is_all_clear);
@@ -61,6 +59,7 @@ async fn chosen_predictions_come_true(db: TestDatabase) {
     assert!(stopped.will_not_run.len() > 12, "{stopped:?}");
 }
 
+#[suite::test(each_era(C, D, EPlus))]
 async fn generated_predictions_come_true(db: TestDatabase) {
     for seed in seeds(RUNS) {
         run(

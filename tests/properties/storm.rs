@@ -17,7 +17,6 @@ use super::conservation::{Verb, count_runnable_copies};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 use crate::{EXIT_CONFLICT, EXIT_KILLED, EXIT_OK, EXIT_PARTIAL};
@@ -48,41 +47,28 @@ const VERBS: [Verb; 16] = [
     Verb::RetryByService,
 ];
 
-macro_rules! storms {
-    ($($(#[$attribute:meta])? $name:ident: $table:ident $era:ident),+ $(,)?) => {
-        $(#[tokio::test]
-        $(#[$attribute])?
-        async fn $name() {
-            no_message_is_lost_or_doubled(WorkTable::$table, Era::$era).await;
-        })+
-    };
+#[suite::test(quick, era(EPlus))]
+async fn outbox(db: TestDatabase) {
+    no_message_is_lost_or_doubled(db, WorkTable::Outbox).await;
 }
-storms!(
-    #[ignore = "full suite"]
-    outbox_in_era_b: Outbox B,
-    #[ignore = "full suite"]
-    outbox_in_era_c: Outbox C,
-    #[ignore = "full suite"]
-    outbox_in_era_d: Outbox D,
-    #[ignore = "full suite"]
-    outbox_in_era_e: Outbox E,
-    outbox_in_era_e_plus: Outbox EPlus,
-    #[ignore = "full suite"]
-    inbox_in_era_c: Inbox C,
-    #[ignore = "full suite"]
-    inbox_in_era_d: Inbox D,
-    #[ignore = "full suite"]
-    inbox_in_era_e_plus: Inbox EPlus,
-    #[ignore = "full suite"]
-    projections_in_era_c: Perspective C,
-    #[ignore = "full suite"]
-    projections_in_era_d: Perspective D,
-    #[ignore = "full suite"]
-    projections_in_era_e_plus: Perspective EPlus,
-);
 
-async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
-    let db = Arc::new(TestDatabase::new(era).await);
+#[suite::test(each_era(B, C, D, E))]
+async fn outbox_in_older_eras(db: TestDatabase) {
+    no_message_is_lost_or_doubled(db, WorkTable::Outbox).await;
+}
+
+#[suite::test(each_era(C, D, EPlus))]
+async fn inbox(db: TestDatabase) {
+    no_message_is_lost_or_doubled(db, WorkTable::Inbox).await;
+}
+
+#[suite::test(each_era(C, D, EPlus))]
+async fn projections(db: TestDatabase) {
+    no_message_is_lost_or_doubled(db, WorkTable::Perspective).await;
+}
+
+async fn no_message_is_lost_or_doubled(db: TestDatabase, table: WorkTable) {
+    let db = Arc::new(db);
     let messages = insert_messages(&db, table).await;
     let deadline = Instant::now() + STORM_DURATION;
     let operators = [(); 2].map(|()| {

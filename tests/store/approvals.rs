@@ -102,7 +102,7 @@ async fn requester_and_approver() -> (TestDatabase, Store, Store) {
     (db, requester, approver)
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_proposed_operation_can_be_done_only_when_it_is_approved() {
     let (db, mut requester, mut approver) = requester_and_approver().await;
     let request = operation_spec();
@@ -117,7 +117,7 @@ async fn a_proposed_operation_can_be_done_only_when_it_is_approved() {
     on_open_operation(&db, FINISH).await.unwrap();
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn an_approval_for_an_external_effect_is_single_use_and_outlasts_its_expiry_once_used() {
     let (db, mut requester, mut approver) = requester_and_approver().await;
     let request = operation_spec();
@@ -138,7 +138,7 @@ async fn an_approval_for_an_external_effect_is_single_use_and_outlasts_its_expir
     on_open_operation(&db, FINISH).await.unwrap();
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn an_operation_proceeds_with_broken_glass_or_if_no_approval_is_needed() {
     let (db, mut requester, _) = requester_and_approver().await;
     for needed in [true, false] {

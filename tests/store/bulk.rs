@@ -9,11 +9,9 @@ use whizbang::testing::instances;
 use whizbang::testing::server::{ListenMode, LocalServer, ServerSpec};
 
 use crate::approvals::open_store;
-use crate::on_every_era;
 use crate::support::database::TestDatabase;
 
-on_every_era!(quick: a_digest_covers_the_whole_item);
-
+#[suite::test(quick, each_era)]
 async fn a_digest_covers_the_whole_item(db: TestDatabase) {
     db.execute(
         r#"INSERT INTO whizbang_operator.operations
@@ -60,7 +58,7 @@ async fn a_digest_covers_the_whole_item(db: TestDatabase) {
 }
 
 /// Uses a private server, because all active sessions on a server are counted.
-#[tokio::test]
+#[suite::test(quick)]
 async fn active_sessions_are_distinguished_from_idle_ones() {
     let folder = tempfile::tempdir().unwrap();
     let spec = ServerSpec {

@@ -11,15 +11,6 @@ use sqlx::{Executor, FromRow, PgConnection};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::real_schema;
-use crate::{on_eras, on_every_era};
-
-on_every_era!(
-    quick:
-    a_fixture_has_the_columns_of_its_era,
-    a_fixture_has_the_triggers_of_its_era,
-    a_fixture_has_the_functions_of_its_era,
-);
-on_eras!([E] quick: era_e_has_only_columns_of_e_plus);
 
 pub fn find_files(dir: &Path, kind: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
@@ -119,6 +110,7 @@ fn catalog_columns(table: &Value) -> BTreeSet<Column> {
         .collect()
 }
 
+#[suite::test(quick, each_era)]
 async fn a_fixture_has_the_columns_of_its_era(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;
@@ -134,6 +126,7 @@ async fn a_fixture_has_the_columns_of_its_era(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, era(E))]
 async fn era_e_has_only_columns_of_e_plus(db: TestDatabase) {
     let mut connection = db.connect().await;
     let typed = |columns: BTreeSet<Column>| -> BTreeSet<_> {
@@ -152,6 +145,7 @@ async fn era_e_has_only_columns_of_e_plus(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, each_era)]
 async fn a_fixture_has_the_triggers_of_its_era(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;
@@ -214,6 +208,7 @@ async fn words_reachable_from_store(db: &TestDatabase) -> BTreeSet<String> {
     reached
 }
 
+#[suite::test(quick, each_era)]
 async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;

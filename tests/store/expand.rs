@@ -8,8 +8,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 /// Writes the script to `WHIZBANG_SQL_FILE`, if that is set, and checks that it runs.
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_statement_is_printed_ready_for_explain() {
     let variable = |name, default: &str| std::env::var(name).unwrap_or(default.to_owned());
     let query = find(&variable("WHIZBANG_SQL_NAME", "dead_letters::LIST"));

@@ -14,19 +14,8 @@ use crate::support::pooler::Pooler;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::worker::{RowOutcome, Worker};
-use crate::{on_eras, on_every_era_and_e};
 
-on_every_era_and_e!(
-    quick:
-    every_kind_of_row_can_be_inserted,
-    a_change_shows_in_the_checksums,
-    a_worker_fails_retries_and_gives_up,
-    a_vanished_worker_keeps_its_leases,
-    rows_are_inserted_and_databases_are_isolated,
-);
-on_eras!([A] quick: era_a_has_no_dead_letters);
-on_eras!([C] quick: another_role_has_no_rights);
-
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db
@@ -51,6 +40,7 @@ async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
     );
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn every_kind_of_row_can_be_inserted(db: TestDatabase) {
     let mut connection = db.connect().await;
     let stream = Uuid::now_v7();
@@ -88,6 +78,7 @@ async fn every_kind_of_row_can_be_inserted(db: TestDatabase) {
     assert_eq!(state, (true, true));
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_change_shows_in_the_checksums(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     assert_eq!(before, db.checksum_wh_tables().await);
@@ -107,6 +98,7 @@ async fn a_change_shows_in_the_checksums(db: TestDatabase) {
     );
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
@@ -168,6 +160,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox()).await;
@@ -188,6 +181,7 @@ async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
     assert!(held);
 }
 
+#[suite::test(quick, era(A))]
 async fn era_a_has_no_dead_letters(db: TestDatabase) {
     assert!(
         db.scalar::<bool>("SELECT to_regclass('wh_dead_letters') IS NULL")
@@ -196,7 +190,7 @@ async fn era_a_has_no_dead_letters(db: TestDatabase) {
     db.insert(Row::outbox().attempts(12)).await;
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_dropped_database_is_gone() {
     let db = TestDatabase::empty().await;
     let name = db.name().to_owned();
@@ -209,7 +203,7 @@ async fn a_dropped_database_is_gone() {
     assert!(!keeper.scalar::<bool>(&sql).await);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_private_server_comes_back_with_its_rows() {
     let db = TestDatabase::on_private_server(Era::C).await;
     let id = db.insert(Row::outbox()).await;
@@ -224,6 +218,7 @@ async fn a_private_server_comes_back_with_its_rows() {
     );
 }
 
+#[suite::test(quick, era(C))]
 async fn another_role_has_no_rights(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let options = PgConnectOptions::from_str(&url).unwrap();
@@ -245,8 +240,7 @@ async fn another_role_has_no_rights(db: TestDatabase) {
     assert!(!other.scalar::<bool>(&sql).await);
 }
 
-#[tokio::test]
-#[ignore = "needs PgBouncer"]
+#[suite::test]
 async fn the_pooler_gives_a_transaction_any_session() {
     let db = TestDatabase::empty().await;
     let pooler = Pooler::new(&db);
@@ -275,7 +269,7 @@ async fn the_pooler_gives_a_transaction_any_session() {
     assert!(pooler.log().contains("login attempt"), "{}", pooler.log());
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn the_proxy_counts_what_follows_authentication() {
     let db = TestDatabase::empty().await;
     let proxy = Proxy::new(&db);
@@ -301,7 +295,7 @@ async fn the_proxy_counts_what_follows_authentication() {
     assert!(PgConnection::connect_with(&options).await.is_err());
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn the_proxy_cuts_in_the_middle() {
     let db = TestDatabase::empty().await;
     let proxy = Proxy::new(&db);

@@ -11,12 +11,9 @@ use whizbang::testing::{Capabilities, Query, replace_parameters};
 
 use crate::approvals::open_store;
 use crate::catalog::find_files;
-use crate::on_every_era_and_e;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::Row;
-
-on_every_era_and_e!(quick: a_second_session_waits_for_a_locked_row);
 
 /// The declared query whose name ends like this, such as `dead_letters::LIST`.
 pub fn find_query(name: &str) -> Query {
@@ -153,7 +150,7 @@ async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'stat
     prepared
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn every_query_prepares_on_every_era_that_has_what_it_needs() {
     let mut prepared = BTreeSet::new();
     for era in [Era::A, Era::B, Era::C, Era::D, Era::E, Era::EPlus] {
@@ -253,6 +250,7 @@ fn no_statement_deletes_from_a_shape() {
     }
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
     let available = list_objects(&db).await;
     let rows = [

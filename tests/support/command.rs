@@ -14,7 +14,6 @@ use nix::unistd::Pid;
 use tempfile::TempDir;
 
 use super::database::TestDatabase;
-use super::limit;
 use super::operator::Grants;
 use super::terminal::Terminal;
 
@@ -63,7 +62,6 @@ impl Whizbang {
     }
 
     pub fn without_database() -> Self {
-        limit::start_timeout();
         let home = tempfile::tempdir().unwrap();
         let mut program = Self {
             args: Vec::new(),

@@ -14,7 +14,6 @@ use uuid::Uuid;
 use super::cluster::Cluster;
 use super::command::Output;
 use super::era::Era;
-use super::limit;
 use super::operator::{self, Grants, OPERATOR};
 use super::release::Release;
 use super::row::Row;
@@ -83,7 +82,6 @@ impl TestDatabase {
         era: Era,
         template: &str,
     ) -> Self {
-        limit::start_timeout();
         cluster.touch();
         let name = format!("test_{}", Uuid::now_v7().simple());
 

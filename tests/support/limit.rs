@@ -14,56 +14,39 @@ const TEST_TIMEOUT: Duration = Duration::from_secs(600);
 
 static RUNNING: Mutex<Vec<RunningTest>> = Mutex::new(Vec::new());
 
-thread_local! {
-    static GUARD: TestGuard = TestGuard::register();
-}
-
-/// A running test. The harness gives each test its own thread, named after the test.
+/// A running test, and the thread that runs it.
 struct RunningTest {
     thread: ThreadId,
     name: String,
     started_at: Instant,
 }
 
-/// A thread-local guard that unregisters a test when its thread ends.
-struct TestGuard(ThreadId);
+/// Watches the calling thread's test until it is dropped.
+pub struct Timeout(ThreadId);
 
-impl TestGuard {
-    fn register() -> Self {
-        let thread = thread::current();
-        if let Some(name) = thread.name() {
-            let test = RunningTest {
-                thread: thread.id(),
-                name: name.to_owned(),
-                started_at: Instant::now(),
-            };
+impl Timeout {
+    pub fn start(name: String) -> Self {
+        static START_WATCHDOG: Once = Once::new();
+        START_WATCHDOG.call_once(|| drop(thread::spawn(run_watchdog)));
 
-            RUNNING
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .push(test);
-        }
-        Self(thread.id())
+        let thread = thread::current().id();
+        let mut running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
+        running.push(RunningTest {
+            thread,
+            name,
+            started_at: Instant::now(),
+        });
+        Self(thread)
     }
 }
 
-impl Drop for TestGuard {
+impl Drop for Timeout {
     fn drop(&mut self) {
         RUNNING
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .retain(|test| test.thread != self.0);
     }
-}
-
-/// Starts the timeout for the calling test. Creating a `TestDatabase` or a `Whizbang` calls this
-/// automatically.
-pub fn start_timeout() {
-    static START_WATCHDOG: Once = Once::new();
-    START_WATCHDOG.call_once(|| drop(thread::spawn(run_watchdog)));
-
-    // The first access initializes the guard, which registers the test.
-    GUARD.with(|_| ());
 }
 
 /// Gives the calling test its whole time again. A long simulation calls this after each step,
@@ -102,9 +85,8 @@ fn find_overdue_test(running: &[RunningTest], now: Instant) -> Option<&str> {
         .map(|test| test.name.as_str())
 }
 
-#[test]
+#[suite::test(quick)]
 fn a_test_that_hangs_is_named() {
-    start_timeout();
     let running = RUNNING.lock().unwrap();
     let current_test = running
         .iter()

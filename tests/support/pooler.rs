@@ -1,6 +1,6 @@
 //! Runs PgBouncer in transaction mode in front of the test server.
 //!
-//! `cargo test` must pass with PostgreSQL alone, so tests that use this belong to the full suite.
+//! `cargo test` must pass with PostgreSQL alone, so tests that use this can't be in the quick tier.
 
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::PathBuf;

@@ -8,12 +8,12 @@ use std::fs;
 use std::io::Write;
 use std::path::PathBuf;
 use std::sync::OnceLock;
-use std::thread;
 
 use regex_lite::{Regex, escape};
 
 use super::database::SCHEMA;
 use super::era::Era;
+use super::test_run::TestRun;
 
 /// The era that the dump replaces.
 pub const ERA: Era = Era::EPlus;
@@ -54,9 +54,7 @@ pub fn skip_stand_alone_test() -> bool {
 /// The test harness can't skip a test that has started, and reports it as passed. So `.ci/run`
 /// counts these lines.
 pub fn report_skipped(reason: impl Display) {
-    let thread = thread::current();
-    let test = thread.name().unwrap_or_default();
-    print_uncaptured(&format!("skipped {test}: {reason}"));
+    print_uncaptured(&format!("skipped {}: {reason}", TestRun::current()));
 }
 
 /// Ends the run, because the dump can't be used.

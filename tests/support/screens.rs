@@ -13,6 +13,7 @@ use serde_json::Value;
 use super::command::Output;
 use super::era::Era;
 use super::redact::{for_comparison, redact};
+use super::test_run::TestRun;
 
 /// The screens of one test. They are compared with the test's snapshot when this is dropped.
 pub struct Screens {
@@ -23,15 +24,14 @@ pub struct Screens {
 impl Screens {
     /// For screens that are the same in every era that the test runs on.
     pub fn new() -> Self {
-        let (function, _) = current_test();
-        Self::named(function)
+        Self::named(TestRun::current().function.to_owned())
     }
 
     /// For screens that differ between eras. List the eras in which they change, oldest first.
     ///
     /// With `&[Era::D]`, the test has the snapshots `before_era_d` and `since_era_d`.
     pub fn changing_in(changes: &[Era]) -> Self {
-        let (function, era) = current_test();
+        let TestRun { function, era, .. } = TestRun::current();
         let era = era.expect("a test that runs on several eras");
 
         let variant = match changes.iter().rfind(|change| **change <= era) {
@@ -146,20 +146,4 @@ fn readable(value: &Value) -> String {
         }
         _ => format!("{value:#}"),
     }
-}
-
-/// The path of the running test function, and its era. Each test's thread is named after both.
-fn current_test() -> (String, Option<Era>) {
-    let thread = thread::current();
-    let name = thread
-        .name()
-        .filter(|name| *name != "main")
-        .expect("a test on a thread of its own");
-
-    for era in Era::ALL {
-        if let Some(function) = name.strip_suffix(&format!("::era_{}", era.letter())) {
-            return (function.to_owned(), Some(era));
-        }
-    }
-    (name.to_owned(), None)
 }

@@ -10,21 +10,6 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-use crate::{on_eras, on_two_eras};
-
-on_eras!([EPlus] a_wrong_replay_is_traced_to_its_orders, a_purge_does_not_change_what_happened);
-on_two_eras!(
-    an_outcome_without_evidence_is_unknown,
-    a_projection_item_that_has_run_keeps_the_tenant_and_the_order_of_its_event,
-);
-on_eras!([EPlus]
-    a_message_that_the_service_discarded_has_not_run,
-    an_operators_note_is_not_taken_for_a_discard,
-);
-on_eras!([C]
-    a_large_change_is_abridged_but_can_be_listed_in_full,
-    a_purge_hides_neither_damage_nor_a_later_failure,
-);
 
 fn run(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(line.split(' ')).run()
@@ -51,6 +36,7 @@ fn order(number: usize) -> Value {
     json!({"p": {"OrderNumber": format!("SO-{number}"), "Channel": "web"}, "h": []})
 }
 
+#[suite::test(era(EPlus))]
 async fn a_wrong_replay_is_traced_to_its_orders(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -115,6 +101,7 @@ async fn a_wrong_replay_is_traced_to_its_orders(db: TestDatabase) {
     assert_eq!(list_affected(&db, &replay, columns), before);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [sent, failed] = [(); 2].map(|()| Uuid::now_v7());
@@ -178,6 +165,7 @@ async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
     assert_eq!(count_outcomes(&db, &replay)["maybe_deleted"], 2);
 }
 
+#[suite::test(era(C))]
 async fn a_purge_hides_neither_damage_nor_a_later_failure(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [damaged, failed] = [(); 2].map(|()| Uuid::now_v7());
@@ -201,6 +189,7 @@ async fn a_purge_hides_neither_damage_nor_a_later_failure(db: TestDatabase) {
     assert_eq!(counts["dead_again"], 1);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_message_that_the_service_discarded_has_not_run(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_in_era_e()).await;
     let retry = change(&db, &format!("dlq retry-by-service {letter}"));
@@ -220,6 +209,7 @@ async fn a_message_that_the_service_discarded_has_not_run(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(EPlus))]
 async fn an_operators_note_is_not_taken_for_a_discard(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let message = Uuid::now_v7();
@@ -236,6 +226,7 @@ async fn an_operators_note_is_not_taken_for_a_discard(db: TestDatabase) {
     assert_eq!(shown["data"][0]["never_ran"], Value::Null);
 }
 
+#[suite::test(any_era)]
 async fn an_outcome_without_evidence_is_unknown(db: TestDatabase) {
     let failed = Row::outbox().attempts(1).failed("TimeoutException");
     let message = db.insert(failed.scheduled_in("1m")).await;
@@ -260,6 +251,7 @@ async fn an_outcome_without_evidence_is_unknown(db: TestDatabase) {
     assert_eq!(outcome(&park), "unknown");
 }
 
+#[suite::test(era(C))]
 async fn a_large_change_is_abridged_but_can_be_listed_in_full(db: TestDatabase) {
     for _ in 0..24 {
         db.insert(DeadLetter::outbox()).await;
@@ -279,6 +271,7 @@ async fn a_large_change_is_abridged_but_can_be_listed_in_full(db: TestDatabase) 
     );
 }
 
+#[suite::test(any_era)]
 async fn a_projection_item_that_has_run_keeps_the_tenant_and_the_order_of_its_event(
     db: TestDatabase,
 ) {

@@ -3,12 +3,9 @@
 use serde_json::Value;
 
 use super::{audit, record_operations, verify_audit};
-use crate::on_eras;
 use crate::support::database::TestDatabase;
 
-on_eras!([C] the_record_of_a_long_chain_is_read_in_pages);
-on_eras!([C] quick: the_export_holds_every_record_as_it_was_hashed);
-
+#[suite::test(quick, era(C))]
 async fn the_export_holds_every_record_as_it_was_hashed(db: TestDatabase) {
     let operations = record_operations(&db, 3).await;
 
@@ -47,6 +44,7 @@ async fn the_export_holds_every_record_as_it_was_hashed(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(C))]
 async fn the_record_of_a_long_chain_is_read_in_pages(db: TestDatabase) {
     db.execute(
         "DO $$ DECLARE v_id uuid; BEGIN FOR n IN 1..350 LOOP

@@ -8,19 +8,13 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(
-    operations_are_listed_newest_first_by_every_filter,
-    a_list_shows_what_was_undone
-);
-on_eras!([C] a_record_cannot_control_the_terminal);
 
 fn list_ids(db: &TestDatabase, args: &[&str]) -> Vec<String> {
     let output = audit(db, &[&["list", "-o", "ids"], args].concat()).expect_status(0);
     output.stdout.lines().map(str::to_owned).collect()
 }
 
+#[suite::test(any_era)]
 async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
     let message = Uuid::now_v7();
     let stream = Uuid::now_v7();
@@ -100,6 +94,7 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
     assert_eq!(audit(&db, &["list", "--action", "explode"]).status, 2);
 }
 
+#[suite::test(any_era)]
 async fn a_list_shows_what_was_undone(db: TestDatabase) {
     let mut screens = Screens::new();
     let kept = db.insert(DeadLetter::outbox()).await;
@@ -155,6 +150,7 @@ async fn a_list_shows_what_was_undone(db: TestDatabase) {
     assert_eq!((items("done"), items("skipped")), (1, 0));
 }
 
+#[suite::test(era(C))]
 async fn a_record_cannot_control_the_terminal(db: TestDatabase) {
     db.execute(
         r"WITH o AS (

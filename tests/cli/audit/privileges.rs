@@ -6,11 +6,6 @@ use super::{audit, record_operations, verify_audit};
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::{on_eras, on_every_era};
-
-on_every_era!(a_role_that_may_not_see_the_record_can_still_read);
-on_eras!([C] an_operator_can_append_only_own_records_to_the_real_chain);
-on_eras!([C] quick: even_the_owner_cannot_change_the_record);
 
 const OPERATOR_SCHEMA: &str = concat!(
     include_str!("../../../migrations/operator/0001_operations.sql"),
@@ -22,6 +17,7 @@ const OPERATOR_SCHEMA: &str = concat!(
     include_str!("../../../migrations/operator/0008_approvals.sql"),
 );
 
+#[suite::test(quick, era(C))]
 async fn even_the_owner_cannot_change_the_record(db: TestDatabase) {
     record_operations(&db, 1).await;
 
@@ -50,6 +46,7 @@ async fn even_the_owner_cannot_change_the_record(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(C))]
 async fn an_operator_can_append_only_own_records_to_the_real_chain(db: TestDatabase) {
     record_operations(&db, 1).await;
     let (role, url) = db.create_role().await;
@@ -118,8 +115,7 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain(db: TestDatab
     assert_eq!(verify_audit(&db)["result"], "whole");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_audit_needs_only_its_own_schema() {
     let db = TestDatabase::empty().await;
     for args in [
@@ -147,6 +143,7 @@ async fn the_audit_needs_only_its_own_schema() {
     }
 }
 
+#[suite::test(each_era)]
 async fn a_role_that_may_not_see_the_record_can_still_read(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let (role, url) = db.create_role().await;

@@ -9,21 +9,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(quick: a_prune_removes_only_old_row_images);
-on_two_eras!(
-    images_of_waiting_or_dead_messages_are_kept,
-    a_dry_run_reports_and_changes_nothing,
-    commands_report_that_an_operation_was_pruned,
-    many_chunks_are_pruned_and_verified,
-);
-on_eras!([C]
-    images_that_an_open_undo_needs_are_kept,
-    the_configuration_says_how_long_images_stay,
-    after_a_prune_only_the_broken_record_is_named,
-    only_a_prune_may_remove_images,
-);
 
 fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
@@ -112,6 +97,7 @@ async fn park_and_delete(db: &TestDatabase) -> String {
     parked
 }
 
+#[suite::test(quick, any_era)]
 async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
     let parked = park_and_delete(&db).await;
     backdate_operations(&db).await;
@@ -167,6 +153,7 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
     verify(&db, 0);
 }
 
+#[suite::test(any_era)]
 async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     let mut screens = Screens::new();
     for table in WorkTable::ALL {
@@ -228,6 +215,7 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     verify(&db, 0);
 }
 
+#[suite::test(era(C))]
 async fn images_that_an_open_undo_needs_are_kept(db: TestDatabase) {
     let mut screens = Screens::new();
     let parked = park_and_delete(&db).await;
@@ -243,6 +231,7 @@ async fn images_that_an_open_undo_needs_are_kept(db: TestDatabase) {
     verify(&db, 0);
 }
 
+#[suite::test(any_era)]
 async fn a_dry_run_reports_and_changes_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     let parked = park_and_delete(&db).await;
@@ -271,6 +260,7 @@ async fn a_dry_run_reports_and_changes_nothing(db: TestDatabase) {
     assert_eq!(count_images(&db).await, before);
 }
 
+#[suite::test(era(C))]
 async fn the_configuration_says_how_long_images_stay(db: TestDatabase) {
     park_and_delete(&db).await;
     backdate_operations(&db).await;
@@ -299,6 +289,7 @@ async fn the_configuration_says_how_long_images_stay(db: TestDatabase) {
         .expect_status(78);
 }
 
+#[suite::test(any_era)]
 async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
     let mut screens = Screens::new();
     let parked = park_and_delete(&db).await;
@@ -353,6 +344,7 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
     screens.add_stderr(&refused);
 }
 
+#[suite::test(any_era)]
 async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
     let template = db
         .insert(DeadLetter::outbox().message_type("Bulk.Placed"))
@@ -387,8 +379,7 @@ async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
     assert_eq!(verify(&db, 1)["data"][0]["code"], "items");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_prune_hides_no_change() {
     let replica = "SET session_replication_role = replica;";
 
@@ -443,6 +434,7 @@ async fn a_prune_hides_no_change() {
     assert_eq!(verify(&db, 1)["data"][0]["operation_id"], parked);
 }
 
+#[suite::test(era(C))]
 async fn after_a_prune_only_the_broken_record_is_named(db: TestDatabase) {
     park_and_delete(&db).await;
     backdate_operations(&db).await;
@@ -461,6 +453,7 @@ async fn after_a_prune_only_the_broken_record_is_named(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(C))]
 async fn only_a_prune_may_remove_images(db: TestDatabase) {
     let parked = park_and_delete(&db).await;
     let refused = |sql: &str, error: &str| {

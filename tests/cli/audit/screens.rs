@@ -1,19 +1,17 @@
 //! What `audit` shows on a terminal.
 
 use super::change_dead_letter;
-use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-
-on_eras!([C] quick: the_list_leads_to_what_a_change_did);
 
 fn run_on_terminal(db: &TestDatabase, line: &str) -> Output {
     let command = Whizbang::new(db).args(line.split(' '));
     command.run_on_terminal().expect_status(0)
 }
 
+#[suite::test(quick, era(C))]
 async fn the_list_leads_to_what_a_change_did(db: TestDatabase) {
     let mut screens = Screens::new();
     screens.add(&run_on_terminal(&db, "audit list"));

@@ -11,13 +11,8 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::{on_eras, on_every_era, on_two_eras};
 
-on_two_eras!(quick: an_operation_shows_what_it_changed);
-on_two_eras!(bodies_are_shown_only_with_raw);
-on_every_era!(every_column_that_changed_is_shown_and_no_other);
-on_eras!([C] changed_columns_are_redacted_by_the_configured_keys);
-
+#[suite::test(quick, any_era)]
 async fn an_operation_shows_what_it_changed(db: TestDatabase) {
     let message = Uuid::now_v7();
     let stream = Uuid::now_v7();
@@ -78,6 +73,7 @@ fn change_and_diff(db: &TestDatabase, verb: &[&str], id: Uuid) -> Vec<String> {
     serde_json::from_value(shown["data"][0]["items"][0]["changes"].clone()).unwrap()
 }
 
+#[suite::test(each_era)]
 async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     for table in WorkTable::ALL {
@@ -126,6 +122,7 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn bodies_are_shown_only_with_raw(db: TestDatabase) {
     let body = json!({"orderId": "the-body"});
     let id = db
@@ -151,6 +148,7 @@ async fn bodies_are_shown_only_with_raw(db: TestDatabase) {
     assert!(raw.contains("the-body") && raw.contains("s3cret"), "{raw}");
 }
 
+#[suite::test(era(C))]
 async fn changed_columns_are_redacted_by_the_configured_keys(db: TestDatabase) {
     let id = db
         .insert(Row::outbox().column("scheduled_for", "2077-01-01T12:00:00Z"))

@@ -7,11 +7,8 @@ use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::{on_eras, on_two_eras};
 
-on_two_eras!(quick: an_untouched_audit_verifies);
-on_eras!([C] a_long_verification_shows_its_progress);
-
+#[suite::test(quick, any_era)]
 async fn an_untouched_audit_verifies(db: TestDatabase) {
     assert_eq!(verify_audit(&db)["records"], 0);
 
@@ -55,15 +52,14 @@ async fn assert_tampering_is_found(sql: &str, record: Value, code: &str) -> Stri
     verdict["problem"].as_str().unwrap().to_owned()
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_changed_body_is_named() {
     let sql =
         "UPDATE audit SET body = replace(body, 'broker was down', 'routine') WHERE sequence = 3";
     assert_tampering_is_found(sql, json!(3), "hash").await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_rehashed_record_is_exposed_by_the_next_one() {
     let sql = "UPDATE audit SET body = replace(body, '\"reason\": \"broker was down\"',
                  '\"reason\": \"routine\"') WHERE sequence = 3;
@@ -74,8 +70,7 @@ async fn a_rehashed_record_is_exposed_by_the_next_one() {
     assert_tampering_is_found(sql, json!(4), "previous-hash").await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_cut_off_tail_is_named() {
     assert_tampering_is_found(
         "DELETE FROM audit WHERE sequence >= 4",
@@ -85,8 +80,7 @@ async fn a_cut_off_tail_is_named() {
     .await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_cut_off_tail_with_its_head_moved_leaves_operations_without_record() {
     let sql = "DELETE FROM audit WHERE sequence = 5;
                UPDATE audit_head SET sequence = 4, hash = (SELECT hash FROM audit
@@ -94,7 +88,7 @@ async fn a_cut_off_tail_with_its_head_moved_leaves_operations_without_record() {
     assert_tampering_is_found(sql, Value::Null, "unrecorded").await;
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_record_deleted_in_the_middle_is_named() {
     assert_tampering_is_found(
         "DELETE FROM audit WHERE sequence = 2",
@@ -104,8 +98,7 @@ async fn a_record_deleted_in_the_middle_is_named() {
     .await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_record_added_behind_the_head_is_named() {
     let sql = "INSERT INTO audit SELECT 6, recorded_at, operation_id, body, hash,
                sha256(hash || convert_to('6' || E'\\n' || body, 'UTF8')) FROM audit
@@ -113,16 +106,14 @@ async fn a_record_added_behind_the_head_is_named() {
     assert_tampering_is_found(sql, json!(6), "head").await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_changed_image_of_an_item_is_named() {
     let sql = "UPDATE items SET before = jsonb_set(before, '{recovery_status}', '4')
                WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 2)";
     assert_tampering_is_found(sql, json!(2), "items").await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_changed_operation_is_named_with_its_columns() {
     let sql = "UPDATE operations SET actor = 'somebody else', ticket = 'INC-1'
                WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 4)";
@@ -131,16 +122,14 @@ async fn a_changed_operation_is_named_with_its_columns() {
     assert!(problem.contains("actor, ticket"), "{problem}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_deleted_operation_is_named() {
     let sql = "DELETE FROM operations WHERE operation_id = (SELECT operation_id FROM audit \
                WHERE sequence = 1)";
     assert_tampering_is_found(sql, json!(1), "operation-missing").await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn changed_columns_of_a_record_are_named() {
     assert_tampering_is_found(
         "UPDATE audit SET recorded_at = '2020-01-01' WHERE sequence = 5",
@@ -150,8 +139,7 @@ async fn changed_columns_of_a_record_are_named() {
     .await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_first_of_several_broken_records_is_named() {
     let sql = "UPDATE audit SET body = '{}' WHERE sequence = 4;
                UPDATE items SET code = 'x'
@@ -159,12 +147,12 @@ async fn the_first_of_several_broken_records_is_named() {
     assert_tampering_is_found(sql, json!(2), "items").await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_lost_head_is_named() {
     assert_tampering_is_found("DELETE FROM audit_head", Value::Null, "head").await;
 }
 
+#[suite::test(era(C))]
 async fn a_long_verification_shows_its_progress(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await.to_string();
     Whizbang::new(&db)

@@ -3,15 +3,12 @@
 use serde_json::Value;
 
 use super::{json_report, run_check};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_two_eras!(quick: an_acknowledgement_silences_a_check_until_it_gets_worse);
 
 fn assert_acknowledgement_is_reported(db: &TestDatabase) {
     let report = json_report(db, &["poison", "instances", "-c", "instances=0:"]);
@@ -35,6 +32,7 @@ fn assert_acknowledgement_is_audited(db: &TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(quick, any_era)]
 async fn an_acknowledgement_silences_a_check_until_it_gets_worse(db: TestDatabase) {
     let mut screens = Screens::new();
     let poison = || {
@@ -112,8 +110,7 @@ async fn an_acknowledgement_silences_a_check_until_it_gets_worse(db: TestDatabas
     screens.add(&nothing.expect_status(3));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_acknowledgement_is_recorded_only_after_a_yes() {
     // No instance is alive, so the check is critical.
     let db = TestDatabase::new(Era::EPlus).await;
@@ -146,8 +143,7 @@ fn acknowledge(db: &TestDatabase, args: &[&str]) {
         .expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_acknowledgement_covers_only_its_own_causes_and_outage() {
     let db = TestDatabase::new(Era::EPlus).await;
     let status = || run_check(&db, &["dead-letters"]).status;
@@ -183,8 +179,7 @@ async fn an_acknowledgement_covers_only_its_own_causes_and_outage() {
     assert_eq!(status(), 1, "all acknowledged messages are gone");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_acknowledgement_ends_when_a_read_only_job_sees_its_problem_clear() {
     let db = TestDatabase::new(Era::EPlus).await;
     let (role, url) = db.create_role().await;

@@ -1,16 +1,11 @@
 //! The failed work of bulk commands and rebuilds, which leaves no dead letter (facts §18.6).
 
-use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::real_schema;
 use crate::support::release::Release;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_eras!([D, EPlus] failed_and_overdue_runs_are_reported);
-on_eras!([EPlus] a_role_with_released_grants_is_only_warned);
-on_eras!([C] a_service_without_runs_has_no_failed_ones);
 
 const REPRICE: &str = "Shop.RepriceOrders, Shop";
 const REBUILD: &str =
@@ -49,6 +44,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(line.split(' ')).run()
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn failed_and_overdue_runs_are_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     set_up(&db).await;
@@ -66,6 +62,7 @@ async fn failed_and_overdue_runs_are_reported(db: TestDatabase) {
     run(&db, "check").expect_status(0);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_role_with_released_grants_is_only_warned(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;
@@ -89,6 +86,7 @@ async fn a_role_with_released_grants_is_only_warned(db: TestDatabase) {
     run("check bulk-commands").expect_status(3);
 }
 
+#[suite::test(era(C))]
 async fn a_service_without_runs_has_no_failed_ones(db: TestDatabase) {
     run(&db, "check bulk-commands").expect_status(0);
 }

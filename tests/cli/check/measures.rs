@@ -11,14 +11,6 @@ use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_two_eras!(
-    each_check_counts_its_rows_and_suggests_a_working_command,
-    a_check_runs_only_the_queries_it_declared,
-);
-on_every_era!(parked_rows_past_their_time_are_found);
-on_eras!([C] open_findings_count_by_severity);
 
 /// Inserts instances, dead letters and work rows for the checks to count.
 async fn insert_incident(db: &TestDatabase) {
@@ -69,6 +61,7 @@ fn suggested_command(line: &str) -> &str {
     &line[start + 2..]
 }
 
+#[suite::test(any_era)]
 async fn each_check_counts_its_rows_and_suggests_a_working_command(db: TestDatabase) {
     insert_incident(&db).await;
 
@@ -161,6 +154,7 @@ fn resolve_all_findings(db: &TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(era(C))]
 async fn open_findings_count_by_severity(db: TestDatabase) {
     let mut screens = Screens::new();
     let run = |config: &str, args: &[&str]| Whizbang::new(&db).config(config).args(args).run();
@@ -222,6 +216,7 @@ async fn open_findings_count_by_severity(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era)]
 async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let mut rows = Vec::new();
@@ -279,8 +274,7 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_end_of_the_audit_is_verified_in_bounded_time() {
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
@@ -353,6 +347,7 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
 
 /// A check declares its queries for prefetching separately from running them. Any mismatch costs an
 /// extra round trip, which is slow far from the database.
+#[suite::test(any_era)]
 async fn a_check_runs_only_the_queries_it_declared(db: TestDatabase) {
     make_healthy(&db).await;
     let trips = |check: &str| {

@@ -6,16 +6,8 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
-use crate::{on_eras, on_two_eras};
 
-on_two_eras!(
-    quick:
-    each_state_has_its_exit_code,
-    every_check_is_ok_on_a_healthy_service,
-);
-on_eras!([A] critical_outranks_unknown_which_outranks_warning);
-on_eras!([C] several_services_share_one_result);
-
+#[suite::test(quick, any_era)]
 async fn each_state_has_its_exit_code(db: TestDatabase) {
     for _ in 0..3 {
         db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m"))
@@ -43,6 +35,7 @@ async fn each_state_has_its_exit_code(db: TestDatabase) {
     assert_eq!(perf.critical.as_str(), "@1:2");
 }
 
+#[suite::test(quick, any_era)]
 async fn every_check_is_ok_on_a_healthy_service(db: TestDatabase) {
     let mut screens = Screens::new();
     make_healthy(&db).await;
@@ -66,6 +59,7 @@ async fn every_check_is_ok_on_a_healthy_service(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(A))]
 async fn critical_outranks_unknown_which_outranks_warning(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -88,6 +82,7 @@ async fn critical_outranks_unknown_which_outranks_warning(db: TestDatabase) {
     screens.add_part(&worst.output, "status line", &worst.status_line);
 }
 
+#[suite::test(era(C))]
 async fn several_services_share_one_result(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m"))

@@ -52,8 +52,7 @@ fn follow_post(db: &TestDatabase, command: &Value, verb: &str) -> Value {
     output.json()["summary"]["done"].clone()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_new_cause_is_posted_with_the_command_that_says_what_to_do() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();
@@ -90,8 +89,7 @@ async fn a_new_cause_is_posted_with_the_command_that_says_what_to_do() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_post_says_if_no_job_will_replay_the_messages() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox().status(2).error(TIMEOUT))
@@ -101,8 +99,7 @@ async fn a_post_says_if_no_job_will_replay_the_messages() {
     assert!(post.to_string().contains("A person must decide"), "{post}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn poison_messages_are_posted_by_cause_too() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();
@@ -131,8 +128,7 @@ async fn poison_messages_are_posted_by_cause_too() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_post_says_where_it_is_from_and_has_the_number_of_its_check() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();
@@ -166,8 +162,7 @@ async fn a_post_says_where_it_is_from_and_has_the_number_of_its_check() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn jobs_that_count_differently_keep_their_own_state() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();
@@ -185,8 +180,7 @@ async fn jobs_that_count_differently_keep_their_own_state() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_post_does_not_call_a_message_transient_that_must_run_only_once() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();

@@ -12,17 +12,6 @@ use crate::support::era::Era;
 use crate::support::real_schema;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
-
-on_every_era!(
-    a_change_whose_report_cannot_be_written_says_that_it_was_made,
-    a_dry_run_says_what_would_refuse_the_real_run,
-);
-on_two_eras!(
-    an_unknown_column_is_refused_before_the_change,
-    a_change_prints_the_ids_it_applied_to,
-    nothing_to_do_reports_an_empty_change,
-);
 
 async fn insert_waiting_row(db: &TestDatabase) -> String {
     db.insert(Row::outbox().failed("boom").scheduled_in("5m"))
@@ -51,6 +40,7 @@ fn without_os_error(stderr: &str) -> String {
     stderr.replace(&full, "[disk full]")
 }
 
+#[suite::test(each_era)]
 async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::EPlus]);
     let row = insert_waiting_row(&db).await;
@@ -104,6 +94,7 @@ async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestD
     screens.add_part(&migrated, "stderr", without_os_error(&migrated.stderr));
 }
 
+#[suite::test(any_era)]
 async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
     let row = insert_waiting_row(&db).await;
     let before = db.checksum_wh_tables().await;
@@ -137,6 +128,7 @@ async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
     assert!(!migrated, "refused, and yet migrated");
 }
 
+#[suite::test(any_era)]
 async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
     let parked = db.insert(Row::outbox().parked()).await.to_string();
     let waiting = insert_waiting_row(&db).await;
@@ -198,6 +190,7 @@ async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
     assert_eq!(replay.expect_status(0).stdout, promoted);
 }
 
+#[suite::test(any_era)]
 async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
     let mut screens = Screens::new();
     let verbs: [&[&str]; 11] = [
@@ -319,6 +312,7 @@ fn assert_dry_run_predicts(
     }
 }
 
+#[suite::test(each_era)]
 async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
     // The snapshot lists the privileges that the stand-alone schema's functions need.
     if real_schema::skip_stand_alone_test() {

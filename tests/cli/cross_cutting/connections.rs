@@ -117,8 +117,7 @@ fn backquoted_parts(text: &str) -> Vec<&str> {
     text.split('`').skip(1).step_by(2).collect()
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
     let mut screens = Screens::new();
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
@@ -182,8 +181,7 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
     add_screen(&output, "as advised", &connection(&output));
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn npgsqls_verify_ca_accepts_any_name_but_only_from_its_own_authority() {
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
     let certificates = tempfile::tempdir().unwrap();
@@ -229,8 +227,7 @@ fn npgsqls_verify_ca_accepts_any_name_but_only_from_its_own_authority() {
     .expect_status(8);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_first_suitable_server_is_used() {
     let mut screens = Screens::new();
     let mut primary = PrivateServer::start(tempfile::tempdir().unwrap());
@@ -285,8 +282,7 @@ fn the_first_suitable_server_is_used() {
     assert!(!output.stderr.contains(password));
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn services_passwords_and_dotnet_connection_strings_work() {
     let mut screens = Screens::new();
     let server = PrivateServer::start(tempfile::tempdir().unwrap());

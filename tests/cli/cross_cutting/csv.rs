@@ -5,7 +5,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn csv_escapes_formulas_unless_it_has_to_be_exact() {
     let db = TestDatabase::new(Era::EPlus).await;
     let formula = "=HYPERLINK(A1)";

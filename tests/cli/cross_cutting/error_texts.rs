@@ -8,8 +8,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
     let db = TestDatabase::new(Era::EPlus).await;
     for (status, code) in [(503, 71), (503, 72), (503, 73), (402, 71)] {
@@ -39,8 +38,7 @@ async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn find_ignores_case_and_json_escapes() {
     let db = TestDatabase::new(Era::EPlus).await;
     let text = "Say \"Hi\" to C:\\Größe 山田";

@@ -11,13 +11,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(
-    lists_and_changes_leave_out_the_same_dead_letters,
-    work_rows_are_excluded_by_type_projection_and_tenant,
-);
-on_eras!([D] an_excluded_dead_letter_still_blocks_the_rest_of_its_stream);
 
 const PAYMENT: &str = "Shop.CapturePayment, Shop, Version=1.0.0.0";
 const PARCEL: &str = "Shop.ParcelSent, Shop, Version=1.0.0.0";
@@ -44,6 +37,7 @@ async fn dead_letter_ids(db: &TestDatabase, condition: &str) -> BTreeSet<Uuid> {
     BTreeSet::from_iter(db.scalar::<Vec<Uuid>>(&sql).await)
 }
 
+#[suite::test(any_era)]
 async fn lists_and_changes_leave_out_the_same_dead_letters(db: TestDatabase) {
     let payment = db.insert(letter(PAYMENT, "acme")).await;
     let parcel = db.insert(letter(PARCEL, "acme")).await;
@@ -91,6 +85,7 @@ async fn lists_and_changes_leave_out_the_same_dead_letters(db: TestDatabase) {
     assert_eq!(recorded["except-tenant"], json!(["globex"]));
 }
 
+#[suite::test(any_era)]
 async fn work_rows_are_excluded_by_type_projection_and_tenant(db: TestDatabase) {
     let acme = json!({"t": "acme"});
     let parcel = |row: Row| row.message_type(PARCEL).scope(acme.clone());
@@ -114,8 +109,7 @@ async fn work_rows_are_excluded_by_type_projection_and_tenant(db: TestDatabase) 
     assert_eq!(parked["summary"]["done"], 2, "{parked}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_unmatched_exclusion_is_reported_and_selects_nothing_by_itself() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(letter(PAYMENT, "acme")).await;
@@ -127,8 +121,7 @@ async fn an_unmatched_exclusion_is_reported_and_selects_nothing_by_itself() {
     screens.add(&with_all.expect_status(0));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_exclusion_that_narrowly_misses_changes_nothing() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(letter(PAYMENT, "nordwind")).await;
@@ -157,8 +150,7 @@ async fn an_exclusion_that_narrowly_misses_changes_nothing() {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_exclusion_without_matches_today_works_and_warns_first() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(letter(PAYMENT, "acme")).await;
@@ -185,6 +177,7 @@ async fn an_exclusion_without_matches_today_works_and_warns_first() {
     );
 }
 
+#[suite::test(era(D))]
 async fn an_excluded_dead_letter_still_blocks_the_rest_of_its_stream(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for message_type in [PAYMENT, PARCEL] {

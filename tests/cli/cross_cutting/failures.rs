@@ -13,30 +13,6 @@ use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_every_era!(
-    a_role_without_privileges_is_refused,
-    a_pooler_in_transaction_mode_serves_reads_and_changes,
-);
-on_two_eras!(
-    quick:
-    waiting_for_a_locked_row_times_out,
-    a_failed_change_leaves_a_record_that_its_id_finds,
-    a_slow_statement_times_out,
-    ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done,
-    a_change_whose_commit_is_lost_asks_the_server_for_its_outcome,
-);
-on_two_eras!(
-    a_read_only_server_allows_only_reads_and_dry_runs,
-    waiting_for_a_locked_table_times_out,
-    a_command_that_takes_too_long_is_stopped_on_the_server_too,
-    one_of_several_schemas_must_be_named,
-    an_unknown_schema_is_reported,
-);
-// This test is slow, so it runs on only two eras.
-on_eras!([C, EPlus] a_server_that_goes_away_at_any_moment_leaves_all_or_nothing);
-on_eras!([C] a_wrong_password_is_reported_but_not_shown);
 
 fn command_for_url(url: &str) -> Whizbang {
     Whizbang::without_database().env("WHIZBANG_DATABASE_URL", url)
@@ -117,8 +93,7 @@ pub async fn wait_for_sessions(db: &TestDatabase, condition: &str) {
     db.wait_until(&sql).await;
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_missing_connection_setting_is_reported() {
     let mut screens = Screens::new();
 
@@ -131,8 +106,7 @@ fn a_missing_connection_setting_is_reported() {
     add_error(&mut screens, &output, 8);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn an_unreachable_server_is_reported() {
     let mut screens = Screens::new();
 
@@ -143,6 +117,7 @@ fn an_unreachable_server_is_reported() {
     add_error(&mut screens, &output, 8);
 }
 
+#[suite::test(era(C))]
 async fn a_wrong_password_is_reported_but_not_shown(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut url = url::Url::parse(&db.tcp_url()).unwrap();
@@ -154,8 +129,7 @@ async fn a_wrong_password_is_reported_but_not_shown(db: TestDatabase) {
     add_error(&mut screens, &output, 8);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_unknown_database_is_reported() {
     let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
@@ -166,6 +140,7 @@ async fn an_unknown_database_is_reported() {
     add_server_error(&mut screens, &output, 8, "no_such_database");
 }
 
+#[suite::test(any_era)]
 async fn an_unknown_schema_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
 
@@ -176,8 +151,7 @@ async fn an_unknown_schema_is_reported(db: TestDatabase) {
     add_error(&mut screens, &output, 7);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_database_without_a_service_is_reported() {
     let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
@@ -187,6 +161,7 @@ async fn a_database_without_a_service_is_reported() {
     add_error(&mut screens, &output, 7);
 }
 
+#[suite::test(any_era)]
 async fn one_of_several_schemas_must_be_named(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
@@ -204,6 +179,7 @@ async fn one_of_several_schemas_must_be_named(db: TestDatabase) {
     add_error(&mut screens, &output, 2);
 }
 
+#[suite::test(each_era)]
 async fn a_role_without_privileges_is_refused(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D]);
     let id = db.insert(Row::outbox()).await;
@@ -240,6 +216,7 @@ async fn a_role_without_privileges_is_refused(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
+#[suite::test(any_era)]
 async fn a_read_only_server_allows_only_reads_and_dry_runs(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
@@ -267,6 +244,7 @@ async fn a_read_only_server_allows_only_reads_and_dry_runs(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
+#[suite::test(any_era)]
 async fn waiting_for_a_locked_table_times_out(db: TestDatabase) {
     let mut screens = Screens::new();
     let _holder = hold_lock(&db, LOCK_TABLE).await;
@@ -278,6 +256,7 @@ async fn waiting_for_a_locked_table_times_out(db: TestDatabase) {
     add_server_error(&mut screens, &output, 6, "lock timeout");
 }
 
+#[suite::test(quick, any_era)]
 async fn waiting_for_a_locked_row_times_out(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
@@ -292,6 +271,7 @@ async fn waiting_for_a_locked_row_times_out(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
+#[suite::test(quick, any_era)]
 async fn a_failed_change_leaves_a_record_that_its_id_finds(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
 
@@ -316,6 +296,7 @@ async fn a_failed_change_leaves_a_record_that_its_id_finds(db: TestDatabase) {
     );
 }
 
+#[suite::test(quick, any_era)]
 async fn a_slow_statement_times_out(db: TestDatabase) {
     let mut screens = Screens::new();
     let _holder = hold_lock(&db, LOCK_TABLE).await;
@@ -326,6 +307,7 @@ async fn a_slow_statement_times_out(db: TestDatabase) {
     add_server_error(&mut screens, &output, 10, "statement timeout");
 }
 
+#[suite::test(any_era)]
 async fn a_command_that_takes_too_long_is_stopped_on_the_server_too(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
@@ -344,6 +326,7 @@ async fn a_command_that_takes_too_long_is_stopped_on_the_server_too(db: TestData
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
+#[suite::test(quick, any_era)]
 async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
@@ -366,8 +349,7 @@ async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: Test
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_hangup_stops_it_on_the_server_too_except_under_nohup() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
@@ -397,6 +379,8 @@ async fn a_hangup_stops_it_on_the_server_too_except_under_nohup() {
     );
 }
 
+// This test is slow, so it runs on only two eras.
+#[suite::test(each_era(C, EPlus))]
 async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let untouched = db.checksum_wh_tables().await;
@@ -436,6 +420,7 @@ async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDat
     panic!("it never came to an end");
 }
 
+#[suite::test(quick, any_era)]
 async fn a_change_whose_commit_is_lost_asks_the_server_for_its_outcome(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let proxy = Proxy::new(&db);
@@ -455,6 +440,7 @@ async fn a_change_whose_commit_is_lost_asks_the_server_for_its_outcome(db: TestD
     assert_eq!(parked, "infinity");
 }
 
+#[suite::test(each_era)]
 async fn a_pooler_in_transaction_mode_serves_reads_and_changes(db: TestDatabase) {
     let pooler = Pooler::new(&db);
     let ids = [

@@ -28,8 +28,7 @@ fn assert_status_and_short_stderr(output: Output, status: i32) {
     output.expect_status(status);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn links_are_followed_and_pipes_are_left_alone() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
@@ -64,8 +63,7 @@ async fn links_are_followed_and_pipes_are_left_alone() {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn toml_files_are_limited() {
     let runbook = "[[step]]\nname = 'look'\nrun = ['overview']\n";
     let padded =
@@ -80,8 +78,7 @@ fn toml_files_are_limited() {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_pattern_that_would_be_slow_is_refused() {
     for (pattern, status) in [("a.{0,1000}x", 0), ("(.{0,200}){0,200}x", 78)] {
         let rule =
@@ -94,8 +91,7 @@ fn a_pattern_that_would_be_slow_is_refused() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_long_line_is_refused_in_a_short_message() {
     let db = TestDatabase::new(Era::EPlus).await;
     let long = "a".repeat(60_000);
@@ -118,8 +114,7 @@ async fn a_long_line_is_refused_in_a_short_message() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_line_past_the_limit_stops_the_command() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(DeadLetter::outbox()).await;
@@ -136,8 +131,7 @@ async fn a_line_past_the_limit_stops_the_command() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn sigterm_stops_a_read_that_began_after_connecting() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();

@@ -4,7 +4,6 @@ use chrono::{Datelike, Timelike, Utc};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -12,18 +11,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_eras!([C]
-    an_empty_error_text_is_refused_beside_another_filter,
-    a_type_pattern_matches_the_last_part_of_a_name,
-);
-on_eras!([EPlus]
-    a_change_does_not_guess_which_time_is_meant,
-    rows_of_a_table_select_only_their_own_dead_letters,
-    each_report_that_judges_an_error_has_its_cause,
-);
-
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_time_that_a_clock_change_skips_is_refused() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
@@ -56,6 +44,7 @@ async fn a_time_that_a_clock_change_skips_is_refused() {
     }
 }
 
+#[suite::test(era(C))]
 async fn an_empty_error_text_is_refused_beside_another_filter(db: TestDatabase) {
     db.insert(DeadLetter::outbox_without_stream()).await;
     let before = db.checksum_wh_tables().await;
@@ -83,6 +72,7 @@ async fn an_empty_error_text_is_refused_beside_another_filter(db: TestDatabase) 
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
+#[suite::test(era(C))]
 async fn a_type_pattern_matches_the_last_part_of_a_name(db: TestDatabase) {
     for name in [
         "Shop.Access.AccessGranted, Shop.Contracts",
@@ -139,8 +129,7 @@ fn order_body(tenant: &str) -> Value {
     json!({"h": [{"sc": {"v": {"Sc": {"t": tenant}}}}], "p": {"orderNumber": "SO-77"}})
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_tenant_narrows_lists_changes_and_searches() {
     let db = TestDatabase::new(Era::EPlus).await;
     let mut letters = Vec::new();
@@ -194,8 +183,7 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
     assert_eq!(list_ids(&db, "poison list"), rows[1..]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_group_without_an_error_text_can_be_selected() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox().error("boom")).await;
@@ -215,6 +203,7 @@ fn run_line(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(shlex::split(line).unwrap()).run()
 }
 
+#[suite::test(era(EPlus))]
 async fn a_change_does_not_guess_which_time_is_meant(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
@@ -239,6 +228,7 @@ async fn a_change_does_not_guess_which_time_is_meant(db: TestDatabase) {
         .assert_stderr_contains("newer than 2020-12-21T09:30:00Z");
 }
 
+#[suite::test(era(EPlus))]
 async fn rows_of_a_table_select_only_their_own_dead_letters(db: TestDatabase) {
     let refund = db.insert(DeadLetter::outbox()).await;
     let receipt = DeadLetter::outbox()
@@ -257,6 +247,7 @@ async fn rows_of_a_table_select_only_their_own_dead_letters(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(EPlus))]
 async fn each_report_that_judges_an_error_has_its_cause(db: TestDatabase) {
     let error = "Shop.PayException: This payment has already been captured";
     let letter = DeadLetter::outbox().column("error_text", error);

@@ -11,21 +11,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_two_eras!(
-    list_histogram_and_change_see_the_same_work_rows,
-    list_histogram_and_change_see_the_same_dead_letters,
-    a_plan_counts_each_error_however_often_it_comes_again,
-    a_table_alone_selects_nothing,
-    a_note_is_added_to_all_that_a_filter_finds,
-    an_invalid_regular_expression_is_named,
-);
-on_every_era!(
-    every_verb_on_work_rows_takes_a_selection,
-    an_id_in_two_tables_is_changed_only_where_the_filter_matches,
-);
-on_eras!([D, E, EPlus] inbox_rows_without_their_state_are_found);
 
 const CAUSES: [&str; 2] = [
     "System.TimeoutException: order 17 took too long",
@@ -105,6 +90,7 @@ async fn fill_work_rows(db: &TestDatabase) -> Uuid {
     stream
 }
 
+#[suite::test(any_era)]
 async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
     let stream = fill_work_rows(&db).await.to_string();
     let all = list_rows(&db, ["poison", "list"], &["--min-attempts", "0"]);
@@ -185,6 +171,7 @@ fn list_poison(db: &TestDatabase, filter: &[&str]) -> Vec<Value> {
 }
 
 /// An inbox row without a state row is never claimed, and `retry` repairs it.
+#[suite::test(each_era(D, E, EPlus))]
 async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let lost = || {
@@ -255,6 +242,7 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(stateless_rows_sql).await, 0);
 }
 
+#[suite::test(any_era)]
 async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for table in WorkTable::ALL {
@@ -323,6 +311,7 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
 }
 
 /// The query omits the text of a recently seen error, which must not affect the counts.
+#[suite::test(any_era)]
 async fn a_plan_counts_each_error_however_often_it_comes_again(db: TestDatabase) {
     for nth in [0, 0, 1, 0, 2, 3, 4, 5, 0, 6, 0, 6, 1, 1] {
         let error = ["Io", "Timeout", "Socket", "Json", "Sql", "Http", "Format"][nth];
@@ -388,6 +377,7 @@ fn plan_and_apply(db: &TestDatabase, args: &[&str]) -> Output {
     change_command(db, &apply).run()
 }
 
+#[suite::test(each_era)]
 async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     fill_work_rows(&db).await;
     if db.era() == Era::EPlus {
@@ -466,6 +456,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(each_era)]
 async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDatabase) {
     let ids: Vec<Uuid> = (0..6).map(|_| Uuid::now_v7()).collect();
     for &id in &ids {
@@ -520,6 +511,7 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
 }
 
 // We print `promote $ID --table outbox`. With an empty variable, only the table remains.
+#[suite::test(any_era)]
 async fn a_table_alone_selects_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::outbox()).await;
@@ -546,6 +538,7 @@ async fn a_table_alone_selects_nothing(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_note_is_added_to_all_that_a_filter_finds(db: TestDatabase) {
     for name in ["Noted.A", "Noted.B", "Other"] {
         db.insert(DeadLetter::outbox().message_type(name)).await;
@@ -574,6 +567,7 @@ async fn a_note_is_added_to_all_that_a_filter_finds(db: TestDatabase) {
     assert_eq!(noted_letters, 2);
 }
 
+#[suite::test(any_era)]
 async fn an_invalid_regular_expression_is_named(db: TestDatabase) {
     let failed = json_command(&db, &["dlq", "list", "--error-matches", "("])
         .run()

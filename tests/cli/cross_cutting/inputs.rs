@@ -10,7 +10,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn ids_are_read_from_stdin_and_files_and_bad_lines_are_reported() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
@@ -48,7 +48,7 @@ async fn ids_are_read_from_stdin_and_files_and_bad_lines_are_reported() {
     missing.assert_stderr_contains("no/such/file");
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn an_id_that_is_commented_out_is_left_alone() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;

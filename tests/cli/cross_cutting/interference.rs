@@ -2,21 +2,12 @@
 
 use uuid::Uuid;
 
-use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_eras!([C]
-    applying_a_plan_previews_its_items_and_skips_those_that_change,
-    the_chunks_that_a_colleague_committed_before_the_preview_do_not_count,
-    a_stored_plan_skips_only_what_a_colleague_has_set_aside,
-    another_role_is_a_colleague_even_under_the_planners_name,
-);
-on_eras!([C] quick: a_hold_during_the_prompt_stops_a_replay_by_id);
 
 fn command(db: &TestDatabase, actor: &str, line: &str) -> Whizbang {
     Whizbang::new(db)
@@ -57,6 +48,7 @@ async fn count_changes(db: &TestDatabase, id: Uuid) -> i64 {
     .await
 }
 
+#[suite::test(quick, era(C))]
 async fn a_hold_during_the_prompt_stops_a_replay_by_id(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = insert_letter(&db).await;
@@ -73,8 +65,7 @@ async fn a_hold_during_the_prompt_stops_a_replay_by_id(db: TestDatabase) {
     assert_eq!(count_changes(&db, id).await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_changed_dead_letter_is_skipped_however_it_was_selected() {
     for (change, interference) in [
         ("dlq give-up IDS", "dlq hold"),
@@ -95,8 +86,7 @@ async fn a_changed_dead_letter_is_skipped_however_it_was_selected() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_row_that_is_parked_during_the_prompt_stays_parked() {
     for change in [
         "retry ID",
@@ -117,6 +107,7 @@ async fn a_row_that_is_parked_during_the_prompt_stays_parked() {
     }
 }
 
+#[suite::test(era(C))]
 async fn applying_a_plan_previews_its_items_and_skips_those_that_change(db: TestDatabase) {
     let mut screens = Screens::new();
     let changed = insert_letter(&db).await;
@@ -134,6 +125,7 @@ async fn applying_a_plan_previews_its_items_and_skips_those_that_change(db: Test
     assert_eq!(count_changes(&db, other).await, 1);
 }
 
+#[suite::test(era(C))]
 async fn the_chunks_that_a_colleague_committed_before_the_preview_do_not_count(db: TestDatabase) {
     insert_letter(&db).await;
     insert_letter(&db).await;
@@ -177,6 +169,7 @@ async fn store_plan(db: &TestDatabase, change: &str) -> Whizbang {
     command(db, "maria", &format!("operation apply {operation} --yes"))
 }
 
+#[suite::test(era(C))]
 async fn a_stored_plan_skips_only_what_a_colleague_has_set_aside(db: TestDatabase) {
     let held = insert_letter(&db).await;
     let released = insert_letter(&db).await;
@@ -207,6 +200,7 @@ async fn a_stored_plan_skips_only_what_a_colleague_has_set_aside(db: TestDatabas
     assert_eq!(db.scalar::<Vec<Uuid>>(open_sql).await, expected);
 }
 
+#[suite::test(era(C))]
 async fn another_role_is_a_colleague_even_under_the_planners_name(db: TestDatabase) {
     let id = insert_letter(&db).await;
     let apply = store_plan(&db, &format!("replay {id}")).await;

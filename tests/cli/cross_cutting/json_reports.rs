@@ -9,14 +9,11 @@ use whizbang::testing::Cli;
 use whizbang::testing::ReportOutline;
 use whizbang::testing::all_report_kinds;
 
+use crate::saga;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
-use crate::{on_eras, saga};
-
-// This test is slow, so it runs on only two eras.
-on_eras!([C, EPlus] json_of_every_command_is_one_object_of_documented_fields);
 
 /// Commands that this test skips, mostly because they print plain text or need their own server.
 const NO_REPORT: [&str; 14] = [
@@ -147,7 +144,7 @@ fn collect_leaf_commands(command: &clap::Command, path: &str, found: &mut BTreeS
     }
 }
 
-#[test]
+#[suite::test(quick)]
 fn no_report_is_left_out_of_the_test_of_reports() {
     let mut commands = BTreeSet::new();
     collect_leaf_commands(&Cli::full_command(), "", &mut commands);
@@ -398,6 +395,8 @@ fn check_command(db: &TestDatabase, command: &str, arguments: &[&str]) -> Vec<St
     kind_names
 }
 
+// This test is slow, so it runs on only two eras.
+#[suite::test(each_era(C, EPlus))]
 async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDatabase) {
     let dir = tempfile::tempdir().unwrap();
     let mut placeholders = add_work_rows(&db).await;

@@ -3,18 +3,12 @@
 
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_two_eras!(
-    a_report_says_once_what_it_left_out,
-    a_search_stops_at_the_end_of_its_part
-);
 
 /// The flag that the warning about a partial read suggests.
 const WARNING: &str = "`--thorough`";
@@ -55,6 +49,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
         .run()
 }
 
+#[suite::test(any_era)]
 async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
     insert_stuck_work(&db).await;
 
@@ -85,8 +80,7 @@ async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn backlog_counts_only_a_part_of_the_messages_that_are_ready() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::D).await;
@@ -100,6 +94,7 @@ async fn backlog_counts_only_a_part_of_the_messages_that_are_ready() {
     screens.add(&run(&db, "backlog --thorough").expect_status(0));
 }
 
+#[suite::test(any_era)]
 async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
     insert_stuck_work(&db).await;
     db.execute("UPDATE wh_dead_letters SET error_text = 'no broker'")
@@ -167,8 +162,7 @@ async fn slow_down_types(db: &TestDatabase) {
     .await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_complete_read_that_times_out_suggests_quick() {
     let db = filled_database().await;
     slow_down_types(&db).await;
@@ -178,8 +172,7 @@ async fn a_complete_read_that_times_out_suggests_quick() {
     assert!(notes.contains("`--quick`"), "{notes}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
     let db = filled_database().await;
 
@@ -195,7 +188,7 @@ async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
     assert_eq!([status("--thorough"), status("--quick")], ["ok", "note"]);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
     let db = filled_database().await;
     assert_eq!(
@@ -222,8 +215,7 @@ async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn check_exits_as_a_complete_count_does() {
     let mut screens = Screens::new();
     let db = filled_database().await;
@@ -238,8 +230,7 @@ async fn check_exits_as_a_complete_count_does() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_overview_shows_lower_bounds_only_where_rows_were_left_out() {
     let mut screens = Screens::new();
     let db = filled_database().await;
@@ -253,8 +244,7 @@ async fn the_overview_shows_lower_bounds_only_where_rows_were_left_out() {
     screens.add(&whole);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
     let mut screens = Screens::new();
     let db = filled_database().await;
@@ -278,8 +268,7 @@ async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn doctor_does_not_vouch_for_positions_that_it_did_not_read() {
     let db = TestDatabase::new(Era::EPlus).await;
     insert_stuck_work(&db).await;

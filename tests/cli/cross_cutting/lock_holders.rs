@@ -4,19 +4,11 @@ use serde_json::Value;
 use sqlx::{Connection, Executor, PgConnection};
 
 use super::failures::hold_lock;
-use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::release::Release;
 use crate::support::screens::Screens;
-
-on_eras!([C]
-    a_reader_that_holds_the_audit_chain_is_named,
-    a_session_that_only_waits_for_the_chain_is_not_named,
-    only_the_holder_of_this_operations_lock_is_named,
-    doctor_reports_only_the_advisory_locks_that_are_ours,
-);
 
 const RECORD_LOOK: &str = "
     BEGIN;
@@ -48,6 +40,7 @@ async fn assert_names(output: &Output, session: &mut PgConnection) {
     output.assert_stderr_contains(&format!("pg_terminate_backend({pid})"));
 }
 
+#[suite::test(era(C))]
 async fn a_reader_that_holds_the_audit_chain_is_named(db: TestDatabase) {
     let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
@@ -86,6 +79,7 @@ async fn a_reader_that_holds_the_audit_chain_is_named(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(era(C))]
 async fn a_session_that_only_waits_for_the_chain_is_not_named(db: TestDatabase) {
     const LOCK_CHAIN: &str = "SELECT FROM whizbang_operator.audit_head FOR UPDATE";
 
@@ -110,6 +104,7 @@ async fn a_session_that_only_waits_for_the_chain_is_not_named(db: TestDatabase) 
     waiting.await.unwrap().unwrap();
 }
 
+#[suite::test(era(C))]
 async fn only_the_holder_of_this_operations_lock_is_named(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let planned = Whizbang::new(&db)
@@ -138,8 +133,7 @@ async fn only_the_holder_of_this_operations_lock_is_named(db: TestDatabase) {
     assert_eq!(lock_findings(&db).len(), 2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_migration_names_the_session_that_blocks_it() {
     let db = TestDatabase::from_release(Release::FIRST).await;
     let mut holder = hold_lock(
@@ -153,6 +147,7 @@ async fn a_migration_names_the_session_that_blocks_it() {
     assert_names(&migrate.run().expect_status(6), &mut holder).await;
 }
 
+#[suite::test(era(C))]
 async fn doctor_reports_only_the_advisory_locks_that_are_ours(db: TestDatabase) {
     let keys = [
         ("hashtext('whizbang_operator migrations')", "warning"),

@@ -6,8 +6,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn reports_are_tables_in_which_text_stays_text() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db
@@ -47,8 +46,7 @@ async fn reports_are_tables_in_which_text_stays_text() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_report_opens_with_what_is_open_and_on_hold() {
     let db = TestDatabase::new(Era::EPlus).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
@@ -117,8 +115,7 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn names_from_the_database_stay_text_in_a_message_report() {
     const NAME: &str = "X ![i](x.png) <b>y</b> @team \u{1b}[31m\n\n# heading";
     const ESCAPED: &str = r"X !\[i\](x.png) \<b\>y\</b\> `@team` \\u{1b}\[31m\\n\\n\# heading";
@@ -144,8 +141,7 @@ async fn names_from_the_database_stay_text_in_a_message_report() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn generic_types_keep_their_backticks() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db

@@ -6,14 +6,11 @@ use serde_json::Value;
 use uuid::Uuid;
 use whizbang::testing::Cli;
 
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::limit;
 use crate::support::row::Row;
-
-on_eras!([C, EPlus] every_read_command_works_between_two_eras);
 
 /// Columns that some schemas lack, with their types.
 const OPTIONAL_COLUMNS: [(&str, &str, &str); 11] = [
@@ -114,8 +111,7 @@ const SKIPPED_COMMANDS: &[&str] = &[
 /// from other problems.
 const FAILED_CHECK: &str = "could not be checked";
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn failed_checks_are_recognized_by_their_current_wording() {
     assert!(
         include_str!("../../../src/commands/doctor/finding.rs")
@@ -245,6 +241,7 @@ fn assert_commands_work(db: &TestDatabase, commands: &[String], ids: &Ids, state
     }
 }
 
+#[suite::test(each_era(C, EPlus))]
 async fn every_read_command_works_between_two_eras(db: TestDatabase) {
     let ids = insert_sample_rows(&db).await;
     let commands = read_commands();

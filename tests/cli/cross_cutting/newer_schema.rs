@@ -3,16 +3,12 @@
 
 use uuid::Uuid;
 
-use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_eras!([D, EPlus] quick: a_change_is_refused_if_its_trial_fails);
-on_eras!([D, EPlus] an_unknown_column_keeps_its_default);
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()
@@ -50,6 +46,7 @@ fn assert_doctor_finds(screens: &mut Screens, db: &TestDatabase, status: &str) {
     );
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute("ALTER TABLE wh_outbox ADD COLUMN tier int NOT NULL DEFAULT 7")
@@ -81,6 +78,7 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
     assert_eq!(tier, 7);
 }
 
+#[suite::test(quick, each_era(D, EPlus))]
 async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::EPlus]);
     // Add a trigger with an effect that no known trigger has.

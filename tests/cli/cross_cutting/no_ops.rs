@@ -7,17 +7,6 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(
-    dead_letters_that_were_given_up_do_not_stop_a_recurring_replay,
-    every_change_by_filter_succeeds_a_second_time,
-);
-on_eras!([C]
-    rows_that_a_flag_or_a_status_includes_still_count,
-    give_up_ignores_what_the_service_gave_up_unless_the_status_asks_for_it,
-    a_row_that_is_parked_until_a_time_is_still_unparked,
-);
 
 fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
@@ -50,6 +39,7 @@ async fn give_up_120(db: &TestDatabase) {
     .await;
 }
 
+#[suite::test(any_era)]
 async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: TestDatabase) {
     give_up_120(&db).await;
     db.execute("UPDATE whizbang_operator.policy SET over_items = 50")
@@ -76,6 +66,7 @@ async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: Test
     run_change(&db, &["replay", "--all", "--expect", "2"]).expect_status(6);
 }
 
+#[suite::test(era(C))]
 async fn rows_that_a_flag_or_a_status_includes_still_count(db: TestDatabase) {
     give_up_120(&db).await;
 
@@ -90,6 +81,7 @@ async fn rows_that_a_flag_or_a_status_includes_still_count(db: TestDatabase) {
     Screens::new().add(&ignored.expect_status(0));
 }
 
+#[suite::test(era(C))]
 async fn give_up_ignores_what_the_service_gave_up_unless_the_status_asks_for_it(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     db.insert(DeadLetter::outbox().status(4)).await;
@@ -106,6 +98,7 @@ async fn give_up_ignores_what_the_service_gave_up_unless_the_status_asks_for_it(
     assert_eq!(matched_and_done(by_status), json!([1, 1]));
 }
 
+#[suite::test(any_era)]
 async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     db.insert(Row::outbox().leased_by(gone, "-1m")).await;
@@ -137,6 +130,7 @@ async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(C))]
 async fn a_row_that_is_parked_until_a_time_is_still_unparked(db: TestDatabase) {
     let parked = db.insert(Row::outbox()).await;
     db.insert(Row::outbox().failed("boom").scheduled_in("1h"))

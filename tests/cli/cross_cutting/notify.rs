@@ -124,7 +124,7 @@ async fn add_dead_letters(db: &TestDatabase, count: usize) {
     }
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_read_only_job_posts_once_again_if_worse_and_once_when_it_clears() {
     let db = TestDatabase::new(Era::EPlus).await;
     let (role, url) = db.create_role().await;
@@ -173,8 +173,7 @@ async fn a_read_only_job_posts_once_again_if_worse_and_once_when_it_clears() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_failed_post_keeps_the_result_and_is_tried_again() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -228,8 +227,7 @@ async fn a_failed_post_keeps_the_result_and_is_tried_again() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -266,8 +264,7 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
     assert_eq!(webhook.check(Whizbang::new(&db)).1, [json!("resolved")]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
     let db = TestDatabase::new(Era::EPlus).await;
     let dir = tempfile::tempdir().unwrap();
@@ -309,8 +306,7 @@ async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
     assert_eq!(run(), Vec::<Value>::new());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn overlapping_runs_on_different_machines_post_once() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -331,8 +327,7 @@ async fn overlapping_runs_on_different_machines_post_once() {
     assert_eq!(webhook.take_posts().len(), 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_local_file_keeps_the_history_if_the_database_cannot() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -357,8 +352,7 @@ async fn a_local_file_keeps_the_history_if_the_database_cannot() {
     assert_eq!(check(&db), ["resolved"]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn without_stored_state_every_run_posts_and_says_so() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -389,8 +383,7 @@ async fn without_stored_state_every_run_posts_and_says_so() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn text_from_the_database_is_escaped_and_payloads_are_not_posted() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -439,8 +432,7 @@ async fn text_from_the_database_is_escaped_and_payloads_are_not_posted() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runbook_posts_the_step_that_failed() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
@@ -473,8 +465,7 @@ async fn a_runbook_posts_the_step_that_failed() {
     assert_eq!(run()[0]["event"], "resolved");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_post_about_a_failed_change_has_only_its_dry_run() {
     let db = TestDatabase::new(Era::EPlus).await;
     let dir = tempfile::tempdir().unwrap();
@@ -492,8 +483,7 @@ async fn the_post_about_a_failed_change_has_only_its_dry_run() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_unattended_job_that_cannot_start_says_so() {
     let db = TestDatabase::new(Era::EPlus).await;
     let args = ["check", "poison", "-w", "many"];
@@ -501,8 +491,7 @@ async fn an_unattended_job_that_cannot_start_says_so() {
     assert_eq!(posts[0]["state"], "unknown");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runbook_does_not_post_an_acknowledged_check_as_resolved() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;

@@ -45,8 +45,7 @@ async fn database_in_encoding(encoding: &str) -> TestDatabase {
     db
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn find_searches_documents_of_any_depth() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::outbox()).await;
@@ -62,8 +61,7 @@ async fn find_searches_documents_of_any_depth() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_invalid_byte_hides_no_dead_letter() {
     let db = database_in_encoding("SQL_ASCII").await;
     db.insert(DeadLetter::outbox()).await;
@@ -104,8 +102,7 @@ async fn an_invalid_byte_hides_no_dead_letter() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn our_sql_works_in_other_encodings() {
     let config = "[[invariant]]\nname = 'none'\nquery = \"SELECT 'a' AS key WHERE false\"";
     for encoding in ["LATIN1", "KOI8R"] {
@@ -129,8 +126,7 @@ async fn our_sql_works_in_other_encodings() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn text_filters_work_under_a_nondeterministic_collation() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db
@@ -180,8 +176,7 @@ async fn text_filters_work_under_a_nondeterministic_collation() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn backslashes_mean_the_same_without_standard_conforming_strings() {
     let db = TestDatabase::new(Era::EPlus).await;
     let grants = || {
@@ -204,8 +199,7 @@ async fn backslashes_mean_the_same_without_standard_conforming_strings() {
         .expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_answer_survives_the_idle_session_timeout() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(DeadLetter::outbox()).await;
@@ -221,8 +215,7 @@ async fn an_answer_survives_the_idle_session_timeout() {
     assert_eq!(fetch_rows(&db, "dlq list --status held").len(), 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn loops_outlast_a_restart_of_the_server() {
     let db = TestDatabase::on_private_server(Era::EPlus).await;
     let config =
@@ -241,8 +234,7 @@ async fn loops_outlast_a_restart_of_the_server() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_failed_edit_keeps_the_text() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id: Uuid = db.insert(DeadLetter::outbox_without_stream()).await;

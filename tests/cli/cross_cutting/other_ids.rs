@@ -2,23 +2,11 @@
 
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_two_eras!(
-    a_stream_id_is_recognized_where_a_message_is_expected,
-    an_operation_or_schedule_id_is_recognized_where_a_stream_is_expected,
-    an_unknown_id_is_no_match,
-    what_the_service_deleted_is_known_from_the_record,
-    a_verb_names_the_row_that_a_projection_has_of_an_event,
-    ids_of_a_change_are_those_that_were_changed,
-    a_time_that_has_passed_comes_before_approval,
-    every_command_explains_an_id_of_the_wrong_kind,
-);
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()
@@ -46,6 +34,7 @@ fn run_suggested_command(db: &TestDatabase, output: &Output) -> Output {
     run(db, &words).expect_status(0)
 }
 
+#[suite::test(any_era)]
 async fn a_stream_id_is_recognized_where_a_message_is_expected(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -63,6 +52,7 @@ async fn a_stream_id_is_recognized_where_a_message_is_expected(db: TestDatabase)
     screens.add(&refused);
 }
 
+#[suite::test(any_era)]
 async fn an_unknown_id_is_no_match(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = Uuid::now_v7().to_string();
@@ -74,6 +64,7 @@ async fn an_unknown_id_is_no_match(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn an_operation_or_schedule_id_is_recognized_where_a_stream_is_expected(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
@@ -112,6 +103,7 @@ async fn an_operation_or_schedule_id_is_recognized_where_a_stream_is_expected(db
     }
 }
 
+#[suite::test(any_era)]
 async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -170,6 +162,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     screens.add(&wrong_table.expect_status(6));
 }
 
+#[suite::test(any_era)]
 async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
@@ -224,6 +217,7 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_verb_names_the_row_that_a_projection_has_of_an_event(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -251,6 +245,7 @@ async fn a_verb_names_the_row_that_a_projection_has_of_an_event(db: TestDatabase
     }
 }
 
+#[suite::test(any_era)]
 async fn ids_of_a_change_are_those_that_were_changed(db: TestDatabase) {
     let good = db.insert(Row::outbox()).await.to_string();
     let done = db
@@ -310,6 +305,7 @@ async fn ids_of_a_change_are_those_that_were_changed(db: TestDatabase) {
     assert_eq!(unheld["data"][0]["message_id"], good.as_str(), "{unheld}");
 }
 
+#[suite::test(any_era)]
 async fn a_time_that_has_passed_comes_before_approval(db: TestDatabase) {
     let row = db.insert(Row::outbox()).await.to_string();
     let cases = [

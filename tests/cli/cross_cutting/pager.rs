@@ -4,11 +4,8 @@ use std::io::Read;
 use std::process::{Command, Stdio};
 
 use crate::support::database::TestDatabase;
-use crate::{on_eras, on_every_era};
 
-on_every_era!(a_paused_pager_holds_neither_snapshot_nor_lock);
-on_eras!([C] a_closed_pipe_does_not_fail_a_list);
-
+#[suite::test(each_era)]
 async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
     let schema = db.era().dead_letter_schema();
     // Insert more than one page of 500 rows, and more output than a pipe can buffer.
@@ -58,6 +55,7 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
     assert_eq!(rest.lines().count(), 2000);
 }
 
+#[suite::test(era(C))]
 async fn a_closed_pipe_does_not_fail_a_list(db: TestDatabase) {
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, status, attempts,

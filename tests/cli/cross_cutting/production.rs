@@ -38,8 +38,7 @@ async fn count_parked(db: &TestDatabase) -> i64 {
         .await
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_target_is_shown_and_yes_skips_the_prompt() {
     let (db, id) = database_with_a_row().await;
 
@@ -56,7 +55,7 @@ async fn the_target_is_shown_and_yes_skips_the_prompt() {
     assert_eq!(count_parked(&db).await, 1);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn without_a_terminal_it_is_not_approved() {
     let (db, id) = database_with_a_row().await;
 
@@ -70,7 +69,7 @@ async fn without_a_terminal_it_is_not_approved() {
     assert_eq!(count_parked(&db).await, 0);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn the_name_of_the_database_has_to_be_typed() {
     let (db, id) = database_with_a_row().await;
 
@@ -90,7 +89,7 @@ async fn the_name_of_the_database_has_to_be_typed() {
     }
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_password_is_never_shown() {
     let (db, id) = database_with_a_row().await;
 
@@ -122,8 +121,7 @@ async fn a_password_is_never_shown() {
     assert_eq!(records_with_password, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn overriding_a_production_profile_by_variable_is_reported() {
     let mut screens = Screens::new();
     let (db, id) = database_with_a_row().await;

@@ -19,8 +19,7 @@ fn run_under_name(name: &str, line: &str) -> String {
         .replace(r"\-", "-")
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn whatever_is_printed_names_the_program_as_it_was_started() {
     let lines = [
         "--version",

@@ -16,7 +16,7 @@ async fn count_operations(db: &TestDatabase) -> i64 {
         .await
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn only_a_whole_answer_confirms() {
     let db = database_with_a_dead_letter().await;
     let give_up = Whizbang::new(&db).args(["dlq", "give-up", "--all", "--reason", "r"]);
@@ -36,7 +36,7 @@ async fn only_a_whole_answer_confirms() {
     }
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn the_rest_of_a_pasted_reason_does_not_confirm() {
     let db = database_with_a_dead_letter().await;
     let replay = Whizbang::new(&db).args(["replay", "--all"]);
@@ -53,7 +53,7 @@ async fn the_rest_of_a_pasted_reason_does_not_confirm() {
     }
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn the_rest_of_a_paste_does_not_reach_the_shell() {
     let db = database_with_a_dead_letter().await;
     let script = r#""$0" "$@"; echo "the shell is next"; read -r line; echo "it read <$line>""#;
@@ -72,7 +72,7 @@ async fn the_rest_of_a_paste_does_not_reach_the_shell() {
     terminal.finish().assert_stdout_contains("it read <ls>");
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn an_answer_that_was_typed_ahead_does_not_confirm() {
     let db = database_with_a_dead_letter().await;
     // The wrapper reads the first line, so the second is waiting before whizbang starts.

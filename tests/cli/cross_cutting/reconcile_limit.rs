@@ -5,8 +5,7 @@ use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn reconcile_keeps_violations_before_sagas_that_are_only_late() {
     let db = TestDatabase::new(Era::EPlus).await;
     let config = r#"

@@ -26,7 +26,7 @@ const SECRETS: [&str; 8] = [
     "4111111111111111",
 ];
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn reports_carry_no_secrets_in_any_format() {
     let db = TestDatabase::new(Era::EPlus).await;
     let body = json!({
@@ -92,8 +92,7 @@ async fn reports_carry_no_secrets_in_any_format() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_password_of_a_quoted_connection_string_is_not_recorded() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
@@ -125,8 +124,7 @@ async fn the_password_of_a_quoted_connection_string_is_not_recorded() {
     assert!(!recorded.contains("correcthorse"), "{recorded}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn reports_carry_no_escaped_secrets_cookies_or_webhook_urls() {
     let db = TestDatabase::new(Era::EPlus).await;
     let error = concat!(
@@ -150,8 +148,7 @@ async fn reports_carry_no_escaped_secrets_cookies_or_webhook_urls() {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn checking_a_runbook_redacts_configured_keys() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("look.toml");
@@ -184,8 +181,7 @@ fn redacting(db: &TestDatabase, line: &str) -> Whizbang {
         .args(line.split(' '))
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_profile_can_redact_everything_that_it_prints() {
     const INVISIBLE: char = '\u{e0041}';
 
@@ -240,8 +236,7 @@ async fn a_profile_can_redact_everything_that_it_prints() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_redacting_profile_refuses_what_shows_stored_data() {
     let db = TestDatabase::new(Era::EPlus).await;
     let letter = db.insert(DeadLetter::outbox().error(ERROR)).await;

@@ -9,28 +9,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_era_e, on_eras, on_every_era_and_e};
-
-on_every_era_and_e!(undoing_a_promote_needs_a_flag_once_its_followers_have_run);
-on_era_e!(undoing_the_promote_of_a_late_item_flags_the_rewind);
-on_eras!([B, C] a_replay_that_finds_no_gap_needs_a_flag);
-on_eras!(
-    [EPlus] quick:
-    a_handled_event_needs_again,
-    a_superseded_event_needs_a_flag,
-);
-on_eras!(
-    [EPlus]
-    a_marker_for_one_projection_is_no_purge,
-    an_event_that_was_never_handled_needs_no_flag,
-    a_superseded_event_may_return_ahead_of_its_successor,
-    an_event_of_a_sealed_stream_is_refused,
-    an_event_of_an_archived_stream_waits_for_its_restore,
-    an_item_without_its_events_body_is_refused,
-    lateness_is_judged_by_version,
-    an_inbox_row_past_the_cap_is_parked_only_with_a_reset,
-    nothing_revives_a_message_of_a_purged_stream,
-);
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
@@ -109,6 +87,7 @@ pub fn import(db: &TestDatabase, lines: &str, flags: &[&str]) -> Output {
     Whizbang::new(db).args(args).args(flags).stdin(lines).run()
 }
 
+#[suite::test(era(EPlus))]
 async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -177,6 +156,7 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
     expect_done(&db, &["dlq", "give-up", &pending]);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_marker_for_one_projection_is_no_purge(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = db
@@ -188,6 +168,7 @@ async fn a_marker_for_one_projection_is_no_purge(db: TestDatabase) {
     expect_done(&db, &["replay", &letter, OUT_OF_ORDER]);
 }
 
+#[suite::test(quick, era(EPlus))]
 async fn a_handled_event_needs_again(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -217,6 +198,7 @@ async fn a_handled_event_needs_again(db: TestDatabase) {
     expect_done(&db, &["replay", &letter, "--again"]);
 }
 
+#[suite::test(era(EPlus))]
 async fn an_event_that_was_never_handled_needs_no_flag(db: TestDatabase) {
     // The dead letter was recovered before and has no work row, which usually means that it has
     // run.
@@ -245,6 +227,7 @@ fn keyed_event(stream: Uuid, version: i32, key: &str) -> Row {
         .column("event_type", MESSAGE_TYPE)
 }
 
+#[suite::test(quick, era(EPlus))]
 async fn a_superseded_event_needs_a_flag(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let row = || {
@@ -273,6 +256,7 @@ async fn a_superseded_event_needs_a_flag(db: TestDatabase) {
     expect_done(&db, &["undo", &promote_second, OUT_OF_ORDER]);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_superseded_event_may_return_ahead_of_its_successor(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let mut events = Vec::new();
@@ -324,6 +308,7 @@ fn event_letter(stream: Uuid, is_event: bool) -> Row {
         .column("envelope", envelope)
 }
 
+#[suite::test(era(EPlus))]
 async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -345,6 +330,7 @@ async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
     expect_done(&db, &["replay", &command, OUT_OF_ORDER]);
 }
 
+#[suite::test(era(EPlus))]
 async fn an_event_of_an_archived_stream_waits_for_its_restore(db: TestDatabase) {
     let stream = Uuid::now_v7();
     set_lifecycle(&db, stream, "Archived", "NULL").await;
@@ -376,6 +362,7 @@ async fn an_event_of_an_archived_stream_waits_for_its_restore(db: TestDatabase) 
     expect_done(&db, &replay);
 }
 
+#[suite::test(era(EPlus))]
 async fn an_item_without_its_events_body_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -391,6 +378,7 @@ async fn an_item_without_its_events_body_is_refused(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(EPlus))]
 async fn lateness_is_judged_by_version(db: TestDatabase) {
     for (own_version, cursor_version, status) in [(2, 1, 0), (1, 2, 6)] {
         // Order the ids opposite to the versions.
@@ -414,6 +402,7 @@ async fn lateness_is_judged_by_version(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestDatabase) {
     // These messages are commands, so the event store has no evidence of their order.
     let stream = Uuid::now_v7();
@@ -440,6 +429,7 @@ async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestData
     expect_done(&db, &["undo", &promoted, OUT_OF_ORDER]);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let first = db.insert(Row::stored_event(stream, 1)).await;
@@ -458,6 +448,7 @@ async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
     assert_eq!(db.scalar::<Uuid>(trigger_sql).await, first);
 }
 
+#[suite::test(each_era(B, C))]
 async fn a_replay_that_finds_no_gap_needs_a_flag(db: TestDatabase) {
     assert!(db.era() < Era::D, "later eras break ties by id");
 
@@ -493,6 +484,7 @@ async fn a_replay_that_finds_no_gap_needs_a_flag(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(EPlus))]
 async fn an_inbox_row_past_the_cap_is_parked_only_with_a_reset(db: TestDatabase) {
     let at_cap = db.insert(Row::inbox().attempts(10)).await.to_string();
     let past_cap = db.insert(Row::inbox().attempts(11)).await.to_string();

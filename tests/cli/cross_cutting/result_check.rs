@@ -4,14 +4,11 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::on_newer_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-
-on_newer_eras!(an_unplanned_result_is_rolled_back);
 
 /// Runs a change with an interfering trigger, then without. Returns the operation id.
 async fn assert_rolls_back_then_succeeds(
@@ -59,6 +56,7 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).args(flags).run()
 }
 
+#[suite::test(each_era(C, D, EPlus))]
 async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     for table in WorkTable::ALL {

@@ -35,8 +35,7 @@ fn measure_change(db: &TestDatabase, args: &[&str]) -> (usize, String) {
     )
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_single_change_takes_few_round_trips() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;

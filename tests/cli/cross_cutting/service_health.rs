@@ -4,17 +4,11 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
-
-on_two_eras!(
-    an_overdue_rewind_is_reported,
-    rows_that_maintenance_should_have_deleted_are_reported
-);
 
 async fn running_service() -> TestDatabase {
     let db = TestDatabase::new(Era::EPlus).await;
@@ -97,8 +91,7 @@ async fn insert_waiting_message(db: &TestDatabase) -> Uuid {
     stream
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_overdue_schedule_is_reported_unless_it_is_paused_or_acknowledged() {
     let db = running_service().await;
     let stream = Uuid::now_v7();
@@ -133,8 +126,7 @@ async fn an_overdue_schedule_is_reported_unless_it_is_paused_or_acknowledged() {
     run(&db, &["check"]).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_instance_on_standby_does_not_count_as_working() {
     let mut screens = Screens::new();
     let db = running_service().await;
@@ -179,8 +171,7 @@ async fn require_a_map(db: &TestDatabase) {
     .await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_missing_partition_map_matters_only_in_map_mode() {
     let db = running_service().await;
     let stream = insert_waiting_message(&db).await;
@@ -204,8 +195,7 @@ async fn a_missing_partition_map_matters_only_in_map_mode() {
     assert_ok(&db, "partition-map");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_required_role_is_reported_once_it_has_been_vacant_for_minutes() {
     let db = running_service().await;
     let stream = insert_waiting_message(&db).await;
@@ -239,6 +229,7 @@ async fn a_required_role_is_reported_once_it_has_been_vacant_for_minutes() {
     assert_ok(&db, "roles");
 }
 
+#[suite::test(any_era)]
 async fn an_overdue_rewind_is_reported(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
@@ -267,8 +258,7 @@ async fn an_overdue_rewind_is_reported(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_large_cursor_table_is_searched_in_full_only_on_request() {
     let db = running_service().await;
     db.execute(
@@ -291,6 +281,7 @@ async fn a_large_cursor_table_is_searched_in_full_only_on_request() {
     run(&db, &["check", "rewinds"]).expect_status(1);
 }
 
+#[suite::test(any_era)]
 async fn rows_that_maintenance_should_have_deleted_are_reported(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = insert_waiting_message(&db).await;
@@ -315,8 +306,7 @@ async fn rows_that_maintenance_should_have_deleted_are_reported(db: TestDatabase
     assert_ok(&db, "maintenance");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
     let db = running_service().await;
     let stream = Uuid::now_v7();
@@ -357,8 +347,7 @@ async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
     assert_ok(&db, "event-bodies");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
     let mut screens = Screens::new();
     let db = running_service().await;

@@ -40,7 +40,7 @@ async fn fetch_held_ids(db: &TestDatabase) -> Vec<Uuid> {
     .await
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_read_only_command_takes_either_end_of_an_id() {
     let db = two_dead_letters().await;
     assert_eq!(list_ids(&db, "dlq show aaaa1111"), [FIRST]);
@@ -66,8 +66,7 @@ async fn a_read_only_command_takes_either_end_of_an_id() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn only_id_arguments_are_expanded() {
     let db = two_dead_letters().await;
     let stream: Uuid = "0198c9a4-0000-7000-8000-0000dddd4444".parse().unwrap();
@@ -86,7 +85,7 @@ async fn only_id_arguments_are_expanded() {
     );
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn an_unattended_change_needs_whole_ids() {
     let db = two_dead_letters().await;
     run(&db, "dlq hold aaaa1111 --dry-run").expect_status(0);
@@ -102,8 +101,7 @@ async fn an_unattended_change_needs_whole_ids() {
     assert!(fetch_held_ids(&db).await.is_empty());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_search_that_times_out_asks_for_the_whole_id() {
     let db = two_dead_letters().await;
     run(&db, "dlq list").expect_status(0);
@@ -119,8 +117,7 @@ async fn a_search_that_times_out_asks_for_the_whole_id() {
     run(&db, "dlq show aaaa1111 --columns status").expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_terminal_shows_what_a_short_id_stands_for_before_it_asks() {
     let db = two_dead_letters().await;
     let mut terminal = Whizbang::new(&db)
@@ -146,8 +143,7 @@ async fn a_terminal_shows_what_a_short_id_stands_for_before_it_asks() {
     assert_eq!(reason, "waiting for the fix");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_empty_reason_changes_nothing() {
     let db = two_dead_letters().await;
     run(&db, &format!("dlq hold {FIRST} --yes")).expect_status(2);
@@ -166,8 +162,7 @@ async fn an_empty_reason_changes_nothing() {
     assert!(fetch_held_ids(&db).await.is_empty());
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_short_id_is_not_blamed_for_the_rest_of_the_line() {
     let run = |line: &str| Whizbang::without_database().args(line.split(' ')).run();
 

@@ -6,31 +6,18 @@ use uuid::Uuid;
 use crate::cross_cutting::rerun::{
     expect_done, export_and_delete, import, operation_id, promote, run_change,
 };
-use crate::on_eras;
 use crate::support::command::Output;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_eras!(
-    [C, EPlus]
-    a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo,
-    side_effects_are_unknown_without_track_counts,
-);
-on_eras!(
-    [EPlus]
-    undoing_a_promote_keeps_collective_progress,
-    restoring_a_purge_brings_collective_progress_back,
-    a_recovered_dead_letter_does_not_abandon_its_event,
-    undoing_an_import_keeps_collective_progress,
-);
-
 /// Undoes the last change.
 fn undo(db: &TestDatabase) -> Output {
     run_change(db, &["undo"]).expect_status(0)
 }
 
+#[suite::test(each_era(C, EPlus))]
 async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: TestDatabase) {
     db.execute(
         "CREATE TABLE history (id uuid) PARTITION BY HASH (id);
@@ -63,6 +50,7 @@ async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: 
     assert!(warnings.contains("history"));
 }
 
+#[suite::test(each_era(C, EPlus))]
 async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute(&format!(
@@ -107,6 +95,7 @@ async fn fetch_progress(db: &TestDatabase) -> Value {
     .await
 }
 
+#[suite::test(era(EPlus))]
 async fn undoing_a_promote_keeps_collective_progress(db: TestDatabase) {
     let (item, _) = insert_half_applied_item(&db).await;
     let before = db.checksum_wh_tables().await;
@@ -118,6 +107,7 @@ async fn undoing_a_promote_keeps_collective_progress(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
+#[suite::test(era(EPlus))]
 async fn restoring_a_purge_brings_collective_progress_back(db: TestDatabase) {
     let (item, _) = insert_half_applied_item(&db).await;
     promote(&db, item);
@@ -133,6 +123,7 @@ async fn restoring_a_purge_brings_collective_progress_back(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_recovered_dead_letter_does_not_abandon_its_event(db: TestDatabase) {
     let (item, _) = insert_half_applied_item(&db).await;
     let before = fetch_progress(&db).await;
@@ -152,6 +143,7 @@ async fn a_recovered_dead_letter_does_not_abandon_its_event(db: TestDatabase) {
     assert_eq!(fetch_progress(&db).await, before);
 }
 
+#[suite::test(era(EPlus))]
 async fn undoing_an_import_keeps_collective_progress(db: TestDatabase) {
     let (item, event) = insert_half_applied_item(&db).await;
     promote(&db, item);

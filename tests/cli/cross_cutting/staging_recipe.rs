@@ -3,8 +3,7 @@
 use crate::demo::Demo;
 
 /// Runs the commands of docs/tasks/replay.md as they are written, between two demos.
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn dead_letters_can_be_tried_on_staging() {
     let production = Demo::new();
     let staging = Demo::new();

@@ -8,14 +8,6 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-// Newer services ignore an owner that isn't live.
-on_eras!([B, C, D] work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue);
-on_two_eras!(
-    the_lack_of_a_live_instance_is_named_as_the_cause,
-    a_lease_of_an_instance_that_stopped_is_no_finding_at_once,
-);
 
 /// The number of streams with an unclaimed projection row that one instance owns. It also owns one
 /// more stream, whose row it has claimed.
@@ -147,6 +139,8 @@ impl Explanation {
     }
 }
 
+// Newer services ignore an owner that isn't live.
+#[suite::test(each_era(B, C, D))]
 async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: TestDatabase) {
     let mut screens = Screens::new();
     let Service {
@@ -207,6 +201,7 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
     assert_eq!(count_stalled_streams(&db), 1);
 }
 
+#[suite::test(any_era)]
 async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
     let mut screens = Screens::new();
     let Service {
@@ -241,6 +236,7 @@ async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
     assert!(remedies.contains(&"promote".to_owned()));
 }
 
+#[suite::test(any_era)]
 async fn a_lease_of_an_instance_that_stopped_is_no_finding_at_once(db: TestDatabase) {
     let Service { owner, .. } = insert_service(&db).await;
     let violated = || {

@@ -9,14 +9,11 @@ use regex_lite::Regex;
 use uuid::Uuid;
 use whizbang::testing::{Cli, SuggestedCommand};
 
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
-
-on_two_eras!(a_command_in_a_refusal_works_when_pasted);
 
 /// The backquoted commands in a text.
 fn backquoted_commands(text: &str) -> Vec<&str> {
@@ -102,6 +99,7 @@ async fn lines_with_suggestions(db: &TestDatabase, twice: Uuid) -> Vec<Vec<Strin
     lines
 }
 
+#[suite::test(any_era)]
 async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
     let twice = Uuid::now_v7();
     let lines = lines_with_suggestions(&db, twice).await;
@@ -208,8 +206,7 @@ fn sources(dir: &Path) -> Vec<(PathBuf, String)> {
     sources_in_dir
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn every_suggested_command_in_the_sources_parses() {
     let suggestion = Regex::new(r#"command!\(\s*"([^"]*)""#).unwrap();
 
@@ -238,8 +235,7 @@ fn every_suggested_command_in_the_sources_parses() {
 }
 
 /// A message may also mention a command in backquotes, without its arguments.
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn every_mentioned_command_in_the_sources_exists() {
     let acceptable = [
         ErrorKind::DisplayHelp,
@@ -268,8 +264,7 @@ fn every_mentioned_command_in_the_sources_exists() {
     assert!(checked_count > 10, "only {checked_count} commands");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_suggested_command_keeps_awkward_values_when_pasted_into_a_shell() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox().error("other")).await;

@@ -9,16 +9,6 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(whatever_shows_a_body_in_production_leaves_a_record);
-on_two_eras!(a_payload_column_is_redacted_and_counts_as_a_view);
-on_eras!([C]
-    the_record_has_no_value_of_a_key_that_the_configuration_redacts,
-    an_export_is_recorded_by_its_filter_and_its_number,
-    a_look_that_cannot_be_recorded_proceeds_with_a_warning,
-);
-on_eras!([C] quick: the_policy_says_where_looks_are_recorded);
 
 /// The program with a profile for `environment`.
 fn command_in_environment(
@@ -64,6 +54,7 @@ async fn insert_dead_letter(db: &TestDatabase) -> (String, String) {
     (message.to_string(), letter.to_string())
 }
 
+#[suite::test(any_era)]
 async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
     let mut screens = Screens::new();
     let (message, letter) = insert_dead_letter(&db).await;
@@ -174,6 +165,7 @@ fn assert_view_is_not_a_change(
     screens.add_part(&shown, "what was seen", line.unwrap());
 }
 
+#[suite::test(era(C))]
 async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts(db: TestDatabase) {
     db.insert(DeadLetter::outbox().metadata(json!({"iban": "DE89370400"})))
         .await;
@@ -203,6 +195,7 @@ async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts(db: Tes
     );
 }
 
+#[suite::test(era(C))]
 async fn an_export_is_recorded_by_its_filter_and_its_number(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letter(&db).await;
@@ -227,6 +220,7 @@ async fn an_export_is_recorded_by_its_filter_and_its_number(db: TestDatabase) {
     screens.add(&listed);
 }
 
+#[suite::test(quick, era(C))]
 async fn the_policy_says_where_looks_are_recorded(db: TestDatabase) {
     let mut screens = Screens::new();
     let (message, _) = insert_dead_letter(&db).await;
@@ -263,6 +257,7 @@ async fn the_policy_says_where_looks_are_recorded(db: TestDatabase) {
     assert_eq!(look("staging"), 3);
 }
 
+#[suite::test(era(C))]
 async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning(db: TestDatabase) {
     let mut screens = Screens::new();
     let (message, _) = insert_dead_letter(&db).await;
@@ -330,6 +325,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning(db: TestDatabase
     );
 }
 
+#[suite::test(any_era)]
 async fn a_payload_column_is_redacted_and_counts_as_a_view(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let body = json!({"p": {"sku": "A-1", "customer": {"name": "Maria Lopez"}}});

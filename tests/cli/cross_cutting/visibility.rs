@@ -52,7 +52,7 @@ fn metric_value<'o>(output: &'o Output, name: &str, label: &str) -> Option<&'o s
         .next()
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn hidden_rows_are_an_error() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
@@ -77,8 +77,7 @@ async fn hidden_rows_are_an_error() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_partial_view_is_marked_and_changes_nothing() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
@@ -127,8 +126,7 @@ async fn a_partial_view_is_marked_and_changes_nothing() {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn hidden_rows_close_no_findings() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
@@ -145,8 +143,7 @@ async fn hidden_rows_close_no_findings() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_standby_of_unknown_lag_is_never_ok() {
     let db = TestDatabase::on_private_server(Era::EPlus).await;
     db.insert(Row::gone_instance()).await;
@@ -180,8 +177,7 @@ async fn a_standby_of_unknown_lag_is_never_ok() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_acknowledgement_survives_later_runs_and_reaches_the_metrics() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
@@ -220,8 +216,7 @@ async fn an_acknowledgement_survives_later_runs_and_reaches_the_metrics() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn hidden_sagas_close_no_findings() {
     let (db, _) = repair::database_with_checkout("PAID").await;
     let config = repair::config("settle = \"1ms\"", &format!("sql = \"{}\"", repair::REFUND));
@@ -240,8 +235,7 @@ async fn hidden_sagas_close_no_findings() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn each_service_has_its_own_recovery_rules() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_billing_service(&db).await;

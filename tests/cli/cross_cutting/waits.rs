@@ -19,8 +19,7 @@ async fn locked_database() -> (TestDatabase, PgConnection) {
     (db, holder)
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_slow_read_says_what_it_waits_for_and_leaves_no_trace() {
     let (db, holder) = locked_database().await;
     let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "60s"]);
@@ -34,8 +33,7 @@ async fn a_slow_read_says_what_it_waits_for_and_leaves_no_trace() {
     terminal.finish().expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_interrupted_wait_is_erased_before_the_error() {
     let (db, _holder) = locked_database().await;
     let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "60s"]);
@@ -49,8 +47,7 @@ async fn an_interrupted_wait_is_erased_before_the_error() {
     terminal.finish().expect_status(130);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_narrow_terminal_has_room_for_the_echo_of_ctrl_c() {
     let (db, _holder) = locked_database().await;
     let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "60s"]);
@@ -62,8 +59,7 @@ async fn a_narrow_terminal_has_room_for_the_echo_of_ctrl_c() {
     assert!(row == 0 && column <= 37, "the cursor is at {row}, {column}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_wait_is_shown_while_the_result_goes_to_a_file() {
     let (db, holder) = locked_database().await;
     let file = tempfile::NamedTempFile::new().unwrap();
@@ -81,8 +77,7 @@ async fn a_wait_is_shown_while_the_result_goes_to_a_file() {
     assert!(serde_json::from_str::<serde_json::Value>(&saved).is_ok());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_pipeline_and_a_background_job_leave_the_terminal_alone() {
     let db = TestDatabase::new(Era::EPlus).await;
     let tables = "LOCK TABLE wh_dead_letters, whizbang_operator.operations";
@@ -108,8 +103,7 @@ async fn a_pipeline_and_a_background_job_leave_the_terminal_alone() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_pipeline_shows_progress_once_its_input_has_ended() {
     let (db, _holder) = locked_database().await;
     let script = format!(r#"echo {} | "$0" "$@""#, uuid::Uuid::now_v7());
@@ -121,8 +115,7 @@ async fn a_pipeline_shows_progress_once_its_input_has_ended() {
         .expect_screen("waiting for the database");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_step_of_a_runbook_shows_its_wait() {
     let (db, holder) = locked_database().await;
     let runbook = Whizbang::new(&db).args(["runbook", "steps.toml", "--lock-timeout", "60s"]);
@@ -136,8 +129,7 @@ async fn a_step_of_a_runbook_shows_its_wait() {
     terminal.finish().expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_interrupted_count_is_erased_before_the_error() {
     let db = TestDatabase::new(Era::EPlus).await;
     let _holder = hold_lock(&db, "LOCK TABLE whizbang_operator.operations").await;
@@ -152,8 +144,7 @@ async fn an_interrupted_count_is_erased_before_the_error() {
     terminal.finish().expect_status(130);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_pipe_is_not_told_about_a_wait() {
     let (db, _holder) = locked_database().await;
     let list = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "1s"]);
@@ -164,8 +155,7 @@ async fn a_pipe_is_not_told_about_a_wait() {
     assert!(!timed_out.stderr.contains(WAITING), "{timed_out:#?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_fleet_names_the_profiles_that_have_not_answered() {
     let (slow, holder) = locked_database().await;
     let quick = TestDatabase::new(Era::EPlus).await;

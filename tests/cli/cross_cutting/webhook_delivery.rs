@@ -95,8 +95,7 @@ fn notify(program: Whizbang, config: &str, args: &[&str]) -> Output {
     output
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn headers_are_sent_and_a_refusal_says_why_without_repeating_them() {
     let db = TestDatabase::new(Era::EPlus).await;
     let server = ScriptedServer::start(&[(
@@ -122,8 +121,7 @@ async fn headers_are_sent_and_a_refusal_says_why_without_repeating_them() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn nothing_is_posted_without_a_valid_value_for_each_header() {
     let db = TestDatabase::new(Era::EPlus).await;
     let server = ScriptedServer::start(&[]);
@@ -138,8 +136,7 @@ async fn nothing_is_posted_without_a_valid_value_for_each_header() {
     assert_eq!(server.take_requests().len(), 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_post_is_retried_only_if_no_later_run_would_repeat_it() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox().status(2)).await;
@@ -166,8 +163,7 @@ async fn a_post_is_retried_only_if_no_later_run_would_repeat_it() {
     assert_eq!(count_requests(CHECK), 1, "without state, every run posts");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn retries_end_after_three_attempts() {
     let db = TestDatabase::new(Era::EPlus).await;
     let server = ScriptedServer::start(&[("", ""), ("429 Wait", ""), ("500 Oops", "rollup_error")]);
@@ -178,8 +174,7 @@ async fn retries_end_after_three_attempts() {
     assert_eq!(server.take_requests().len(), 3);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_refusal_by_the_proxy_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = ScriptedServer::start(&[]);
@@ -191,8 +186,7 @@ async fn a_refusal_by_the_proxy_is_named() {
     assert_eq!(proxy.take_requests().len(), 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_server_without_tls_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -209,8 +203,7 @@ async fn a_server_without_tls_is_named() {
         .assert_stderr_contains("did not answer with TLS");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn config_check_rejects_an_unusable_url_or_header() {
     let check = |settings: &str| {
         let output = Whizbang::without_database()
@@ -253,8 +246,7 @@ fn config_check_rejects_an_unusable_url_or_header() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_empty_url_affects_only_its_own_webhook() {
     let db = TestDatabase::new(Era::EPlus).await;
     let server = ScriptedServer::start(&[]);

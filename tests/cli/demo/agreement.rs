@@ -34,8 +34,7 @@ fn numbers(text: &str, pattern: &str) -> Vec<u64> {
         .collect()
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_screens_repeat_the_numbers_of_the_overview() {
     let demo = start();
     let screen = |line: &str| text_of(&run(&demo, line));
@@ -101,8 +100,7 @@ fn the_screens_repeat_the_numbers_of_the_overview() {
     assert_adds_up(&[numbers(&overview, "# invariants have never"), checked].concat());
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_message_that_a_repair_holds_has_not_failed_again() {
     let demo = start();
     let replay = "replay --type CapturePayment --error-contains ServiceBusy --allow-unknown-order \
@@ -125,8 +123,7 @@ fn a_message_that_a_repair_holds_has_not_failed_again() {
     assert!(!outcomes.contains("failed again"), "{outcomes}");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_compensation_says_what_it_cancels_and_what_must_not_run_afterwards() {
     let demo = start();
     let hold = "dlq hold --cause transient --status undecided --max-items 999 --reason r --yes";
@@ -166,8 +163,7 @@ fn a_compensation_says_what_it_cancels_and_what_must_not_run_afterwards() {
     assert!(text_of(&run(&demo, &replay)).contains("could repeat a refund"));
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_finding_whose_message_was_changed_suggests_another_check() {
     let demo = start();
     run(&demo, "invariant check").expect_status(1);
@@ -187,8 +183,7 @@ fn a_finding_whose_message_was_changed_suggests_another_check() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_missing_grant_is_one_problem_and_hides_nothing_silently() {
     let demo = start();
     let roles = "CREATE ROLE nobody LOGIN; CREATE ROLE reader LOGIN;
@@ -230,8 +225,7 @@ async fn a_missing_grant_is_one_problem_and_hides_nothing_silently() {
     run_as("reader", &format!("dlq show {}", replaced.trim())).expect_status(0);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_screens_respect_what_was_decided_before() {
     const UNATTENDED: &str = "--max-items 400 --yes --reason test";
 

@@ -19,8 +19,7 @@ fn on_terminal(demo: &Demo, line: &str) -> Output {
     terminal.finish().expect_status(0)
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_answer_stays_in_view_and_the_advice_is_the_same_everywhere() {
     let demo = start();
     for line in [
@@ -67,8 +66,7 @@ fn the_answer_stays_in_view_and_the_advice_is_the_same_everywhere() {
     );
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_dry_run_prints_the_unattended_command_for_the_safe_answer() {
     let demo = start();
     let piped = demo.run_on_profile(&["replay", "--group", "60eb09a6", "--dry-run"]);
@@ -84,8 +82,7 @@ fn a_dry_run_prints_the_unattended_command_for_the_safe_answer() {
     assert_eq!(replayed.json()["summary"]["done"], 160);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_promoted_message_is_not_called_on_hold_but_that_status_still_selects_it() {
     let demo = start();
     let list = |status| {
@@ -105,8 +102,7 @@ fn a_promoted_message_is_not_called_on_hold_but_that_status_still_selects_it() {
     assert!(!screen.stdout.contains("on hold"), "{screen:?}");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_hold_keeps_a_promoted_message_out_of_a_replay_by_filter() {
     let demo = start();
     let run = |line: &str| demo.run_on_profile(&Vec::from_iter(line.split(' ')));

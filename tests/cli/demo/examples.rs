@@ -32,8 +32,7 @@ fn examples_of(commands: &[&str]) -> Vec<Vec<String>> {
         .collect()
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn every_search_and_filter_matches_something() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -71,8 +70,7 @@ fn every_search_and_filter_matches_something() {
     report.assert_stdout_contains(" in unrecovered dead letters");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_script_can_replay_the_first_dead_letters_of_the_list() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -88,8 +86,7 @@ fn a_script_can_replay_the_first_dead_letters_of_the_list() {
     outage.assert_stdout_contains("--allow-unknown-order");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_command_without_a_database_names_the_running_demo() {
     let demo = Demo::new();
     // A port at which nothing listens, whatever runs on this machine.

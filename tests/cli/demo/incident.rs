@@ -53,8 +53,7 @@ const DETAILS: [(&str, &str); 11] = [
     ("a cursor", "SELECT count(*) FROM wh_perspective_cursors"),
 ];
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_incident_is_realistic() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -120,8 +119,7 @@ async fn the_incident_is_realistic() {
     assert_eq!(query_count(db, other_sql).await, 0);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_payload_field_finds_a_message_in_every_list() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -148,8 +146,7 @@ fn a_payload_field_finds_a_message_in_every_list() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_instances_live_as_long_as_the_server_and_the_vanished_one_stays_gone() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -277,8 +274,7 @@ async fn claim_all(db: &mut PgConnection) -> Vec<Uuid> {
     claimed
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn four_streams_have_followers_that_cannot_be_claimed() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -382,8 +378,7 @@ const FAILURES: [(&str, &str); 9] = [
     ),
 ];
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn checkouts_fail_in_every_way_and_most_succeed() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -463,8 +458,7 @@ async fn checkouts_fail_in_every_way_and_most_succeed() {
     );
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn every_list_fits_a_terminal_of_100_columns() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -506,8 +500,7 @@ fn every_list_fits_a_terminal_of_100_columns() {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_dead_letters_that_died_once_replay_without_a_flag() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -522,8 +515,7 @@ fn the_dead_letters_that_died_once_replay_without_a_flag() {
     demo.run_on_profile(&replay).expect_status(0);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_campaign_has_passed_and_what_it_holds_can_be_released() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -553,8 +545,7 @@ fn a_campaign_has_passed_and_what_it_holds_can_be_released() {
     assert_eq!(latest()["held"], 0);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn undoing_a_replay_leaves_the_same_dead_letters_replayable() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

@@ -82,8 +82,7 @@ async fn query_count(connection: &mut PgConnection, sql: &str) -> i64 {
         .unwrap_or_else(|error| panic!("{sql}: {error}"))
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_server_starts_is_reused_is_recreated_and_stops() {
     let demo = Demo::new();
     assert_eq!(demo.state(), "absent");
@@ -117,8 +116,7 @@ fn the_server_starts_is_reused_is_recreated_and_stops() {
     assert_eq!(demo.state(), "absent");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn without_server_programs_it_says_what_to_install() {
     let empty = tempfile::tempdir().unwrap();
 

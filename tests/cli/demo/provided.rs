@@ -16,8 +16,7 @@ async fn owned_database() -> (TestDatabase, String) {
     (db, url)
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_tour_runs_in_an_empty_database_and_only_once() {
     let (db, url) = owned_database().await;
     let demo = Demo::new();
@@ -50,7 +49,7 @@ async fn the_tour_runs_in_an_empty_database_and_only_once() {
     assert_eq!(demo.state(), "absent");
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_database_with_anything_in_it_is_refused() {
     let db = TestDatabase::empty().await;
     let demo = Demo::new();
@@ -81,8 +80,7 @@ async fn a_database_with_anything_in_it_is_refused() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_environment_never_names_the_database() {
     let db = TestDatabase::empty().await;
     let url = db.url();
@@ -99,8 +97,7 @@ async fn the_environment_never_names_the_database() {
     assert!(!db.scalar::<bool>(HAS_DEMO_SCHEMA).await);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_load_that_fails_leaves_the_database_empty() {
     let (db, url) = owned_database().await;
     // The incident needs temporary tables, but only after both schemas have been created.
@@ -119,8 +116,7 @@ async fn a_load_that_fails_leaves_the_database_empty() {
     assert!(!db.scalar::<bool>(HAS_DEMO_SCHEMA).await);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_password_is_saved_privately_and_never_printed() {
     use std::os::unix::fs::PermissionsExt;
 
@@ -139,8 +135,7 @@ async fn the_password_is_saved_privately_and_never_printed() {
     assert_eq!(config.permissions().mode() & 0o777, 0o600);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_demo_stays_in_one_database_until_another_is_named() {
     let first = TestDatabase::empty().await;
     let second = TestDatabase::empty().await;
@@ -160,8 +155,7 @@ async fn the_demo_stays_in_one_database_until_another_is_named() {
     assert_eq!(second.scalar::<i64>(COUNT_HEARTBEATS).await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_missing_password_is_asked_for_where_the_demo_reads_it() {
     let db = TestDatabase::empty().await;
     let mut url = url::Url::parse(&db.tcp_url()).unwrap();
@@ -173,8 +167,7 @@ async fn a_missing_password_is_asked_for_where_the_demo_reads_it() {
     assert!(!refused.stderr.contains("PGPASSWORD"), "{refused:#?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_demo_says_that_it_ignores_the_database_url() {
     let db = TestDatabase::empty().await;
     let demo = Demo::new();
@@ -196,8 +189,7 @@ async fn the_demo_says_that_it_ignores_the_database_url() {
     assert!(!worked.stderr.contains("dbname=other"), "{worked:#?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn nothing_is_loaded_if_the_profile_cannot_be_saved() {
     let db = TestDatabase::empty().await;
     let file = tempfile::NamedTempFile::new().unwrap();

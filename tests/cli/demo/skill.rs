@@ -25,8 +25,7 @@ async fn set_up_assistant(demo: &Demo) -> String {
     )
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn every_command_of_the_skill_works_with_a_read_only_profile() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

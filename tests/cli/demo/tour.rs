@@ -29,7 +29,7 @@ fn tour_until(demo: &Demo, db: &TestDatabase, step: usize) -> Terminal {
     tour
 }
 
-#[test]
+#[suite::test(quick)]
 fn every_step_of_the_tour_succeeds() {
     let demo = Demo::new();
     let tour = demo.run(&["demo"]).expect_status(0);
@@ -71,8 +71,7 @@ fn every_step_of_the_tour_succeeds() {
     assert!(!promoted.expect_status(0).stdout.contains("9763fc6e"));
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -106,8 +105,7 @@ fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
     tour.finish().expect_status(0);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_tour_waits_for_its_reader_on_a_terminal() {
     let demo = Demo::new();
     // Start the server first. If the tour started it, the server would keep the terminal open.
@@ -129,8 +127,7 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
     );
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
     let demo = Demo::new();
     let program = demo.command(&["demo"]);
@@ -159,8 +156,7 @@ fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
         .expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn ctrl_c_at_a_pause_says_that_the_tours_changes_remain() {
     let (demo, db) = (Demo::new(), TestDatabase::empty().await);
     let mut tour = tour_until(&demo, &db, 4);
@@ -176,8 +172,7 @@ async fn ctrl_c_at_a_pause_says_that_the_tours_changes_remain() {
     assert!(!ended.stdout.contains("nothing was changed"), "{ended:#?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_tour_ends_at_the_first_step_that_fails() {
     let (demo, db) = (Demo::new(), TestDatabase::empty().await);
     let mut tour = tour_until(&demo, &db, 4);
@@ -190,8 +185,7 @@ async fn the_tour_ends_at_the_first_step_that_fails() {
     assert!(!ended.stdout.contains("[6/"), "{ended:#?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_tour_does_not_follow_the_demo_to_another_database() {
     let (demo, db) = (Demo::new(), TestDatabase::empty().await);
     let mut tour = tour_until(&demo, &db, 1);

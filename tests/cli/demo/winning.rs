@@ -163,8 +163,7 @@ fn answer_to(line: &str) -> Option<&'static str> {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_suggestions_lead_to_nothing_needing_attention() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -219,8 +218,7 @@ async fn the_suggestions_lead_to_nothing_needing_attention() {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn one_row_of_the_audit_log_stands_for_all_repairs_of_a_run() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

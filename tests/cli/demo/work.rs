@@ -4,8 +4,7 @@ use uuid::Uuid;
 
 use super::{Demo, query_count};
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -33,8 +32,7 @@ fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
     assert!(retried > 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     let demo = Demo::new();
     let refused = demo.run(&["demo", "work"]).expect_status(8);

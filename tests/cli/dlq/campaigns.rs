@@ -3,21 +3,11 @@
 
 use serde_json::{Value, json};
 
-use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_eras!(
-    [D, E, EPlus] quick:
-    a_campaign_is_shown_and_a_replay_into_it_warns,
-    releasing_a_cohort_is_recorded_and_can_be_undone,
-);
-on_eras!([D, E, EPlus] one_refused_member_keeps_the_whole_cohort_held);
-on_eras!([EPlus] a_cohort_is_labelled_with_its_most_common_error);
-on_eras!([C] a_service_without_campaigns_says_when_they_were_introduced);
 
 const ERROR: &str = "f25ebf75bc17019f";
 
@@ -32,6 +22,7 @@ fn held_dead_letter() -> Row {
         .column("recovery_attempts", 3)
 }
 
+#[suite::test(era(EPlus))]
 async fn a_cohort_is_labelled_with_its_most_common_error(db: TestDatabase) {
     for (error, age) in [
         ("Order 17 timed out", "-3h"),
@@ -46,6 +37,7 @@ async fn a_cohort_is_labelled_with_its_most_common_error(db: TestDatabase) {
     assert_eq!(report.json()["data"][0]["error"], "Order 18 timed out");
 }
 
+#[suite::test(quick, each_era(D, E, EPlus))]
 async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     let mut screens = Screens::new();
     let probe = db.insert(held_dead_letter()).await;
@@ -111,6 +103,7 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     assert_eq!(released["running"], true, "some are still held");
 }
 
+#[suite::test(quick, each_era(D, E, EPlus))]
 async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
     for _ in 0..3 {
         db.insert(held_dead_letter()).await;
@@ -154,6 +147,7 @@ async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
     unknown.assert_stderr_contains("dlq campaigns");
 }
 
+#[suite::test(each_era(D, E, EPlus))]
 async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
     let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;
@@ -170,6 +164,7 @@ async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
+#[suite::test(era(C))]
 async fn a_service_without_campaigns_says_when_they_were_introduced(db: TestDatabase) {
     let mut screens = Screens::new();
 

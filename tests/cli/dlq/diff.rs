@@ -3,21 +3,11 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_two_eras!(quick: two_dead_letters_are_compared_path_by_path);
-on_two_eras!(
-    equal_documents_have_no_differences_however_they_are_written,
-    a_secret_that_changed_is_reported_and_not_shown,
-    one_dead_letter_is_compared_with_its_event,
-    the_id_of_a_message_means_its_newest_dead_letter,
-    a_diff_without_a_counterpart_is_refused,
-);
 
 fn diff(db: &TestDatabase, ids: &[Uuid], args: &[&str]) -> Output {
     let ids = ids.iter().map(Uuid::to_string);
@@ -34,6 +24,7 @@ fn diff_json(db: &TestDatabase, ids: &[Uuid], args: &[&str]) -> Value {
         .json()
 }
 
+#[suite::test(quick, any_era)]
 async fn two_dead_letters_are_compared_path_by_path(db: TestDatabase) {
     let left = db
         .insert(
@@ -85,6 +76,7 @@ async fn two_dead_letters_are_compared_path_by_path(db: TestDatabase) {
     assert_eq!(listed.stdout.trim(), left.to_string());
 }
 
+#[suite::test(any_era)]
 async fn equal_documents_have_no_differences_however_they_are_written(db: TestDatabase) {
     let mut screens = Screens::new();
     let long = "1234567890123456789012345678901234567890";
@@ -122,6 +114,7 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
     );
 }
 
+#[suite::test(any_era)]
 async fn a_secret_that_changed_is_reported_and_not_shown(db: TestDatabase) {
     let message = Uuid::now_v7();
     let with_secret = |secret: &str| {
@@ -159,6 +152,7 @@ async fn a_secret_that_changed_is_reported_and_not_shown(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn one_dead_letter_is_compared_with_its_event(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db
@@ -197,6 +191,7 @@ async fn one_dead_letter_is_compared_with_its_event(db: TestDatabase) {
     assert_eq!(found["summary"]["right"], format!("event {event}"));
 }
 
+#[suite::test(any_era)]
 async fn the_id_of_a_message_means_its_newest_dead_letter(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
@@ -217,6 +212,7 @@ async fn the_id_of_a_message_means_its_newest_dead_letter(db: TestDatabase) {
     assert_eq!(output.json()["data"][0]["right"], 2);
 }
 
+#[suite::test(any_era)]
 async fn a_diff_without_a_counterpart_is_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::outbox()).await;

@@ -10,21 +10,8 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::time;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(
-    due_pages_by_time,
-    due_continues_after_a_row_that_cannot_be_read,
-    a_cursor_that_begins_with_a_minus_sign_is_accepted,
-    a_dead_letter_without_a_time_of_its_own_is_due_now_at_the_latest,
-);
-on_every_era!(quick: due_lists_what_the_service_recovers_by_itself);
-on_every_era!(
-    due_at_once_comes_before_due_never,
-    due_takes_the_filters_of_the_list,
-    due_does_not_promise_to_recover_into_an_unknown_table,
-);
-
+#[suite::test(quick, each_era)]
 async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
     let letter = DeadLetter::outbox;
@@ -95,6 +82,7 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn due_pages_by_time(db: TestDatabase) {
     let mut expected = Vec::new();
     for minutes in [30, 10, 20] {
@@ -129,6 +117,7 @@ async fn due_pages_by_time(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era)]
 async fn due_at_once_comes_before_due_never(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
     let never = db
@@ -149,6 +138,7 @@ async fn due_at_once_comes_before_due_never(db: TestDatabase) {
     screens.add(&table);
 }
 
+#[suite::test(each_era)]
 async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
     let mut screens = Screens::new();
     let error = "System.TimeoutException: timed out";
@@ -201,6 +191,7 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
     screens.add(&never);
 }
 
+#[suite::test(each_era)]
 async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db
@@ -229,6 +220,7 @@ async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase)
     assert_eq!((recovered, status), (false, i32::from(db.era() < Era::E)));
 }
 
+#[suite::test(any_era)]
 async fn due_continues_after_a_row_that_cannot_be_read(db: TestDatabase) {
     let mut due = Vec::new();
     for minutes in [1, 2, 3] {
@@ -251,6 +243,7 @@ async fn due_continues_after_a_row_that_cannot_be_read(db: TestDatabase) {
     assert_eq!(last.stdout.trim(), due[2].to_string());
 }
 
+#[suite::test(any_era)]
 async fn a_cursor_that_begins_with_a_minus_sign_is_accepted(db: TestDatabase) {
     let first = db
         .insert(DeadLetter::outbox().column("dead_lettered_at", "-infinity"))
@@ -284,6 +277,7 @@ async fn a_cursor_that_begins_with_a_minus_sign_is_accepted(db: TestDatabase) {
     assert_eq!(after, None);
 }
 
+#[suite::test(any_era)]
 async fn a_dead_letter_without_a_time_of_its_own_is_due_now_at_the_latest(db: TestDatabase) {
     let later = db
         .insert(DeadLetter::outbox().column("dead_lettered_at", "294000-01-01T00:00:00Z"))

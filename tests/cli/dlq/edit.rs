@@ -11,32 +11,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
-
-on_every_era!(
-    an_edit_equals_a_replay_except_for_id_and_body,
-    an_invalid_body_is_refused,
-    a_dry_run_sends_nothing,
-    the_copy_has_its_own_id_everywhere,
-);
-on_two_eras!(
-    quick:
-    the_old_dead_letter_is_given_up_and_names_the_new_message,
-    a_body_that_was_copied_from_redacted_output_is_refused,
-    numbers_keep_every_digit,
-);
-on_two_eras!(
-    an_unchanged_body_changes_nothing,
-    edit_refuses_whatever_replay_refuses,
-    a_body_that_changed_meanwhile_is_left_alone,
-    the_editor_shows_the_body_and_asks,
-    a_body_in_another_encoding_can_be_saved_again,
-    a_draft_that_was_only_reencoded_is_removed,
-    the_reason_is_asked_for_after_the_preview_until_there_is_one,
-    a_body_that_is_not_json_can_be_edited_again,
-    sensitive_values_are_not_printed,
-);
-crate::on_eras!([D, C] a_brokers_message_can_be_edited);
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
@@ -148,6 +122,7 @@ fn compare_with_replay(mut edited: Value, replayed: &Value, time: &str) -> Vec<S
     differences
 }
 
+#[suite::test(each_era)]
 async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
     let other = TestDatabase::new(db.era()).await;
     for (table, time) in [
@@ -219,6 +194,7 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(quick, any_era)]
 async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
@@ -295,6 +271,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
     edit_from_stdin(&db, id, r#"{"sku": "C-3"}"#, &[OUT_OF_ORDER]).expect_status(6);
 }
 
+#[suite::test(quick, any_era)]
 async fn numbers_keep_every_digit(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let body = r#"{"n": 12345678901234567890.1200, "m": 1e-30}"#;
@@ -321,6 +298,7 @@ async fn numbers_keep_every_digit(db: TestDatabase) {
     assert!(same);
 }
 
+#[suite::test(any_era)]
 async fn an_unchanged_body_changes_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
@@ -340,6 +318,7 @@ async fn an_unchanged_body_changes_nothing(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era)]
 async fn an_invalid_body_is_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
@@ -391,6 +370,7 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
     let event = Uuid::now_v7();
     let stream = Uuid::now_v7();
@@ -470,6 +450,7 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
     assert_eq!(open, 0, "the older one of the message is given up as well");
 }
 
+#[suite::test(any_era)]
 async fn a_body_that_changed_meanwhile_is_left_alone(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let editor = create_editor(r#"echo '{"sku": "B-2"}' > "$1""#);
@@ -496,6 +477,7 @@ async fn a_body_that_changed_meanwhile_is_left_alone(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era)]
 async fn a_dry_run_sends_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox_without_stream()).await;
@@ -510,6 +492,7 @@ async fn a_dry_run_sends_nothing(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
+#[suite::test(each_era(C, D))]
 async fn a_brokers_message_can_be_edited(db: TestDatabase) {
     let broker = db.insert(DeadLetter::broker()).await;
     edit_from_stdin(&db, broker, r#"{"sku": "B-2"}"#, &["--allow-lossy"]).expect_status(0);
@@ -533,6 +516,7 @@ fn edit_with_editor(db: &TestDatabase, id: Uuid, editor: &tempfile::TempDir) -> 
         .env("TMPDIR", editor.path())
 }
 
+#[suite::test(any_era)]
 async fn the_editor_shows_the_body_and_asks(db: TestDatabase) {
     for (answer, status) in [("n", 5), ("y", 0)] {
         let id = db.insert(DeadLetter::outbox()).await;
@@ -566,6 +550,7 @@ async fn the_editor_shows_the_body_and_asks(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_draft_that_was_only_reencoded_is_removed(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let editor = create_editor(r#"iconv -f UTF-8 -t UTF-16 "$1" > "$1.new"; mv "$1.new" "$1""#);
@@ -578,6 +563,7 @@ async fn a_draft_that_was_only_reencoded_is_removed(db: TestDatabase) {
     assert_eq!(std::fs::read_dir(editor.path()).unwrap().count(), 1);
 }
 
+#[suite::test(any_era)]
 async fn a_body_in_another_encoding_can_be_saved_again(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let editor = create_editor(r#"printf '{"city": "Z\374rich"}' > "$1""#);
@@ -590,6 +576,7 @@ async fn a_body_in_another_encoding_can_be_saved_again(db: TestDatabase) {
     terminal.finish().expect_status(5);
 }
 
+#[suite::test(any_era)]
 async fn the_reason_is_asked_for_after_the_preview_until_there_is_one(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let editor = create_editor(r#"echo '{"sku": "B-2"}' > "$1""#);
@@ -613,6 +600,7 @@ async fn the_reason_is_asked_for_after_the_preview_until_there_is_one(db: TestDa
     assert!(notes.ends_with(": a wrong sku"), "{notes}");
 }
 
+#[suite::test(any_era)]
 async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let script =
@@ -641,6 +629,7 @@ async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
     assert_eq!(output.status, 5, "{}", output.stdout);
 }
 
+#[suite::test(any_era)]
 async fn sensitive_values_are_not_printed(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let body = r#"{"card": {"number": "4111"}, "note": {"password": "hunter2", "x": 1}}"#;
@@ -658,6 +647,7 @@ async fn sensitive_values_are_not_printed(db: TestDatabase) {
     );
 }
 
+#[suite::test(quick, any_era)]
 async fn a_body_that_was_copied_from_redacted_output_is_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let payload = json!({"Total": 12, "CustomerEmail": "ada@example.com"});
@@ -686,6 +676,7 @@ async fn a_body_that_was_copied_from_redacted_output_is_refused(db: TestDatabase
     );
 }
 
+#[suite::test(each_era)]
 async fn the_copy_has_its_own_id_everywhere(db: TestDatabase) {
     let original = Uuid::now_v7();
     let row = Row::outbox()

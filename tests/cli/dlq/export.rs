@@ -11,23 +11,6 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(
-    quick:
-    every_column_is_exported_as_the_server_writes_it,
-    no_transaction_is_open_while_the_reader_is_slow,
-);
-on_two_eras!(
-    csv_has_every_column_and_distinguishes_null_from_empty,
-    what_the_filter_leaves_out_is_not_exported,
-    ids_of_dead_letters_and_of_messages_are_exported_alone,
-    a_file_is_written_atomically_and_never_replaced_by_accident,
-    an_export_needs_one_service_and_a_lossless_format,
-);
-// This test is slow, so it runs on only two eras.
-on_eras!([C, EPlus] an_export_takes_as_many_pages_as_it_needs);
-on_eras!([D] an_export_of_a_large_group_has_every_member);
 
 fn export(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["dlq", "export"]).args(args).run()
@@ -51,6 +34,7 @@ async fn expected_export(db: &TestDatabase) -> String {
         .unwrap_or_default()
 }
 
+#[suite::test(quick, any_era)]
 async fn every_column_is_exported_as_the_server_writes_it(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(
@@ -83,6 +67,7 @@ async fn every_column_is_exported_as_the_server_writes_it(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn csv_has_every_column_and_distinguishes_null_from_empty(db: TestDatabase) {
     assert_eq!(
         export(&db, &["-o", "csv"])
@@ -117,6 +102,7 @@ async fn csv_has_every_column_and_distinguishes_null_from_empty(db: TestDatabase
     );
 }
 
+#[suite::test(any_era)]
 async fn what_the_filter_leaves_out_is_not_exported(db: TestDatabase) {
     let wanted = db
         .insert(DeadLetter::outbox().error("A.OneException: one"))
@@ -144,6 +130,7 @@ async fn what_the_filter_leaves_out_is_not_exported(db: TestDatabase) {
     export(&db, &["--destination", "nowhere", "--fail-if-empty"]).expect_status(4);
 }
 
+#[suite::test(any_era)]
 async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase) {
     let message = Uuid::now_v7();
     let named = db.insert(DeadLetter::outbox()).await;
@@ -177,6 +164,8 @@ async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase
     assert_eq!(piped.stdout, "");
 }
 
+// This test is slow, so it runs on only two eras.
+#[suite::test(each_era(C, EPlus))]
 async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
@@ -210,6 +199,7 @@ async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
     screens.add_stderr(&output);
 }
 
+#[suite::test(any_era)]
 async fn a_file_is_written_atomically_and_never_replaced_by_accident(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
@@ -256,6 +246,7 @@ async fn a_file_is_written_atomically_and_never_replaced_by_accident(db: TestDat
         .expect_status(74);
 }
 
+#[suite::test(quick, any_era)]
 async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error(&"x".repeat(500_000)))
         .await;
@@ -293,6 +284,7 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
     running.join().unwrap();
 }
 
+#[suite::test(any_era)]
 async fn an_export_needs_one_service_and_a_lossless_format(db: TestDatabase) {
     let mut screens = Screens::new();
     for format in ["json", "ids"] {
@@ -305,6 +297,7 @@ async fn an_export_needs_one_service_and_a_lossless_format(db: TestDatabase) {
     export(&db, &["--schema", "orders_svc"]).expect_status(0);
 }
 
+#[suite::test(era(D))]
 async fn an_export_of_a_large_group_has_every_member(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     db.execute(

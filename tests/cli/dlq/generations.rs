@@ -23,8 +23,7 @@ async fn database_with_refused_event() -> TestDatabase {
     db
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn promote_records_the_latest_real_build() {
     let db = database_with_refused_event().await;
     let id = db.insert(Row::outbox().failed("boom")).await.to_string();
@@ -41,8 +40,7 @@ async fn promote_records_the_latest_real_build() {
     assert_eq!(recorded, GENERATION);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn errors_are_new_only_in_a_real_build() {
     let db = database_with_refused_event().await;
     let groups = Whizbang::new(&db)

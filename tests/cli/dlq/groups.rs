@@ -10,19 +10,6 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_two_eras!(quick: a_group_has_its_count_its_streams_and_its_times);
-on_two_eras!(
-    an_error_groups_alike_in_a_work_row_and_in_a_dead_letter,
-    the_signature_of_a_group_finds_its_dead_letters,
-    an_error_is_new_when_it_first_came_up_under_the_newest_generation,
-    an_untyped_error_is_recognized_from_filtered_out_rows_too,
-    empty_errors_are_a_group_without_a_signature,
-    the_largest_groups_come_first_and_the_rest_is_counted,
-);
-on_every_era!(groups_of_several_services_stay_apart);
-on_eras!([D] errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole);
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
@@ -46,6 +33,7 @@ fn timeout_error(order: u32) -> String {
     )
 }
 
+#[suite::test(any_era)]
 async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut order = 100;
@@ -106,6 +94,7 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
     screens.add(&refused);
 }
 
+#[suite::test(quick, any_era)]
 async fn a_group_has_its_count_its_streams_and_its_times(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = |order, at: &str| DeadLetter::outbox().error(&timeout_error(order)).at(at);
@@ -146,6 +135,7 @@ async fn a_group_has_its_count_its_streams_and_its_times(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn the_signature_of_a_group_finds_its_dead_letters(db: TestDatabase) {
     for order in 0..3 {
         db.insert(DeadLetter::inbox().error(&timeout_error(order)))
@@ -195,6 +185,7 @@ async fn the_signature_of_a_group_finds_its_dead_letters(db: TestDatabase) {
     assert_eq!(signatures.stdout.lines().count(), 2);
 }
 
+#[suite::test(any_era)]
 async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: TestDatabase) {
     let letter = |error: &str, generation: &str, at: &str| {
         DeadLetter::outbox()
@@ -245,6 +236,7 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
     }
 }
 
+#[suite::test(any_era)]
 async fn an_untyped_error_is_recognized_from_filtered_out_rows_too(db: TestDatabase) {
     let letter = |error: &str, generation: &str, at: &str| {
         DeadLetter::outbox()
@@ -275,6 +267,7 @@ async fn an_untyped_error_is_recognized_from_filtered_out_rows_too(db: TestDatab
     );
 }
 
+#[suite::test(any_era)]
 async fn empty_errors_are_a_group_without_a_signature(db: TestDatabase) {
     db.insert(DeadLetter::outbox().column("error_text", Value::Null))
         .await;
@@ -293,6 +286,7 @@ async fn empty_errors_are_a_group_without_a_signature(db: TestDatabase) {
     assert_eq!(fetch_groups(&db, &["--signature", &signature]).len(), 1);
 }
 
+#[suite::test(any_era)]
 async fn the_largest_groups_come_first_and_the_rest_is_counted(db: TestDatabase) {
     let mut screens = Screens::new();
     for (error, count) in [
@@ -336,6 +330,7 @@ async fn the_largest_groups_come_first_and_the_rest_is_counted(db: TestDatabase)
         .expect_status(4);
 }
 
+#[suite::test(each_era)]
 async fn groups_of_several_services_stay_apart(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(DeadLetter::outbox().error(&timeout_error(1)))
@@ -371,7 +366,7 @@ fn http_error(status: u16) -> String {
 /// The signature that whizbang 0.2.0 printed for [`http_error`], whatever the status.
 const RELEASED_SIGNATURE: &str = "bb30414226a8b9ae";
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_released_signature_still_selects_all_that_it_did() {
     let db = TestDatabase::new(Era::EPlus).await;
     for error in [http_error(400), http_error(503), timeout_error(1)] {
@@ -395,8 +390,7 @@ async fn a_released_signature_still_selects_all_that_it_did() {
     assert_eq!(held["summary"]["done"], 2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_long_trace_is_grouped_by_its_application_frames() {
     let db = TestDatabase::new(Era::EPlus).await;
     for frame_count in [1, 100] {
@@ -421,8 +415,7 @@ async fn a_long_trace_is_grouped_by_its_application_frames() {
     assert_eq!(lengths[1..], [4_000]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
     let db = TestDatabase::new(Era::EPlus).await;
     let error = "Shop.LabelException: no label for parcel 17";
@@ -439,6 +432,7 @@ async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
     Screens::new().add(&Whizbang::new(&db).args(["dlq", "groups"]).run());
 }
 
+#[suite::test(era(D))]
 async fn errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     db.execute(

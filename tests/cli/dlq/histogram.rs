@@ -11,16 +11,12 @@ use crate::support::era::Era;
 use crate::support::row::time;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
-use crate::{on_every_era, on_two_eras};
-
-on_two_eras!(quick: histograms_count_what_the_list_shows);
-on_two_eras!(a_histogram_by_signature_groups_similar_errors);
-on_every_era!(lists_and_histograms_report_an_unmatched_where_alike);
 
 fn histogram(db: &TestDatabase, args: &[&str]) -> Output {
     run(db, &[&["dlq", "histogram"], args, &["-o", "json"]].concat()).expect_status(0)
 }
 
+#[suite::test(quick, any_era)]
 async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for _ in 0..3 {
@@ -98,6 +94,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     assert_eq!(all.json()["summary"]["total"], 4);
 }
 
+#[suite::test(each_era)]
 async fn lists_and_histograms_report_an_unmatched_where_alike(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
     for words in [
@@ -113,6 +110,7 @@ async fn lists_and_histograms_report_an_unmatched_where_alike(db: TestDatabase) 
     }
 }
 
+#[suite::test(any_era)]
 async fn a_histogram_by_signature_groups_similar_errors(db: TestDatabase) {
     for order in [4711, 4712] {
         let error = format!(

@@ -10,26 +10,6 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_two_eras!(
-    quick:
-    an_export_round_trips_exactly,
-    what_would_be_overwritten_is_refused,
-);
-on_two_eras!(
-    unsettled_dead_letters_are_imported_as_held,
-    a_second_import_changes_nothing,
-    an_invalid_line_stops_the_import_before_any_change,
-    a_value_that_does_not_fit_its_column_stops_the_whole_import,
-    a_dry_run_imports_nothing,
-    a_file_that_is_edited_after_the_question_is_not_imported,
-    a_large_import_is_one_operation_of_several_chunks,
-    an_import_that_was_killed_is_resumed_from_its_file,
-    a_column_added_since_the_export_stays_empty,
-);
-on_every_era!(csv_round_trips_exactly);
-on_eras!([EPlus] the_answers_name_the_format_and_only_what_is_due);
 
 fn export(db: &TestDatabase) -> String {
     export_as(db, "ndjson")
@@ -61,6 +41,7 @@ fn import(db: &TestDatabase, lines: &str, args: &[&str]) -> Output {
         .run()
 }
 
+#[suite::test(each_era)]
 async fn csv_round_trips_exactly(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D]);
     insert_dead_letters(&db).await;
@@ -138,6 +119,7 @@ async fn insert_dead_letters(db: &TestDatabase) -> Vec<Uuid> {
     ]
 }
 
+#[suite::test(quick, any_era)]
 async fn an_export_round_trips_exactly(db: TestDatabase) {
     insert_dead_letters(&db).await;
     let before = db.checksum_wh_tables().await;
@@ -150,6 +132,7 @@ async fn an_export_round_trips_exactly(db: TestDatabase) {
     assert_eq!(export(&db), lines);
 }
 
+#[suite::test(any_era)]
 async fn unsettled_dead_letters_are_imported_as_held(db: TestDatabase) {
     let ids = insert_dead_letters(&db).await;
     for table in WorkTable::ALL {
@@ -194,6 +177,7 @@ async fn unsettled_dead_letters_are_imported_as_held(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_second_import_changes_nothing(db: TestDatabase) {
     insert_dead_letters(&db).await;
     let lines = export(&db);
@@ -228,6 +212,7 @@ async fn a_second_import_changes_nothing(db: TestDatabase) {
     assert_eq!(again["data"][0]["code"], "already-there");
 }
 
+#[suite::test(quick, any_era)]
 async fn what_would_be_overwritten_is_refused(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let lines = export(&db);
@@ -256,6 +241,7 @@ async fn what_would_be_overwritten_is_refused(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
+#[suite::test(any_era)]
 async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
@@ -293,6 +279,7 @@ async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
         .expect_status(2);
 }
 
+#[suite::test(any_era)]
 async fn a_value_that_does_not_fit_its_column_stops_the_whole_import(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);
@@ -324,6 +311,7 @@ async fn a_value_that_does_not_fit_its_column_stops_the_whole_import(db: TestDat
     );
 }
 
+#[suite::test(any_era)]
 async fn a_dry_run_imports_nothing(db: TestDatabase) {
     insert_dead_letters(&db).await;
     let lines = export(&db);
@@ -342,6 +330,7 @@ async fn a_dry_run_imports_nothing(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
+#[suite::test(any_era)]
 async fn a_large_import_is_one_operation_of_several_chunks(db: TestDatabase) {
     insert_dead_letters(&db).await;
     for _ in 0..4 {
@@ -393,6 +382,7 @@ async fn a_large_import_is_one_operation_of_several_chunks(db: TestDatabase) {
     assert_eq!(preview["kind"], "plan");
 }
 
+#[suite::test(any_era)]
 async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
     for _ in 0..60 {
         db.insert(DeadLetter::outbox()).await;
@@ -435,6 +425,7 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
     assert_eq!(export(&db), lines);
 }
 
+#[suite::test(any_era)]
 async fn a_column_added_since_the_export_stays_empty(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let mut line: Value = serde_json::from_str(&export(&db)).unwrap();
@@ -472,8 +463,7 @@ fn utf16(text: &str) -> Vec<u8> {
         .collect()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
     let db = TestDatabase::new(Era::EPlus).await;
     insert_dead_letters(&db).await;
@@ -553,8 +543,7 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
@@ -588,6 +577,7 @@ async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDatabase) {
     db.insert(DeadLetter::outbox().message_type("Shop.Paid"))
         .await;
@@ -618,6 +608,7 @@ async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDataba
     );
 }
 
+#[suite::test(era(EPlus))]
 async fn the_answers_name_the_format_and_only_what_is_due(db: TestDatabase) {
     let due = db.insert(DeadLetter::outbox()).await;
     db.insert(DeadLetter::outbox().column("recovery_status", 2))

@@ -11,27 +11,6 @@ use crate::support::proxy::Proxy;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_two_eras!(quick: dead_letters_are_newest_first_and_unfiltered);
-on_two_eras!(
-    both_first_page_statements_agree,
-    every_filter_narrows_the_list,
-    filters_explain_local_times_empty_results_and_unknown_values,
-    a_page_ends_with_a_cursor_that_leads_to_the_next,
-    ages_use_the_server_clock,
-    a_table_shows_the_first_line_of_an_error_escaped,
-    the_list_takes_eight_round_trips_at_most,
-);
-on_every_era!(quick: a_row_that_cannot_be_read_is_a_placeholder);
-on_every_era!(
-    oldest_first_reverses_the_list,
-    next_says_what_happens_to_each_dead_letter,
-    several_services_are_merged_newest_first,
-);
-// This test is slow, so it runs on only two eras.
-on_eras!([C, EPlus] list_and_show_survive_odd_rows);
-on_eras!([C] quick: no_format_lets_an_error_control_the_terminal);
 
 fn dlq_list(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["dlq", "list"]).args(args).run()
@@ -46,6 +25,7 @@ fn list_ids(db: &TestDatabase, args: &[&str]) -> Vec<Uuid> {
         .collect()
 }
 
+#[suite::test(quick, any_era)]
 async fn dead_letters_are_newest_first_and_unfiltered(db: TestDatabase) {
     let old = db
         .insert(
@@ -61,6 +41,7 @@ async fn dead_letters_are_newest_first_and_unfiltered(db: TestDatabase) {
 }
 
 /// The plain first page uses a different statement.
+#[suite::test(any_era)]
 async fn both_first_page_statements_agree(db: TestDatabase) {
     db.insert(
         DeadLetter::outbox()
@@ -97,6 +78,7 @@ fn distinctive_letter(stream: Uuid) -> Row {
         .at("-3h")
 }
 
+#[suite::test(any_era)]
 async fn every_filter_narrows_the_list(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let wanted = db.insert(distinctive_letter(stream)).await;
@@ -146,6 +128,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn filters_explain_local_times_empty_results_and_unknown_values(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(distinctive_letter(Uuid::now_v7())).await;
@@ -185,6 +168,7 @@ async fn filters_explain_local_times_empty_results_and_unknown_values(db: TestDa
     unknown.assert_stderr_contains("pending, recovering, held, recovered");
 }
 
+#[suite::test(any_era)]
 async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
     let mut all = Vec::new();
     for _ in 0..5 {
@@ -212,6 +196,7 @@ async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
     dlq_list(&db, &["--after", "nonsense"]).expect_status(2);
 }
 
+#[suite::test(each_era)]
 async fn oldest_first_reverses_the_list(db: TestDatabase) {
     let mut screens = Screens::new();
     add_billing_service(&db).await;
@@ -275,6 +260,7 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
     unknown.assert_stderr_contains("newest, oldest");
 }
 
+#[suite::test(any_era)]
 async fn ages_use_the_server_clock(db: TestDatabase) {
     let old = db.insert(DeadLetter::outbox().at("-3h")).await.to_string();
     let new = db.insert(DeadLetter::outbox().at("-10m")).await.to_string();
@@ -306,6 +292,7 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era)]
 async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
     let deploy = if db.era() >= Era::D {
@@ -414,6 +401,8 @@ async fn insert_odd_rows(db: &TestDatabase, id: Uuid) -> Vec<Uuid> {
     letters
 }
 
+// This test is slow, so it runs on only two eras.
+#[suite::test(each_era(C, EPlus))]
 async fn list_and_show_survive_odd_rows(db: TestDatabase) {
     let id = Uuid::now_v7();
     let letters = insert_odd_rows(&db, id).await;
@@ -489,6 +478,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
     assert_eq!(redacted.matches(FORTY_DIGITS).count(), 2, "{redacted}");
 }
 
+#[suite::test(quick, each_era)]
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
     let good = db.insert(DeadLetter::outbox()).await;
@@ -531,6 +521,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_table_shows_the_first_line_of_an_error_escaped(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("\r\n  boom \u{1b}[31m\r\n   at Shop.Orders.Run()"))
         .await;
@@ -541,6 +532,7 @@ async fn a_table_shows_the_first_line_of_an_error_escaped(db: TestDatabase) {
     assert_eq!(table, "ERROR\nboom \\u{1b}[31m\n");
 }
 
+#[suite::test(quick, era(C))]
 async fn no_format_lets_an_error_control_the_terminal(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("boom \u{9b}2J\u{1b}[31m\u{202e}\r!"))
         .await;
@@ -567,6 +559,7 @@ async fn no_format_lets_an_error_control_the_terminal(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn the_list_takes_eight_round_trips_at_most(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let proxy = Proxy::new(&db);
@@ -581,6 +574,7 @@ async fn the_list_takes_eight_round_trips_at_most(db: TestDatabase) {
     assert!((1..=8).contains(&trips), "{trips} round trips");
 }
 
+#[suite::test(each_era)]
 async fn several_services_are_merged_newest_first(db: TestDatabase) {
     add_billing_service(&db).await;
     let shared = db.era() == Era::B;

@@ -2,15 +2,13 @@
 
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_two_eras!(every_change_of_a_dead_letter_adds_one_line_of_one_layout);
-
+#[suite::test(any_era)]
 async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = db.insert(Row::outbox()).await.to_string();

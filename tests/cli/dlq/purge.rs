@@ -3,27 +3,11 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
 use crate::support::services::add_billing_service;
-
-on_two_eras!(
-    quick:
-    a_purge_takes_only_old_finished_dead_letters,
-    what_was_purged_comes_back_as_it_was,
-    a_dead_letter_that_could_not_be_restored_is_not_purged,
-);
-on_two_eras!(
-    a_purge_needs_a_bound_on_age,
-    single_dead_letters_are_restored_by_id,
-    restore_does_not_overwrite_existing_rows,
-    a_dead_letter_that_is_no_longer_finished_is_not_purged,
-    evidence_that_a_message_ran_is_kept_while_needed,
-    purging_a_possibly_foreign_dead_letter_needs_a_flag,
-);
 
 fn dlq(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
@@ -73,6 +57,7 @@ async fn count_dead_letters(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_dead_letters").await
 }
 
+#[suite::test(quick, any_era)]
 async fn a_purge_takes_only_old_finished_dead_letters(db: TestDatabase) {
     let mut gone = Vec::new();
     for table in WorkTable::ALL {
@@ -125,6 +110,7 @@ async fn a_purge_takes_only_old_finished_dead_letters(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn a_purge_needs_a_bound_on_age(db: TestDatabase) {
     db.insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
         .await;
@@ -144,6 +130,7 @@ async fn a_purge_needs_a_bound_on_age(db: TestDatabase) {
     assert_eq!(count_dead_letters(&db).await, 1);
 }
 
+#[suite::test(quick, any_era)]
 async fn what_was_purged_comes_back_as_it_was(db: TestDatabase) {
     for table in WorkTable::ALL {
         let odd = finished_dead_letter(table.dead_letter(), 4, "")
@@ -200,6 +187,7 @@ async fn what_was_purged_comes_back_as_it_was(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn single_dead_letters_are_restored_by_id(db: TestDatabase) {
     let mut ids = Vec::new();
     for _ in 0..3 {
@@ -227,6 +215,7 @@ async fn single_dead_letters_are_restored_by_id(db: TestDatabase) {
     dlq(&db, &["restore", &restored, &ids[1], "--yes"]).expect_status(6);
 }
 
+#[suite::test(any_era)]
 async fn restore_does_not_overwrite_existing_rows(db: TestDatabase) {
     let id = db
         .insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
@@ -242,6 +231,7 @@ async fn restore_does_not_overwrite_existing_rows(db: TestDatabase) {
     assert_eq!(before, fetch_dead_letters(&db).await);
 }
 
+#[suite::test(any_era)]
 async fn a_dead_letter_that_is_no_longer_finished_is_not_purged(db: TestDatabase) {
     let id = db
         .insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
@@ -267,6 +257,7 @@ async fn a_dead_letter_that_is_no_longer_finished_is_not_purged(db: TestDatabase
     assert_eq!(count_dead_letters(&db).await, 1);
 }
 
+#[suite::test(any_era)]
 async fn evidence_that_a_message_ran_is_kept_while_needed(db: TestDatabase) {
     let message = Uuid::now_v7();
     let open = db
@@ -293,6 +284,7 @@ async fn evidence_that_a_message_ran_is_kept_while_needed(db: TestDatabase) {
     assert_eq!(totals(&purge(&db, &[])), [1, 0, 0]);
 }
 
+#[suite::test(any_era)]
 async fn purging_a_possibly_foreign_dead_letter_needs_a_flag(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
@@ -310,6 +302,7 @@ async fn purging_a_possibly_foreign_dead_letter_needs_a_flag(db: TestDatabase) {
     assert_eq!(count_dead_letters(&db).await, 0);
 }
 
+#[suite::test(quick, any_era)]
 async fn a_dead_letter_that_could_not_be_restored_is_not_purged(db: TestDatabase) {
     db.insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
         .await;

@@ -3,21 +3,10 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-
-on_eras!([D, EPlus] each_status_selects_the_dead_letters_that_show_it);
-on_eras!([EPlus]
-    a_cause_selects_what_the_screens_show,
-    closed_groups_never_hide_an_open_one,
-    a_group_counts_what_its_flag_selects,
-    the_name_of_a_projection_is_a_type,
-    mistakes_get_a_hint,
-    a_report_with_sorted_keys_is_a_list_of_ids,
-);
 
 fn run(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(line.split(' ')).run()
@@ -42,6 +31,7 @@ async fn insert(db: &TestDatabase, error: &str, columns: Value) -> Uuid {
 
 const TIMEOUT: &str = "System.TimeoutException: no answer";
 
+#[suite::test(each_era(D, EPlus))]
 async fn each_status_selects_the_dead_letters_that_show_it(db: TestDatabase) {
     let states = [
         ("needs a decision", json!({})),
@@ -66,6 +56,7 @@ async fn each_status_selects_the_dead_letters_that_show_it(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(EPlus))]
 async fn a_cause_selects_what_the_screens_show(db: TestDatabase) {
     let certificate = "System.Security.Authentication.AuthenticationException: The remote \
                        certificate is invalid according to the validation procedure.";
@@ -104,6 +95,7 @@ async fn a_cause_selects_what_the_screens_show(db: TestDatabase) {
     run(&db, "dlq groups").assert_stdout_contains("check first");
 }
 
+#[suite::test(era(EPlus))]
 async fn closed_groups_never_hide_an_open_one(db: TestDatabase) {
     for name in ["Old", "Old", "Older", "Older"] {
         let error = format!("Shop.{name}Exception: gone");
@@ -131,6 +123,7 @@ async fn closed_groups_never_hide_an_open_one(db: TestDatabase) {
     assert_eq!(report["data"][0]["count"], 2);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_group_counts_what_its_flag_selects(db: TestDatabase) {
     insert(&db, TIMEOUT, json!({})).await;
     insert(&db, TIMEOUT, json!({"recovery_status": 0})).await;
@@ -157,6 +150,7 @@ async fn a_group_counts_what_its_flag_selects(db: TestDatabase) {
     assert_eq!(hold.json()["summary"]["matched"], 2);
 }
 
+#[suite::test(era(EPlus))]
 async fn the_name_of_a_projection_is_a_type(db: TestDatabase) {
     let letter = DeadLetter::perspective().perspective("Shop.Read_Models.TimelineProjection");
     let id = db.insert(letter).await;
@@ -167,6 +161,7 @@ async fn the_name_of_a_projection_is_a_type(db: TestDatabase) {
     assert!(list(&db, &["--type", "Shop.*"]).is_empty());
 }
 
+#[suite::test(era(EPlus))]
 async fn mistakes_get_a_hint(db: TestDatabase) {
     let mut screens = Screens::new();
     insert(
@@ -194,6 +189,7 @@ async fn mistakes_get_a_hint(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(EPlus))]
 async fn a_report_with_sorted_keys_is_a_list_of_ids(db: TestDatabase) {
     let id = insert(&db, TIMEOUT, json!({})).await;
     let mut report = run(&db, "dlq list -o json").json();

@@ -62,7 +62,7 @@ impl Incident {
     }
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn lists_have_a_line_for_each_item_and_end_with_totals() {
     let incident = Incident::new().await;
     let mut screens = Screens::new();
@@ -79,8 +79,7 @@ async fn lists_have_a_line_for_each_item_and_end_with_totals() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_list_suggests_the_first_dead_letter_that_needs_a_decision() {
     let incident = Incident::new().await;
     let list = incident.show("dlq list");
@@ -92,7 +91,7 @@ async fn the_list_suggests_the_first_dead_letter_that_needs_a_decision() {
     );
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_dead_letter_is_explained_with_its_error_and_its_cause() {
     let incident = Incident::new().await;
     let Incident {
@@ -112,8 +111,7 @@ async fn a_dead_letter_is_explained_with_its_error_and_its_cause() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_narrow_terminal_gives_the_room_to_the_error() {
     let incident = Incident::new().await;
     let failing = Row::outbox().attempts(1).failed(THROTTLED);
@@ -128,8 +126,7 @@ async fn a_narrow_terminal_gives_the_room_to_the_error() {
     assert!(!microseconds.is_match(&list.stdout), "{list:?}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_canary_is_not_suggested_after_one_has_failed() {
     let db = TestDatabase::new(Era::EPlus).await;
     let letter = |age| {

@@ -22,8 +22,7 @@ fn run_json(db: &TestDatabase, args: &[&str]) -> Value {
     run(db, args).json()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_settled_dead_letter_is_not_shown_as_replayed() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
@@ -49,8 +48,7 @@ async fn a_settled_dead_letter_is_not_shown_as_replayed() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_message_that_maintenance_settled_does_not_count_as_handled() {
     let db = TestDatabase::new(Era::EPlus).await;
     let stream = Uuid::now_v7();

@@ -11,16 +11,8 @@ use crate::support::era::Era;
 use crate::support::row::time;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(quick: bodies_are_shown_redacted_or_verbatim_on_request_only);
-on_two_eras!(show_says_which_ids_are_unknown_and_does_the_rest);
-on_every_era!(
-    show_gives_all_incarnations_of_a_message_newest_first,
-    show_names_what_the_recovery_policy_will_do,
-    copies_in_other_schemas_are_named,
-);
-
+#[suite::test(each_era)]
 async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase) {
     let message = Uuid::now_v7();
     let recovered = time("-1h");
@@ -91,6 +83,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
     }
 }
 
+#[suite::test(each_era)]
 async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
     let letter = |reason| {
@@ -123,6 +116,7 @@ async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
     );
 }
 
+#[suite::test(quick, any_era)]
 async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase) {
     let body = json!({"customerEmail": "ann@example.com", "iban": "DE1", "total": 5});
     let id = db
@@ -175,6 +169,7 @@ async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase)
     run(&db, &["dlq", "show", &id, "--payload", "--raw"]).expect_status(2);
 }
 
+#[suite::test(any_era)]
 async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
     let known = db.insert(DeadLetter::inbox()).await.to_string();
@@ -196,6 +191,7 @@ async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
     run(&db, &["dlq", "show", "nonsense"]).expect_status(2);
 }
 
+#[suite::test(each_era)]
 async fn copies_in_other_schemas_are_named(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C]);
     let id = db.insert(DeadLetter::outbox()).await.to_string();

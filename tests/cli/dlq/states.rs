@@ -3,15 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::run;
-use crate::on_every_era_and_e;
 use crate::support::command::Output;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
-
-on_every_era_and_e!(
-    filters_counts_and_metrics_agree_with_the_status_column,
-    the_released_status_values_keep_their_meaning,
-);
 
 const GRID_SIZE: usize = 6 * 4 * 2 * 2 * 2 * 2 * 3;
 
@@ -68,6 +62,7 @@ fn group_by_status_column(list: &Output) -> BTreeMap<&'static str, BTreeSet<Stri
     words.map(|(word, status)| (status, ids_with(word))).into()
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn filters_counts_and_metrics_agree_with_the_status_column(db: TestDatabase) {
     insert_grid(&db).await;
     let list = run_line(&db, &format!("dlq list --limit {GRID_SIZE}")).expect_status(0);
@@ -121,6 +116,7 @@ async fn filters_counts_and_metrics_agree_with_the_status_column(db: TestDatabas
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_released_status_values_keep_their_meaning(db: TestDatabase) {
     insert_grid(&db).await;
     let follows_message = db.era() >= Era::E;

@@ -8,14 +8,6 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::time;
-use crate::{on_every_era, on_two_eras};
-
-on_two_eras!(quick: what_the_service_would_run_twice_is_not_swept);
-on_two_eras!(
-    a_sweep_takes_only_what_matches_the_filter,
-    a_planned_sweep_is_applied_later,
-);
-on_every_era!(quick: a_sweep_has_the_same_result_as_that_of_the_service);
 
 const NEXT: &str = "2.0.0+next";
 
@@ -48,6 +40,7 @@ async fn fetch_dead_letters(db: &TestDatabase) -> Value {
     .await
 }
 
+#[suite::test(quick, each_era)]
 async fn a_sweep_has_the_same_result_as_that_of_the_service(db: TestDatabase) {
     let other = TestDatabase::new(db.era()).await;
     for table in WorkTable::ALL {
@@ -128,6 +121,7 @@ async fn was_swept(db: &TestDatabase, id: Uuid) -> bool {
     .await
 }
 
+#[suite::test(any_era)]
 async fn a_sweep_takes_only_what_matches_the_filter(db: TestDatabase) {
     let ours = db
         .insert(
@@ -161,6 +155,7 @@ async fn a_sweep_takes_only_what_matches_the_filter(db: TestDatabase) {
     sweep(&db, &["--generation", "", "--yes"]).expect_status(2);
 }
 
+#[suite::test(quick, any_era)]
 async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
     let row = WorkTable::Outbox.row();
     let back = db
@@ -185,6 +180,7 @@ async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
     assert_eq!(before, fetch_dead_letters(&db).await, "{back} {given_up}");
 }
 
+#[suite::test(any_era)]
 async fn a_planned_sweep_is_applied_later(db: TestDatabase) {
     let id = db.insert(DeadLetter::inbox()).await;
     let held = db.insert(DeadLetter::inbox()).await;

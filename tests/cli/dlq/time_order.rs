@@ -7,17 +7,6 @@ use uuid::Uuid;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(
-    a_new_dead_letter_comes_before_old_ones_with_random_ids,
-    the_newest_dead_letter_of_a_message_is_shown_first,
-);
-on_eras!([C]
-    a_new_match_beyond_the_first_page_is_reported,
-    a_truncated_list_of_ids_warns_even_when_quiet,
-);
-on_eras!([C] quick: a_released_cursor_continues_the_list_that_it_came_from);
 
 /// Inserts old dead letters whose ids sort after every UUIDv7 and grow with age. Returns the ids,
 /// newest first.
@@ -60,6 +49,7 @@ fn fetch_all_pages(db: &TestDatabase, flags: &[&str], mut cursor: Option<String>
     }
 }
 
+#[suite::test(era(C))]
 async fn a_new_match_beyond_the_first_page_is_reported(db: TestDatabase) {
     let old = db.insert(DeadLetter::outbox().at("-2days")).await;
     db.insert(DeadLetter::outbox().status(2)).await;
@@ -85,6 +75,7 @@ async fn a_new_match_beyond_the_first_page_is_reported(db: TestDatabase) {
     watch.run().expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn a_new_dead_letter_comes_before_old_ones_with_random_ids(db: TestDatabase) {
     let mut ids = insert_old_dead_letters(&db, 4).await;
     let watch = Whizbang::new(&db).args(["dlq", "list", "--limit", "2", "--fail-if-new", "seen"]);
@@ -103,6 +94,7 @@ async fn a_new_dead_letter_comes_before_old_ones_with_random_ids(db: TestDatabas
     );
 }
 
+#[suite::test(quick, era(C))]
 async fn a_released_cursor_continues_the_list_that_it_came_from(db: TestDatabase) {
     let old = insert_old_dead_letters(&db, 5).await;
     let new = db.insert(DeadLetter::outbox()).await;
@@ -118,6 +110,7 @@ async fn a_released_cursor_continues_the_list_that_it_came_from(db: TestDatabase
     assert_eq!(oldest_first, json!(old[1..]));
 }
 
+#[suite::test(any_era)]
 async fn the_newest_dead_letter_of_a_message_is_shown_first(db: TestDatabase) {
     let message = Uuid::now_v7();
     db.insert(
@@ -140,6 +133,7 @@ async fn the_newest_dead_letter_of_a_message_is_shown_first(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(C))]
 async fn a_truncated_list_of_ids_warns_even_when_quiet(db: TestDatabase) {
     insert_old_dead_letters(&db, 3).await;
     let list = |limit| {

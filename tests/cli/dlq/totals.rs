@@ -5,8 +5,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_page_of_a_large_table_has_no_totals() {
     let db = TestDatabase::new(Era::EPlus).await;
     for _ in 0..2 {

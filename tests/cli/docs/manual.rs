@@ -50,7 +50,7 @@ fn anchor(heading: &str) -> String {
         .collect()
 }
 
-#[test]
+#[suite::test(quick)]
 fn every_link_leads_somewhere() {
     let mut links = 0;
     for (page, text) in read_pages() {
@@ -152,8 +152,7 @@ fn normalize(text: &str) -> String {
     words.join(" ")
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn normalizing_removes_only_ids_and_times() {
     assert_eq!(
         normalize("30 rows,  the oldest for 1h 58m; 'x'=71s;5"),
@@ -176,8 +175,7 @@ fn check_on_demo(name: &str) {
 
 const INSTALLATION: &str = "docs/install.md";
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_walk_from_an_empty_database_is_true() {
     let db = TestDatabase::empty().await;
     let run_sql = |sql: &str| drop(db.psql(sql).expect_status(0));
@@ -232,11 +230,10 @@ fn check_examples(name: &str, program: impl Fn() -> Whizbang, run_sql: impl Fn(&
 
 /// The pages that have examples, each with its test. Paths are relative to the repository.
 macro_rules! examples {
-    ($($(#[$attribute:meta])? $test:ident $page:literal)+) => {
+    ($($tier:ident $test:ident $page:literal)+) => {
         const WITH_EXAMPLES: &[&str] = &[INSTALLATION, $($page),+];
         $(
-            #[test]
-            $(#[$attribute])?
+            #[suite::test($tier)]
             fn $test() {
                 check_on_demo($page);
             }
@@ -245,20 +242,15 @@ macro_rules! examples {
 }
 
 examples! {
-    the_examples_of_the_readme_are_true "README.md"
-    #[ignore = "full suite"]
-    the_examples_of_the_guide_are_true "docs/guide.md"
-    #[ignore = "full suite"]
-    the_examples_of_approvals_are_true "docs/tasks/approve.md"
-    #[ignore = "full suite"]
-    the_examples_of_changes_are_true "docs/tasks/change.md"
-    #[ignore = "full suite"]
-    the_examples_of_monitoring_are_true "docs/tasks/monitor.md"
-    #[ignore = "full suite"]
-    the_examples_of_sagas_are_true "docs/tasks/sagas.md"
+    quick the_examples_of_the_readme_are_true "README.md"
+    standard the_examples_of_the_guide_are_true "docs/guide.md"
+    standard the_examples_of_approvals_are_true "docs/tasks/approve.md"
+    standard the_examples_of_changes_are_true "docs/tasks/change.md"
+    standard the_examples_of_monitoring_are_true "docs/tasks/monitor.md"
+    standard the_examples_of_sagas_are_true "docs/tasks/sagas.md"
 }
 
-#[test]
+#[suite::test(quick)]
 fn every_page_with_examples_is_tested() {
     for (path, text) in read_pages() {
         let tested = WITH_EXAMPLES.iter().any(|name| path == root().join(name));

@@ -37,8 +37,7 @@ fn check_picture(path: &str, scenes: &[Scene]) {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_pictures_show_what_the_program_prints() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

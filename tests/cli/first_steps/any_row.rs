@@ -10,13 +10,6 @@ use crate::support::command::Output;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::seeds::{generate, seeds};
-use crate::{on_eras, on_every_era_and_e};
-
-on_every_era_and_e!(
-    any_work_row_is_promoted_and_replayed_or_refused,
-    any_dead_letter_is_replayed_or_refused,
-);
-on_eras!([EPlus] a_missing_envelope_type_is_filled_in_but_a_wrong_one_is_noticed);
 
 /// The columns that end a row's wait. Most rows leave them null, or few would be changed.
 const CLOSING_COLUMNS: [&str; 5] = [
@@ -173,6 +166,7 @@ async fn insert_work_row(db: &TestDatabase, table: &str, id: Uuid, seed: u64) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn any_work_row_is_promoted_and_replayed_or_refused(db: TestDatabase) {
     let tables = ["wh_outbox", "wh_inbox", "wh_perspective_events"];
     let mut replayed_tables = Vec::new();
@@ -203,6 +197,7 @@ async fn any_work_row_is_promoted_and_replayed_or_refused(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn any_dead_letter_is_replayed_or_refused(db: TestDatabase) {
     let sources = [
         "wh_outbox",
@@ -259,6 +254,7 @@ async fn any_dead_letter_is_replayed_or_refused(db: TestDatabase) {
     assert!(replayed_count >= 3, "{replayed_count}");
 }
 
+#[suite::test(era(EPlus))]
 async fn a_missing_envelope_type_is_filled_in_but_a_wrong_one_is_noticed(db: TestDatabase) {
     let id = Uuid::from_u128(1);
     db.execute(&format!(

@@ -1,12 +1,10 @@
 //! A promotion replaces a message's failure reason, which must not change its cause unnoticed.
 
 use super::{change, insert_failing, read};
-use crate::on_two_eras;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
-on_two_eras!(a_promotion_keeps_the_cause_or_says_that_it_changes);
-
+#[suite::test(any_era)]
 async fn a_promotion_keeps_the_cause_or_says_that_it_changes(db: TestDatabase) {
     let recognized = insert_failing(&db, 1, 1).await;
     let obscure = insert_failing(&db, 2, 2).await;

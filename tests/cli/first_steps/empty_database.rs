@@ -11,8 +11,7 @@ fn run_as_owner(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).by_owner().args(line.split(' ')).run()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_migration_says_that_the_services_tables_are_missing() {
     let db = TestDatabase::empty().await;
     let mut screens = Screens::new();
@@ -28,7 +27,7 @@ async fn a_migration_says_that_the_services_tables_are_missing() {
     }
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_row_that_was_typed_by_hand_is_promoted_and_replayed() {
     let db = stand_alone_database().await;
     let message = insert_failing(&db, 1, 1).await;
@@ -56,8 +55,7 @@ async fn a_row_that_was_typed_by_hand_is_promoted_and_replayed() {
     assert_eq!(queued, [message, id(2)]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_prompt_needs_no_flags_and_no_screen_says_to_read_a_missing_error() {
     let db = stand_alone_database().await;
     let message = insert_plain(&db, 1, 1).await;
@@ -80,8 +78,7 @@ async fn a_prompt_needs_no_flags_and_no_screen_says_to_read_a_missing_error() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_empty_histogram_mentions_candidates_that_are_not_marked_as_failed() {
     let db = stand_alone_database().await;
     insert_plain(&db, 1, 1).await;

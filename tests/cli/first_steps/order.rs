@@ -3,13 +3,7 @@
 use uuid::Uuid;
 
 use super::{change, id, insert_failing, insert_plain, read, stand_alone_database};
-use crate::on_every_era_and_e;
 use crate::support::database::TestDatabase;
-
-on_every_era_and_e!(
-    followers_that_were_never_claimed_prove_the_order,
-    a_lone_command_is_refused_on_a_services_own_schema,
-);
 
 /// The code with which a script's replay would skip the message, if it would.
 fn refusal_code(db: &TestDatabase, message: Uuid) -> Option<String> {
@@ -17,6 +11,7 @@ fn refusal_code(db: &TestDatabase, message: Uuid) -> Option<String> {
     preview.json()["data"][0]["code"].as_str().map(Into::into)
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn followers_that_were_never_claimed_prove_the_order(db: TestDatabase) {
     let cases = [
         ("SELECT FROM wh_outbox", None),
@@ -62,6 +57,7 @@ async fn followers_that_were_never_claimed_prove_the_order(db: TestDatabase) {
     assert_eq!(refusal_code(&db, head).unwrap(), "order-unknown");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_lone_command_is_refused_on_a_services_own_schema(db: TestDatabase) {
     let message = insert_failing(&db, 1, 1).await;
     change(&db, &format!("promote {message}")).expect_status(0);
@@ -71,8 +67,7 @@ async fn a_lone_command_is_refused_on_a_services_own_schema(db: TestDatabase) {
     assert_eq!(refusal_code(&db, message).unwrap(), "order-unknown");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_stand_alone_schema_proves_the_order_until_an_instance_has_run() {
     let db = stand_alone_database().await;
     let message = insert_failing(&db, 1, 1).await;
@@ -116,8 +111,7 @@ async fn a_stand_alone_schema_proves_the_order_until_an_instance_has_run() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn promoted_messages_with_random_ids_keep_their_order() {
     let db = stand_alone_database().await;
 

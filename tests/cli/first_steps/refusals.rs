@@ -3,17 +3,9 @@
 use uuid::Uuid;
 
 use super::{change, insert_failing, read};
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-
-on_two_eras!(
-    an_error_names_all_the_flags_that_a_script_lacks,
-    a_refused_replay_ends_with_the_command_that_includes_earlier_messages,
-    a_suggestion_never_replays_a_message_that_is_on_hold,
-    a_refusal_of_piped_ids_ends_with_a_command_that_has_them,
-);
 
 /// Runs the last command that was suggested.
 #[track_caller]
@@ -33,6 +25,7 @@ async fn promote_stream(db: &TestDatabase) -> Vec<Uuid> {
     messages
 }
 
+#[suite::test(any_era)]
 async fn an_error_names_all_the_flags_that_a_script_lacks(db: TestDatabase) {
     let message = insert_failing(&db, 1, 1).await;
 
@@ -49,6 +42,7 @@ async fn an_error_names_all_the_flags_that_a_script_lacks(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_refused_replay_ends_with_the_command_that_includes_earlier_messages(db: TestDatabase) {
     let messages = promote_stream(&db).await;
 
@@ -64,6 +58,7 @@ async fn a_refused_replay_ends_with_the_command_that_includes_earlier_messages(d
     assert_eq!(queued, messages[..2]);
 }
 
+#[suite::test(any_era)]
 async fn a_suggestion_never_replays_a_message_that_is_on_hold(db: TestDatabase) {
     let messages = promote_stream(&db).await;
     for verb in ["unhold", "hold"] {
@@ -80,6 +75,7 @@ async fn a_suggestion_never_replays_a_message_that_is_on_hold(db: TestDatabase) 
     }
 }
 
+#[suite::test(any_era)]
 async fn a_refusal_of_piped_ids_ends_with_a_command_that_has_them(db: TestDatabase) {
     let first = promote_stream(&db).await[0];
 

@@ -8,27 +8,6 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_two_eras!(quick: a_healthy_service_violates_nothing);
-on_two_eras!(
-    a_recovered_projection_that_left_no_trace_is_found,
-    a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found,
-    a_lease_of_an_instance_that_is_gone_is_found,
-    a_perspective_event_without_its_event_is_found,
-    several_unrecovered_incarnations_are_found,
-    a_row_past_the_cap_without_an_error_is_found,
-    a_stream_that_an_at_most_once_row_blocks_indefinitely_is_found,
-    an_inbox_row_that_is_about_to_be_deleted_is_found,
-);
-on_every_era!(quick: built_in_invariants_know_their_eras);
-on_every_era!(a_park_that_is_past_its_end_is_found);
-on_eras!([A] an_era_without_dead_letters_is_checked_for_the_rest);
-on_eras!([C]
-    unread_violations_do_not_count_as_gone,
-    a_short_retention_makes_no_fresh_row_a_violation,
-);
-on_eras!([D] an_inbox_row_without_a_state_row_is_found);
 
 fn check(db: &TestDatabase, args: &[&str]) -> Output {
     let fixed = ["invariant", "check", "--no-record", "-o", "json"];
@@ -47,6 +26,7 @@ fn violating_keys(db: &TestDatabase, name: &str) -> Vec<String> {
     keys
 }
 
+#[suite::test(quick, any_era)]
 async fn a_healthy_service_violates_nothing(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let live = db.insert(Row::live_instance()).await;
@@ -99,6 +79,7 @@ async fn a_healthy_service_violates_nothing(db: TestDatabase) {
     assert_eq!(output.json()["summary"]["unknown"], 0);
 }
 
+#[suite::test(any_era)]
 async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let first = db.insert(Row::stored_event(stream, 1)).await;
@@ -170,6 +151,7 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
     assert!(violating_keys(&db, name).is_empty(), "it died again");
 }
 
+#[suite::test(any_era)]
 async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDatabase) {
     let message = Uuid::now_v7();
     let recovered = |source: Uuid| {
@@ -243,8 +225,7 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
     assert!(violating_keys(&db, name).is_empty(), "it waits");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_dead_letter_in_two_places_is_found() {
     for era in [Era::C, Era::D] {
         let db = TestDatabase::new(era).await;
@@ -286,6 +267,7 @@ async fn a_dead_letter_in_two_places_is_found() {
     }
 }
 
+#[suite::test(era(D))]
 async fn an_inbox_row_without_a_state_row_is_found(db: TestDatabase) {
     db.insert(Row::inbox()).await;
     assert!(violating_keys(&db, "inbox-without-state").is_empty());
@@ -297,6 +279,7 @@ async fn an_inbox_row_without_a_state_row_is_found(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_lease_of_an_instance_that_is_gone_is_found(db: TestDatabase) {
     let live = db.insert(Row::live_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;
@@ -329,6 +312,7 @@ async fn a_lease_of_an_instance_that_is_gone_is_found(db: TestDatabase) {
     assert_eq!(violating_keys(&db, "lease-of-gone-instance"), expected);
 }
 
+#[suite::test(any_era)]
 async fn a_perspective_event_without_its_event_is_found(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -359,6 +343,7 @@ async fn a_perspective_event_without_its_event_is_found(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era)]
 async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
     let name = "parked-past-until";
     for table in WorkTable::ALL {
@@ -415,6 +400,7 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn several_unrecovered_incarnations_are_found(db: TestDatabase) {
     let name = "two-unrecovered-incarnations";
     let message = Uuid::now_v7();
@@ -433,6 +419,7 @@ async fn several_unrecovered_incarnations_are_found(db: TestDatabase) {
     assert_eq!(violating_keys(&db, name), [message.to_string()]);
 }
 
+#[suite::test(any_era)]
 async fn a_row_past_the_cap_without_an_error_is_found(db: TestDatabase) {
     let name = "past-cap-without-error";
     let mut expected = Vec::new();
@@ -450,6 +437,7 @@ async fn a_row_past_the_cap_without_an_error_is_found(db: TestDatabase) {
     assert_eq!(violating_keys(&db, name), expected);
 }
 
+#[suite::test(any_era)]
 async fn a_stream_that_an_at_most_once_row_blocks_indefinitely_is_found(db: TestDatabase) {
     let name = "stream-blocked-for-ever";
     let schedule = db.insert(Row::schedule(1)).await;
@@ -474,6 +462,7 @@ async fn a_stream_that_an_at_most_once_row_blocks_indefinitely_is_found(db: Test
     assert_eq!(violating_keys(&db, name), [row.to_string()]);
 }
 
+#[suite::test(era(C))]
 async fn unread_violations_do_not_count_as_gone(db: TestDatabase) {
     // Fill the read limit with rows of a repeatable schedule, so that any other rows go unread.
     db.execute(
@@ -492,6 +481,7 @@ async fn unread_violations_do_not_count_as_gone(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(C))]
 async fn a_short_retention_makes_no_fresh_row_a_violation(db: TestDatabase) {
     db.execute(
         "INSERT INTO wh_settings (setting_key, setting_value, value_type)
@@ -510,6 +500,7 @@ async fn a_short_retention_makes_no_fresh_row_a_violation(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn an_inbox_row_that_is_about_to_be_deleted_is_found(db: TestDatabase) {
     let name = "inbox-about-to-be-deleted";
     db.insert(Row::inbox().at("-5days")).await;
@@ -528,6 +519,7 @@ async fn an_inbox_row_that_is_about_to_be_deleted_is_found(db: TestDatabase) {
     assert_eq!(violating_keys(&db, name), late);
 }
 
+#[suite::test(quick, each_era)]
 async fn built_in_invariants_know_their_eras(db: TestDatabase) {
     let report = check(&db, &[]).expect_status(0).json();
     let not_applicable: Vec<&str> = report["data"]
@@ -546,6 +538,7 @@ async fn built_in_invariants_know_their_eras(db: TestDatabase) {
     assert_eq!(report["data"].as_array().unwrap().len(), 10);
 }
 
+#[suite::test(era(A))]
 async fn an_era_without_dead_letters_is_checked_for_the_rest(db: TestDatabase) {
     let output = check(&db, &[]).expect_status(0);
     assert_eq!(output.json()["summary"]["not_applicable"], 4);

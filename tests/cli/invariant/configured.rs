@@ -7,18 +7,6 @@ use crate::support::command::Whizbang;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(
-    shipped_without_paid_is_illegal_in_every_state,
-    a_bad_query_breaks_only_itself
-);
-on_eras!([C]
-    long_query_output_is_truncated,
-    an_unknown_name_lists_the_valid_ones,
-    an_invariant_of_other_profiles_does_not_hold_here,
-    invariants_in_a_broken_configuration_are_not_silently_skipped,
-);
 
 /// A command whose configuration has these invariants.
 fn whizbang(db: &TestDatabase, invariants: &str) -> Whizbang {
@@ -43,6 +31,7 @@ async fn create_checkout_table(db: &TestDatabase) {
     .await;
 }
 
+#[suite::test(any_era)]
 async fn shipped_without_paid_is_illegal_in_every_state(db: TestDatabase) {
     create_checkout_table(&db).await;
     for state in [
@@ -86,6 +75,7 @@ async fn shipped_without_paid_is_illegal_in_every_state(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
     create_checkout_table(&db).await;
     let bad = [
@@ -160,6 +150,7 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
     whizbang(&db, &config).args(args).run().expect_status(1);
 }
 
+#[suite::test(era(C))]
 async fn long_query_output_is_truncated(db: TestDatabase) {
     let long =
         "[[invariant]]\nname = 'long'\nquery = \"SELECT 1 AS key, repeat('x', 1000000) AS x\"\n";
@@ -177,6 +168,7 @@ async fn long_query_output_is_truncated(db: TestDatabase) {
     assert!(kept < 10_000, "{kept}");
 }
 
+#[suite::test(era(C))]
 async fn an_unknown_name_lists_the_valid_ones(db: TestDatabase) {
     let mut screens = Screens::new();
 
@@ -188,6 +180,7 @@ async fn an_unknown_name_lists_the_valid_ones(db: TestDatabase) {
     screens.add(&output);
 }
 
+#[suite::test(era(C))]
 async fn an_invariant_of_other_profiles_does_not_hold_here(db: TestDatabase) {
     let config = format!(
         "[profile.here]\nurl = '{url}'\n[profile.there]\nurl = '{url}'\n
@@ -219,6 +212,7 @@ async fn an_invariant_of_other_profiles_does_not_hold_here(db: TestDatabase) {
     assert_eq!(names(&[]), "everywhere", "a URL is no profile");
 }
 
+#[suite::test(era(C))]
 async fn invariants_in_a_broken_configuration_are_not_silently_skipped(db: TestDatabase) {
     let mut screens = Screens::new();
 
@@ -230,8 +224,7 @@ async fn invariants_in_a_broken_configuration_are_not_silently_skipped(db: TestD
     screens.add(&output);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn people_see_the_worst_result_first() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;

@@ -4,8 +4,7 @@ use super::{HEAL, Job};
 use crate::support::data::DeadLetter;
 use crate::support::row::Row;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn only_the_latest_quiet_run_is_kept() {
     let job = Job::new(HEAL).await;
     let run = || job.run().expect_status(0).json()["summary"]["operation_id"].take();
@@ -25,8 +24,7 @@ async fn only_the_latest_quiet_run_is_kept() {
     job.command("audit verify").run().expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_step_reports_its_skips_without_recording_them() {
     for flags in ["", ", '--canary=1', '--canary-wait=1ms'"] {
         let job = Job::new(&HEAL.replace("\"--all\"", &format!("'--all'{flags}"))).await;
@@ -52,8 +50,7 @@ async fn a_step_reports_its_skips_without_recording_them() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_history_of_a_message_folds_repeated_skips() {
     let job = Job::new(HEAL).await;
     let letter = job.db.insert(DeadLetter::outbox()).await;
@@ -67,8 +64,7 @@ async fn the_history_of_a_message_folds_repeated_skips() {
     history.assert_stdout_contains("(and 2 times before)");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_failure_is_recorded_when_it_is_new() {
     let failing = |flags| HEAL.replace("\"--all\"", &format!("\"--all\", {flags}"));
     let job = Job::new(&failing("\"--fail-if-empty\"")).await;
@@ -87,8 +83,7 @@ async fn a_failure_is_recorded_when_it_is_new() {
     assert_eq!(records().await, before + 2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_recorded_run_cannot_be_deleted_even_by_the_owner() {
     let job = Job::new(HEAL).await;
     job.db.insert(DeadLetter::outbox_without_stream()).await;
@@ -102,8 +97,7 @@ async fn a_recorded_run_cannot_be_deleted_even_by_the_owner() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn parking_a_message_again_saves_no_second_body_and_can_be_undone() {
     let job = Job::new(HEAL).await;
     for row in [Row::outbox(), Row::inbox()] {
@@ -132,8 +126,7 @@ async fn parking_a_message_again_saves_no_second_body_and_can_be_undone() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn people_find_and_undo_their_own_changes_among_those_of_a_job() {
     let job = Job::new(HEAL).await;
     let row = job.db.insert(Row::outbox()).await;
@@ -155,8 +148,7 @@ async fn people_find_and_undo_their_own_changes_among_those_of_a_job() {
     other_role.assert_stderr_contains("has no changes to undo");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn everyday_commands_pass_over_the_quiet_runs_of_earlier_versions() {
     const RUNS: i64 = 20_000;
     let job = Job::new(HEAL).await;
@@ -193,8 +185,7 @@ async fn everyday_commands_pass_over_the_quiet_runs_of_earlier_versions() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_saved_rows_of_a_former_service_can_be_pruned() {
     let job = Job::new(HEAL).await;
     let row = job.db.insert(Row::outbox()).await;

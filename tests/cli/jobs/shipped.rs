@@ -32,8 +32,7 @@ fn crontab_entries() -> Vec<(String, String)> {
         .collect()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn each_crontab_line_is_silent_on_a_healthy_service() {
     let (db, _) = database_with_checkout("COMPLETED").await;
     db.insert(Row::live_instance()).await;
@@ -101,8 +100,7 @@ async fn each_crontab_line_is_silent_on_a_healthy_service() {
     assert!(String::from_utf8_lossy(&output.stderr).contains("colour"));
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn kubernetes_runs_the_same_jobs() {
     let manifest = read("kubernetes.yaml");
     for (schedule, line) in crontab_entries() {
@@ -120,8 +118,7 @@ fn kubernetes_runs_the_same_jobs() {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_steps_that_are_commented_out_are_valid() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("transient.toml");

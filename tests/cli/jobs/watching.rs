@@ -16,8 +16,7 @@ impl Job {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_job_that_has_stopped_is_reported_until_it_is_retired() {
     let job = Job::new(HEAL).await;
     let mut screens = Screens::new();
@@ -34,8 +33,7 @@ async fn a_job_that_has_stopped_is_reported_until_it_is_retired() {
     assert_eq!(job.check_status(), 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_job_keeps_failing_only_if_it_cannot_do_its_work() {
     let page = "expect_every = '10m'\n[[step]]\nname = 'page'\n\
                 run = ['dlq', 'list', '--fail-if-found']";
@@ -62,8 +60,7 @@ async fn a_job_keeps_failing_only_if_it_cannot_do_its_work() {
     assert_eq!(job.check_status(), 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_job_that_waits_for_an_approver_is_not_failing() {
     let job = Job::new(HEAL).await;
     job.db.insert(DeadLetter::outbox_without_stream()).await;
@@ -84,8 +81,7 @@ async fn a_job_that_waits_for_an_approver_is_not_failing() {
     check.expect_status(1).assert_stdout_contains("not applied");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_plan_that_has_waited_for_a_week_is_reported() {
     let job = Job::new(HEAL).await;
     job.db.insert(DeadLetter::outbox()).await;

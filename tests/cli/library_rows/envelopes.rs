@@ -9,18 +9,10 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::library::{CORRELATION_ID, TRACE_ID, envelope_type, queued_type};
 use crate::support::row::Row;
-use crate::{on_eras, on_newer_eras, on_two_eras};
-
-on_newer_eras!(quick: an_offloaded_message_is_not_requeued);
-on_two_eras!(
-    a_message_links_to_the_trace_in_its_hops,
-    a_difference_is_not_repeated_for_each_copy_of_the_envelope,
-    the_correlation_id_in_the_hops_joins_a_journey,
-);
-on_eras!([C, D] an_occurrence_is_found_and_edited_by_its_payload);
 
 const CLAIM_TYPE: &str = "Whizbang.Core.Offloads.BodyClaimEnvelopePayload, Whizbang.Core";
 
+#[suite::test(quick, each_era(C, D, EPlus))]
 async fn an_offloaded_message_is_not_requeued(db: TestDatabase) {
     let claim = json!({
         "Claim": {"ProviderName": "blob", "StorageKey": "2026/11/abc"},
@@ -57,6 +49,7 @@ async fn an_offloaded_message_is_not_requeued(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_message_links_to_the_trace_in_its_hops(db: TestDatabase) {
     let letter = DeadLetter::outbox().message("OrderPlaced", json!({"co": "Acme Ltd"}));
     let id = db.insert(letter).await.to_string();
@@ -77,6 +70,7 @@ async fn a_message_links_to_the_trace_in_its_hops(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn the_correlation_id_in_the_hops_joins_a_journey(db: TestDatabase) {
     let cause = db
         .insert(Row::inbox().message("PlaceOrder", json!({})))
@@ -99,6 +93,7 @@ async fn the_correlation_id_in_the_hops_joins_a_journey(db: TestDatabase) {
     journey.assert_stdout_contains(&cause.to_string());
 }
 
+#[suite::test(each_era(C, D))]
 async fn an_occurrence_is_found_and_edited_by_its_payload(db: TestDatabase) {
     let message = Uuid::now_v7();
     let payload = json!({"OrderNumber": "SO-1041", "Total": 12.34});
@@ -132,6 +127,7 @@ async fn an_occurrence_is_found_and_edited_by_its_payload(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_difference_is_not_repeated_for_each_copy_of_the_envelope(db: TestDatabase) {
     let left = db.insert(DeadLetter::outbox()).await.to_string();
     let right = db.insert(DeadLetter::outbox()).await.to_string();

@@ -3,17 +3,10 @@
 use serde_json::json;
 
 use super::field;
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-
-on_two_eras!(quick: a_wrapped_error_has_the_verdict_and_group_of_the_plain_one);
-on_two_eras!(
-    an_error_that_no_retry_can_help_is_not_transient,
-    different_causes_look_different_at_80_columns,
-);
 
 const FRAME: &str = "\n   at Shop.Orders.PayReceptor.HandleAsync(ChargeCard message)";
 
@@ -27,6 +20,7 @@ fn postgres_error(message: &str) -> String {
     format!("Npgsql.PostgresException (0x80004005): {message}")
 }
 
+#[suite::test(quick, any_era)]
 async fn a_wrapped_error_has_the_verdict_and_group_of_the_plain_one(db: TestDatabase) {
     let deadlock = postgres_error("40P01: deadlock detected");
     for text in [
@@ -42,6 +36,7 @@ async fn a_wrapped_error_has_the_verdict_and_group_of_the_plain_one(db: TestData
     assert_eq!(counts, [3]);
 }
 
+#[suite::test(any_era)]
 async fn an_error_that_no_retry_can_help_is_not_transient(db: TestDatabase) {
     let closed = "RabbitMQ.Client.Exceptions.AlreadyClosedException: Already closed";
     let errors = [
@@ -78,6 +73,7 @@ async fn an_error_that_no_retry_can_help_is_not_transient(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn different_causes_look_different_at_80_columns(db: TestDatabase) {
     let mut screens = Screens::new();
     let http = |status| {

@@ -1,14 +1,10 @@
 //! The default generation is the library's version, so an ordinary deploy doesn't change it.
 
 use super::{field, run};
-use crate::on_eras;
 use crate::support::data::{CUSTOM_GENERATION, DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 
-on_eras!([EPlus] only_a_generation_of_the_application_makes_an_error_new);
-// On newer schemas, no sweep releases a held dead letter.
-on_eras!([B] a_hold_until_deploy_warns_if_no_ordinary_deploy_would_end_it);
-
+#[suite::test(era(EPlus))]
 async fn only_a_generation_of_the_application_makes_an_error_new(db: TestDatabase) {
     for (generation, is_new) in [(GENERATION, false), (CUSTOM_GENERATION, true)] {
         db.execute("DELETE FROM wh_dead_letters").await;
@@ -20,6 +16,8 @@ async fn only_a_generation_of_the_application_makes_an_error_new(db: TestDatabas
     }
 }
 
+// On newer schemas, no sweep releases a held dead letter.
+#[suite::test(era(B))]
 async fn a_hold_until_deploy_warns_if_no_ordinary_deploy_would_end_it(db: TestDatabase) {
     for (generation, warns) in [(GENERATION, true), (CUSTOM_GENERATION, false)] {
         let letter = DeadLetter::outbox_without_stream().generation(generation);

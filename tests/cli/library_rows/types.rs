@@ -9,18 +9,8 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::library::{self, envelope_type, queued_type, stored_type};
 use crate::support::row::Row;
-use crate::{on_eras, on_two_eras};
 
-on_eras!([EPlus] quick: a_superseded_event_is_refused);
-on_eras!([C, EPlus] an_import_is_an_event_if_the_event_store_has_its_type);
-on_eras!([C] a_replayed_message_with_a_handler_is_not_taken_for_deleted);
-on_two_eras!(
-    the_versions_of_a_type_count_as_one,
-    a_type_is_selected_by_the_name_that_screens_show,
-    a_rule_matches_a_type_without_its_version,
-    the_name_of_a_type_is_not_redacted,
-);
-
+#[suite::test(quick, era(EPlus))]
 async fn a_superseded_event_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = DeadLetter::inbox()
@@ -39,6 +29,7 @@ async fn a_superseded_event_is_refused(db: TestDatabase) {
     assert_eq!(refusal(&db, &["replay", &id.to_string()]), "superseded");
 }
 
+#[suite::test(each_era(C, EPlus))]
 async fn an_import_is_an_event_if_the_event_store_has_its_type(db: TestDatabase) {
     let event = Row::unrelated_stored_event()
         .message_type(&stored_type("StockReserved"))
@@ -56,6 +47,7 @@ async fn an_import_is_an_event_if_the_event_store_has_its_type(db: TestDatabase)
     assert!(db.scalar::<bool>("SELECT is_event FROM wh_inbox").await);
 }
 
+#[suite::test(any_era)]
 async fn the_versions_of_a_type_count_as_one(db: TestDatabase) {
     for version in ["1.0.0.0", "1.1.0.0"] {
         let name = queued_type("OrderPlaced", version);
@@ -87,6 +79,7 @@ async fn the_versions_of_a_type_count_as_one(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_type_is_selected_by_the_name_that_screens_show(db: TestDatabase) {
     let long = |name: &str| queued_type(name, "1.0.0.0");
     let batch_of = |argument: &str| long(&format!("Batch`1[[{argument}]]"));
@@ -128,6 +121,7 @@ async fn a_type_is_selected_by_the_name_that_screens_show(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_rule_matches_a_type_without_its_version(db: TestDatabase) {
     let config = format!(
         "[[classify]]\nname = 'ours'\nverdict = 'probe'\nmessage_type = '{}'",
@@ -148,6 +142,7 @@ async fn a_rule_matches_a_type_without_its_version(db: TestDatabase) {
     assert_eq!(listed.stdout.trim(), id.to_string());
 }
 
+#[suite::test(any_era)]
 async fn the_name_of_a_type_is_not_redacted(db: TestDatabase) {
     let name = queued_type("OrderPlaced", "1.0.0.0");
     let letter = DeadLetter::outbox()
@@ -161,6 +156,7 @@ async fn the_name_of_a_type_is_not_redacted(db: TestDatabase) {
     assert!(!report.stdout.contains("PublicKeyToken=[") && !report.stdout.contains("hunter2"));
 }
 
+#[suite::test(era(C))]
 async fn a_replayed_message_with_a_handler_is_not_taken_for_deleted(db: TestDatabase) {
     db.execute(&format!(
         "INSERT INTO wh_message_associations

@@ -10,12 +10,8 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-use crate::{on_eras, on_every_era};
 
-on_every_era!(a_stopped_owner_is_blamed_only_where_the_claim_respects_it);
-on_eras!([EPlus] only_a_row_that_starves_the_inbox_is_said_to);
-on_eras!([D, EPlus] idle_work_is_late_after_four_hours_or_without_an_instance);
-
+#[suite::test(each_era)]
 async fn a_stopped_owner_is_blamed_only_where_the_claim_respects_it(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -34,6 +30,7 @@ async fn a_stopped_owner_is_blamed_only_where_the_claim_respects_it(db: TestData
     assert_eq!(listed != Value::Null, is_stuck, "{listed}");
 }
 
+#[suite::test(era(EPlus))]
 async fn only_a_row_that_starves_the_inbox_is_said_to(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let interactive = Row::inbox().column("priority", 50);
@@ -68,6 +65,7 @@ async fn only_a_row_that_starves_the_inbox_is_said_to(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Inbox).await.len(), 1);
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn idle_work_is_late_after_four_hours_or_without_an_instance(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;

@@ -5,26 +5,11 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{change, refusal};
-use crate::on_era_e;
 use crate::support::database::TestDatabase;
 use crate::support::housekeeping::run_maintenance;
 use crate::support::message::{BrokerImport, Message};
 use crate::support::row::Row;
 use crate::support::worker::Worker;
-
-on_era_e!(quick: a_replayed_event_is_stored_before_those_that_wait);
-on_era_e!(
-    imported_events_go_between_those_that_wait,
-    a_replay_never_gives_an_event_the_age_at_which_it_is_deleted,
-    an_old_event_keeps_its_place_when_it_is_unparked,
-    an_old_event_keeps_its_place_when_its_promotion_is_undone,
-    a_very_old_event_is_not_renewed_past_its_followers,
-    a_lease_that_protects_an_old_event_is_not_released,
-    an_undo_does_not_overtake_an_earlier_event_that_was_renewed,
-    promoted_events_with_random_ids_return_in_their_order_of_arrival,
-    the_last_event_of_a_replay_is_not_left_to_the_service,
-    an_event_goes_behind_an_earlier_one_that_was_replayed_first,
-);
 
 fn sequenced_events() -> [Message; 6] {
     Message::events().map(|event| Message {
@@ -60,6 +45,7 @@ async fn run_service(db: &TestDatabase) -> Vec<i64> {
     .await
 }
 
+#[suite::test(quick, each_era(E, EPlus))]
 async fn a_replayed_event_is_stored_before_those_that_wait(db: TestDatabase) {
     let events = sequenced_events();
     for event in &events {
@@ -78,6 +64,7 @@ async fn a_replayed_event_is_stored_before_those_that_wait(db: TestDatabase) {
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn imported_events_go_between_those_that_wait(db: TestDatabase) {
     let import = BrokerImport {
         has_session: true,
@@ -98,6 +85,7 @@ async fn imported_events_go_between_those_that_wait(db: TestDatabase) {
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_replay_never_gives_an_event_the_age_at_which_it_is_deleted(db: TestDatabase) {
     let [first, second, ..] = sequenced_events();
     for event in [&first, &second] {
@@ -115,6 +103,7 @@ async fn a_replay_never_gives_an_event_the_age_at_which_it_is_deleted(db: TestDa
     assert_eq!(run_service(&db).await, [1]);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn an_old_event_keeps_its_place_when_it_is_unparked(db: TestDatabase) {
     let events = sequenced_events();
     for event in &events {
@@ -132,6 +121,7 @@ async fn an_old_event_keeps_its_place_when_it_is_unparked(db: TestDatabase) {
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn an_old_event_keeps_its_place_when_its_promotion_is_undone(db: TestDatabase) {
     let events = sequenced_events();
     for event in &events {
@@ -144,6 +134,7 @@ async fn an_old_event_keeps_its_place_when_its_promotion_is_undone(db: TestDatab
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn an_event_goes_behind_an_earlier_one_that_was_replayed_first(db: TestDatabase) {
     let [first, second] = Message::events();
     for event in [&first, &second] {
@@ -159,6 +150,7 @@ async fn an_event_goes_behind_an_earlier_one_that_was_replayed_first(db: TestDat
     assert_eq!(fetch_queue(&db).await, [first.id, second.id]);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_very_old_event_is_not_renewed_past_its_followers(db: TestDatabase) {
     let [first, second, ..] = sequenced_events();
     receive(&db, &first, 6 * 24 * 60 + 60).await;
@@ -173,6 +165,7 @@ async fn a_very_old_event_is_not_renewed_past_its_followers(db: TestDatabase) {
     assert_eq!(run_service(&db).await, [1, 2]);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn promoted_events_with_random_ids_return_in_their_order_of_arrival(db: TestDatabase) {
     let events = Message::events::<3>().map(|event| Message {
         id: Uuid::from_u128(9 - u128::try_from(event.number).unwrap()),
@@ -190,6 +183,7 @@ async fn promoted_events_with_random_ids_return_in_their_order_of_arrival(db: Te
     assert_eq!(fetch_queue(&db).await, events.map(|event| event.id));
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn the_last_event_of_a_replay_is_not_left_to_the_service(db: TestDatabase) {
     let events = sequenced_events();
     for event in &events {
@@ -203,6 +197,7 @@ async fn the_last_event_of_a_replay_is_not_left_to_the_service(db: TestDatabase)
     assert_eq!(fetch_queue(&db).await, events.map(|event| event.id));
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_lease_that_protects_an_old_event_is_not_released(db: TestDatabase) {
     let [first, second, ..] = sequenced_events();
     receive(&db, &first, 8 * 24 * 60).await;
@@ -215,6 +210,7 @@ async fn a_lease_that_protects_an_old_event_is_not_released(db: TestDatabase) {
     change(&db, &release(&second)).expect_status(0);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn an_undo_does_not_overtake_an_earlier_event_that_was_renewed(db: TestDatabase) {
     let [first, second, ..] = sequenced_events();
     receive(&db, &first, 6 * 24 * 60 + 60).await;

@@ -11,11 +11,6 @@ use crate::support::database::TestDatabase;
 use crate::support::message::{Message, MessageKind};
 use crate::support::row::Row;
 use crate::support::worker::Worker;
-use crate::{on_era_e, on_every_era_and_e};
-
-on_every_era_and_e!(quick: a_message_goes_through_every_main_command);
-on_every_era_and_e!(a_message_that_the_service_dead_lettered_is_replayed_and_edited);
-on_era_e!(other_harmless_values_pass_the_result_check);
 
 fn message(kind: MessageKind) -> Message {
     Message {
@@ -32,6 +27,7 @@ async fn fetch_row(db: &TestDatabase, table: WorkTable) -> Value {
     db.scalar(&sql).await
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_message_goes_through_every_main_command(db: TestDatabase) {
     let sent = message(MessageKind::Event);
     let received = message(MessageKind::Event);
@@ -62,6 +58,7 @@ async fn a_message_goes_through_every_main_command(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_message_that_the_service_dead_lettered_is_replayed_and_edited(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let event = message(MessageKind::Event);
@@ -88,6 +85,7 @@ async fn a_message_that_the_service_dead_lettered_is_replayed_and_edited(db: Tes
     assert_eq!(db.scalar::<Vec<String>>(numbers).await, ["1", "2"]);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn other_harmless_values_pass_the_result_check(db: TestDatabase) {
     for (column, value) in [
         ("scope", "NULL"),

@@ -8,11 +8,8 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(a_body_is_fetched_only_on_request);
-on_every_era!(a_body_is_shown_verbatim_except_for_secrets);
-
+#[suite::test(any_era)]
 async fn a_body_is_fetched_only_on_request(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     db.execute(
@@ -26,6 +23,7 @@ async fn a_body_is_fetched_only_on_request(db: TestDatabase) {
     assert!(show(&db, id, &["--raw"]).expect_status(0).stdout.len() > 20_000_000);
 }
 
+#[suite::test(each_era)]
 async fn a_body_is_shown_verbatim_except_for_secrets(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let long_number = "1234567890123456789012345678901234567890";

@@ -64,7 +64,7 @@ fn event() -> Row {
     Row::stored_event(Uuid::now_v7(), 1)
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_correlation_id_leads_from_the_origin_to_the_dead_letter() {
     let shop = Shop::new(Era::B, Era::EPlus).await;
     let [placed, requested, other] = [Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7()];
@@ -132,8 +132,7 @@ async fn a_correlation_id_leads_from_the_origin_to_the_dead_letter() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
     let shop = Shop::new(Era::A, Era::D).await;
     let traced = |row: Row, span: u32| {
@@ -161,8 +160,7 @@ async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
     assert_eq!(journey["summary"]["followed_by"], "trace id");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn without_a_correlation_the_id_is_followed_and_an_old_event_proves_no_origin() {
     let mut screens = Screens::new();
     let shop = Shop::new(Era::C, Era::E).await;
@@ -183,8 +181,7 @@ async fn without_a_correlation_the_id_is_followed_and_an_old_event_proves_no_ori
     screens.add_stderr(&shop.show(id, &[]).expect_status(0));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_unknown_id_exits_6_and_bodies_are_refused() {
     let shop = Shop::new(Era::B, Era::E).await;
 

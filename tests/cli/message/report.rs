@@ -2,13 +2,11 @@
 
 use serde_json::json;
 
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-on_two_eras!(quick: a_report_has_all_that_a_ticket_needs_and_no_secret);
-
+#[suite::test(quick, any_era)]
 async fn a_report_has_all_that_a_ticket_needs_and_no_secret(db: TestDatabase) {
     let body = json!({"p": {"orderNumber": "SO-7", "password": "hunter2"}});
     let id = db

@@ -12,20 +12,8 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 use crate::support::worker::Worker;
-use crate::{on_eras, on_every_era, on_two_eras};
 
-on_every_era!(quick: a_waiting_message_shows_its_row_and_what_comes_next);
-on_every_era!(
-    a_large_table_without_an_index_is_skipped_with_a_warning,
-    a_message_is_found_in_the_service_that_has_it,
-);
-on_two_eras!(
-    unknown_ids_are_reported_and_the_rest_is_shown,
-    odd_work_rows_are_shown,
-    a_lease_without_an_expiry_is_reported_with_its_remedy,
-);
-on_eras!([D, EPlus] an_inbox_row_without_state_can_never_be_claimed);
-
+#[suite::test(quick, each_era)]
 async fn a_waiting_message_shows_its_row_and_what_comes_next(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D]);
     let gone = db.insert(Row::gone_instance()).await;
@@ -69,6 +57,7 @@ async fn a_waiting_message_shows_its_row_and_what_comes_next(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn an_inbox_row_without_state_can_never_be_claimed(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::inbox().without_state()).await;
@@ -78,6 +67,7 @@ async fn an_inbox_row_without_state_can_never_be_claimed(db: TestDatabase) {
     screens.add_part(&output, "next", &message_in(&output)["next"]);
 }
 
+#[suite::test(any_era)]
 async fn unknown_ids_are_reported_and_the_rest_is_shown(db: TestDatabase) {
     let mut screens = Screens::new();
     let known = db.insert(Row::outbox()).await;
@@ -93,6 +83,7 @@ async fn unknown_ids_are_reported_and_the_rest_is_shown(db: TestDatabase) {
     screens.add(&shown);
 }
 
+#[suite::test(each_era)]
 async fn a_large_table_without_an_index_is_skipped_with_a_warning(db: TestDatabase) {
     let schedule = db.insert(Row::schedule(1)).await;
     let id = db.insert(Row::outbox().occurrence_of(schedule, 1)).await;
@@ -143,6 +134,7 @@ async fn a_large_table_without_an_index_is_skipped_with_a_warning(db: TestDataba
     assert!(!timeline(message).contains(&"schedule fired"), "{message}");
 }
 
+#[suite::test(each_era)]
 async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
     add_billing_service(&db).await;
     let ours = db.insert(Row::outbox()).await;
@@ -180,6 +172,7 @@ async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn odd_work_rows_are_shown(db: TestDatabase) {
     for table in WorkTable::ALL {
         for row in [
@@ -209,6 +202,7 @@ async fn odd_work_rows_are_shown(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_lease_without_an_expiry_is_reported_with_its_remedy(db: TestDatabase) {
     let mut screens = Screens::new();
     let worker = Worker::start(&db).await;

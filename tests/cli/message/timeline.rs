@@ -11,21 +11,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
-
-on_two_eras!(
-    a_dead_letter_id_leads_to_its_message,
-    an_operation_id_leads_to_its_messages,
-    a_failed_operation_is_in_the_timeline,
-    a_projection_shows_its_event_and_cursor,
-    an_at_most_once_occurrence_shows_its_schedule,
-    a_schedule_without_a_key_is_named_by_its_id,
-);
-on_every_era!(
-    the_rows_of_a_message_in_all_tables_form_one_timeline,
-    an_event_shows_its_waiting_and_dead_lettered_projections,
-    a_missing_event_body_is_distinguished_from_a_reaped_one,
-);
 
 fn detail<'a>(message: &'a Value, what: &str) -> &'a str {
     let entries = message["timeline"].as_array().unwrap();
@@ -40,6 +25,7 @@ fn add_detail(screens: &mut Screens, output: &Output, what: &str) {
     screens.add_part(output, what, detail(&message_in(output), what));
 }
 
+#[suite::test(each_era)]
 async fn the_rows_of_a_message_in_all_tables_form_one_timeline(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C]);
     let id = Uuid::now_v7();
@@ -119,6 +105,7 @@ async fn the_rows_of_a_message_in_all_tables_form_one_timeline(db: TestDatabase)
     );
 }
 
+#[suite::test(any_era)]
 async fn a_dead_letter_id_leads_to_its_message(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = Uuid::now_v7();
@@ -136,6 +123,7 @@ async fn a_dead_letter_id_leads_to_its_message(db: TestDatabase) {
     screens.add_field(&output, "/data/0/now");
 }
 
+#[suite::test(any_era)]
 async fn an_operation_id_leads_to_its_messages(db: TestDatabase) {
     let mut screens = Screens::new();
     let ids = [db.insert(Row::inbox()).await, db.insert(Row::inbox()).await];
@@ -192,6 +180,7 @@ fn operations(db: &TestDatabase, id: Uuid) -> Vec<String> {
         .collect()
 }
 
+#[suite::test(any_era)]
 async fn a_failed_operation_is_in_the_timeline(db: TestDatabase) {
     let row = db.insert(Row::outbox()).await;
     let source = Uuid::now_v7();
@@ -255,6 +244,7 @@ async fn a_failed_operation_is_in_the_timeline(db: TestDatabase) {
     assert_eq!(operations(&db, row).len(), 2);
 }
 
+#[suite::test(any_era)]
 async fn a_projection_shows_its_event_and_cursor(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -279,6 +269,7 @@ async fn a_projection_shows_its_event_and_cursor(db: TestDatabase) {
     assert_eq!(work["error"], "no such column");
 }
 
+#[suite::test(each_era)]
 async fn an_event_shows_its_waiting_and_dead_lettered_projections(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D]);
     let stream = Uuid::now_v7();
@@ -318,6 +309,7 @@ async fn an_event_shows_its_waiting_and_dead_lettered_projections(db: TestDataba
     screens.add_field(&output, "/data/0/now");
 }
 
+#[suite::test(each_era)]
 async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C]);
     let stream = Uuid::now_v7();
@@ -340,6 +332,7 @@ async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabas
     add_detail(&mut screens, &show_json(&db, reaped), "event stored");
 }
 
+#[suite::test(any_era)]
 async fn an_at_most_once_occurrence_shows_its_schedule(db: TestDatabase) {
     let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;
@@ -385,6 +378,7 @@ async fn an_at_most_once_occurrence_shows_its_schedule(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_schedule_without_a_key_is_named_by_its_id(db: TestDatabase) {
     let schedule = db.insert(Row::schedule_without_key(0)).await;
     let id = db.insert(Row::outbox().occurrence_of(schedule, 0)).await;

@@ -14,15 +14,6 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::services::{BILLING, add_billing_service};
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(quick: metrics_count_the_same_as_the_overview);
-on_eras!([A] missing_tables_have_no_samples);
-on_eras!([C]
-    the_number_of_type_labels_is_limited,
-    several_services_share_a_metric_family,
-    a_textfile_is_complete_readable_and_untouched_by_a_failed_run,
-);
 
 #[track_caller]
 fn metrics(db: &TestDatabase, args: &[&str]) -> Metrics {
@@ -106,6 +97,7 @@ const EXPECTED_SAMPLES: &[Sample] = &[
     ),
 ];
 
+#[suite::test(quick, any_era)]
 async fn metrics_count_the_same_as_the_overview(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(Row::gone_instance()).await;
@@ -171,6 +163,7 @@ async fn metrics_count_the_same_as_the_overview(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(C))]
 async fn the_number_of_type_labels_is_limited(db: TestDatabase) {
     for (name, count) in [("A", 3), ("B", 2), ("C", 1), ("D", 1)] {
         for _ in 0..count {
@@ -189,6 +182,7 @@ async fn the_number_of_type_labels_is_limited(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(A))]
 async fn missing_tables_have_no_samples(db: TestDatabase) {
     db.execute("DROP SCHEMA IF EXISTS whizbang_operator CASCADE")
         .await;
@@ -205,6 +199,7 @@ async fn missing_tables_have_no_samples(db: TestDatabase) {
     assert_eq!(all.values("whizbang_work_rows", "table").len(), 3);
 }
 
+#[suite::test(era(C))]
 async fn several_services_share_a_metric_family(db: TestDatabase) {
     add_billing_service(&db).await;
 
@@ -216,6 +211,7 @@ async fn several_services_share_a_metric_family(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(C))]
 async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run(db: TestDatabase) {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("whizbang.prom");
@@ -260,8 +256,7 @@ async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run(db: TestD
 }
 
 /// A mistyped metric name means an alert that never fires.
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn rules_and_dashboard_name_only_existing_metrics() {
     let known: BTreeSet<&str> = whizbang::testing::metrics::names().collect();
     let dir = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("monitoring");
@@ -282,8 +277,7 @@ fn rules_and_dashboard_name_only_existing_metrics() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn services_of_the_same_name_are_told_apart_by_their_database() {
     let one = TestDatabase::new(Era::C).await;
     let other = TestDatabase::new(Era::C).await;

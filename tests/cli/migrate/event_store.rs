@@ -1,16 +1,9 @@
 //! Operators may append to the event store, as a replay does, but can't change what it holds.
 
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::operator::OPERATOR;
-
-on_eras!([EPlus]
-    the_grants_never_allow_an_update_of_stored_events,
-    the_grants_cover_the_triggers_that_an_append_fires,
-    doctor_prints_the_statement_that_revokes_an_earlier_grant,
-);
 
 async fn may_update_events(db: &TestDatabase, role: &str) -> bool {
     db.scalar(&format!(
@@ -20,10 +13,12 @@ async fn may_update_events(db: &TestDatabase, role: &str) -> bool {
     .await
 }
 
+#[suite::test(era(EPlus))]
 async fn the_grants_never_allow_an_update_of_stored_events(db: TestDatabase) {
     assert!(!may_update_events(&db, OPERATOR).await);
 }
 
+#[suite::test(era(EPlus))]
 async fn the_grants_cover_the_triggers_that_an_append_fires(db: TestDatabase) {
     db.execute(
         "CREATE TABLE wh_noted (at timestamptz);
@@ -53,6 +48,7 @@ async fn the_grants_cover_the_triggers_that_an_append_fires(db: TestDatabase) {
     assert!(!db.scalar::<bool>(&may_update).await);
 }
 
+#[suite::test(era(EPlus))]
 async fn doctor_prints_the_statement_that_revokes_an_earlier_grant(db: TestDatabase) {
     let (service, _) = db.create_role().await;
     let grant = format!("GRANT UPDATE ON wh_event_store, wh_event_body TO {OPERATOR}, {service}");

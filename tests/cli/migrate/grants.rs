@@ -15,18 +15,6 @@ use crate::support::release::Release;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::template;
-use crate::{on_era_e, on_eras, on_every_era, on_every_era_and_e};
-
-on_every_era!(
-    an_operator_can_do_everything_to_dead_letters,
-    an_operator_can_do_everything_to_work_rows,
-    a_reader_can_see_what_a_filter_would_change,
-    a_reader_can_change_nothing,
-);
-on_eras!([B, C, D] a_role_with_the_grants_of_0_1_0_acts_as_before);
-on_every_era_and_e!(read_only_commands_need_the_read_only_grants);
-on_era_e!(an_operator_replays_through_the_services_functions);
-on_eras!([D] a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs);
 
 /// Every read command that needs privileges. ID stands for a message whose stream has the same id.
 pub const READS: &[&[&str]] = &[
@@ -95,6 +83,7 @@ fn without_server_errors(text: &str) -> String {
         .join("\n")
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn read_only_commands_need_the_read_only_grants(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let id = Uuid::now_v7();
@@ -136,6 +125,7 @@ async fn read_only_commands_need_the_read_only_grants(db: TestDatabase) {
     read(&["message", "show", "ID"]).expect_status(0);
 }
 
+#[suite::test(each_era)]
 async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
     let (_, url) = create_granted_role(&db, &["--read-only"]).await;
@@ -204,6 +194,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era)]
 async fn a_reader_can_change_nothing(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
     let (_, url) = create_granted_role(&db, &["--read-only"]).await;
@@ -240,6 +231,7 @@ async fn a_reader_can_change_nothing(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
+#[suite::test(each_era)]
 async fn an_operator_can_do_everything_to_work_rows(db: TestDatabase) {
     let (role, url) = create_granted_role(&db, &[]).await;
     act_on_work_rows(&db, &url).await;
@@ -258,11 +250,13 @@ async fn an_operator_can_do_everything_to_work_rows(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(B, C, D))]
 async fn a_role_with_the_grants_of_0_1_0_acts_as_before(db: TestDatabase) {
     let (_, url) = create_role_of_0_1_0(&db).await;
     act_on_work_rows(&db, &url).await;
 }
 
+#[suite::test(era(D))]
 async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs(db: TestDatabase) {
     let (role, url) = create_role_of_0_1_0(&db).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
@@ -354,6 +348,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
     }
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
     let (role, url) = create_granted_role(&db, &[]).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
@@ -396,8 +391,7 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_operator_can_repair_sagas() {
     let (db, to_undo) = database_with_checkout("PAID").await;
     let to_complete = insert_captured_checkout(&db, 2, "WAITING").await;
@@ -431,6 +425,7 @@ async fn an_operator_can_repair_sagas() {
     assert_eq!(db.scalar::<String>(&swept_sql).await, "COMPENSATED");
 }
 
+#[suite::test(each_era)]
 async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
     let (_, url) = create_granted_role(&db, &[]).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
@@ -533,8 +528,7 @@ async fn replay_in_every_way(db: &TestDatabase, url: &str) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_grants_revoke_what_a_restore_has_given_to_public() {
     let db = TestDatabase::empty().await;
     let as_owner = |line: &str| {

@@ -18,25 +18,13 @@ use crate::support::pooler::Pooler;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era};
-
-on_every_era!(run_keeps_its_bookkeeping_away_from_the_service);
-on_eras!([C]
-    commands_that_print_sql_take_no_format,
-    an_older_schema_is_upgraded_with_its_records,
-    a_run_whose_commit_is_lost_asks_the_server_for_the_outcome,
-    grants_quote_what_they_name,
-);
-on_eras!([C] quick:
-    psql_can_run_the_plan_and_nothing_is_left_to_do,
-    a_newer_or_edited_migration_stops_everything,
-);
 
 fn migration_count() -> u64 {
     let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/migrations/operator");
     std::fs::read_dir(dir).unwrap().count() as u64
 }
 
+#[suite::test(era(C))]
 async fn commands_that_print_sql_take_no_format(db: TestDatabase) {
     let mut screens = Screens::new();
     for command in [&["plan"][..], &["grants", "--role", "oncall"]] {
@@ -96,6 +84,7 @@ fn is_up_to_date(db: &TestDatabase) -> bool {
     status["summary"]["up_to_date"].as_bool().unwrap()
 }
 
+#[suite::test(each_era)]
 async fn run_keeps_its_bookkeeping_away_from_the_service(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let before = db.checksum_wh_tables().await;
@@ -136,7 +125,7 @@ async fn run_keeps_its_bookkeeping_away_from_the_service(db: TestDatabase) {
     assert_eq!(record, format!("migrate settled {SCHEMA} set up 1"));
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn run_is_idempotent() {
     let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
@@ -153,8 +142,7 @@ async fn run_is_idempotent() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn concurrent_runs_apply_each_migration_once() {
     let db = TestDatabase::empty().await;
     let program = || {
@@ -183,8 +171,7 @@ async fn concurrent_runs_apply_each_migration_once() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn run_is_a_change_and_takes_a_reason_and_approval() {
     let db = TestDatabase::empty().await;
     migrate(&db, &["run", "--yes"]).expect_status(2);
@@ -211,6 +198,7 @@ async fn run_is_a_change_and_takes_a_reason_and_approval() {
     );
 }
 
+#[suite::test(quick, era(C))]
 async fn psql_can_run_the_plan_and_nothing_is_left_to_do(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
@@ -267,6 +255,7 @@ async fn downgrade_to_first_migration(db: &TestDatabase) {
     .await;
 }
 
+#[suite::test(era(C))]
 async fn an_older_schema_is_upgraded_with_its_records(db: TestDatabase) {
     downgrade_to_first_migration(&db).await;
     let id = db.insert(Row::outbox()).await.to_string();
@@ -321,6 +310,7 @@ async fn an_older_schema_is_upgraded_with_its_records(db: TestDatabase) {
     read(&["audit", "verify"]).expect_status(1);
 }
 
+#[suite::test(quick, era(C))]
 async fn a_newer_or_edited_migration_stops_everything(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute("UPDATE whizbang_operator._sqlx_migrations SET checksum = '\\x00'")
@@ -341,8 +331,7 @@ async fn a_newer_or_edited_migration_stops_everything(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "needs PgBouncer"]
+#[suite::test]
 async fn run_refuses_a_pooler() {
     let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
@@ -366,8 +355,7 @@ async fn run_refuses_a_pooler() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_dry_run_suggests_yes_only_if_the_real_run_would_change_something() {
     let mut screens = Screens::new();
     let mut preview = |db: &TestDatabase, args: &[&str]| {
@@ -396,6 +384,7 @@ async fn a_dry_run_suggests_yes_only_if_the_real_run_would_change_something() {
     assert!(!stderr.contains("--yes"), "{stderr}");
 }
 
+#[suite::test(era(C))]
 async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let proxy = Proxy::for_url(&db.tcp_url());
@@ -415,8 +404,7 @@ async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome(db: TestData
     output.assert_stderr_contains(&format!("whizbang audit show {operation}"));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn run_without_the_privilege_names_the_plan() {
     let db = TestDatabase::empty().await;
     let (_, url) = db.create_role().await;
@@ -429,6 +417,7 @@ async fn run_without_the_privilege_names_the_plan() {
     output.assert_stderr_contains("whizbang migrate plan");
 }
 
+#[suite::test(era(C))]
 async fn grants_quote_what_they_name(db: TestDatabase) {
     let output = migrate(&db, &["grants", "--role", "on\"call; --"]).expect_status(0);
     output.assert_stdout_contains("TO \"on\"\"call; --\";");

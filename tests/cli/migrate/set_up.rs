@@ -85,8 +85,7 @@ impl ManagedServer {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_documented_steps_need_no_superuser() {
     let server = ManagedServer::start();
     server
@@ -116,8 +115,7 @@ fn the_documented_steps_need_no_superuser() {
     assert_eq!(server.shell("reader", last_role).stdout, "grace\n");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_grants_pipe_fails_unless_the_role_gets_every_privilege() {
     const PIPE: &str = "whizbang migrate grants --role ada | psql -1 -v ON_ERROR_STOP=1";
     const SCRIPT_FAILED: i32 = 3;

@@ -3,16 +3,12 @@
 use uuid::Uuid;
 
 use super::{is_up_to_date, migrate, psql, run};
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::release::Release;
 use crate::support::screens::Screens;
 
-on_eras!([C] a_stand_alone_run_is_refused_where_a_whizbang_table_exists);
-
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn psql_can_run_a_stand_alone_plan() {
     let db = TestDatabase::empty().await;
     let plan = migrate(&db, &["plan", "--stand-alone", "--schema", "Odd \"name"]).expect_status(0);
@@ -25,7 +21,7 @@ async fn psql_can_run_a_stand_alone_plan() {
         .expect_status(0);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_stand_alone_run_serves_an_empty_database() {
     for schema in ["public", "odd name"] {
         let db = TestDatabase::empty().await;
@@ -42,6 +38,7 @@ async fn a_stand_alone_run_serves_an_empty_database() {
     }
 }
 
+#[suite::test(era(C))]
 async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
 
@@ -107,8 +104,7 @@ async fn count_lost_rows(db: &TestDatabase, table: &str) -> i64 {
     db.scalar(&sql).await
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
     let mut screens = Screens::new();
     for by_plan in [false, true] {

@@ -7,17 +7,6 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(
-    a_stored_plan_keeps_its_warnings,
-    a_plan_with_an_unknown_action_is_left_alone
-);
-on_eras!([C]
-    a_plan_is_found_by_when_and_by_whom_it_was_applied,
-    a_new_rule_of_the_policy_applies_to_a_stored_plan,
-    nobody_is_asked_about_a_plan_that_can_change_nothing,
-);
 
 fn run_as(db: &TestDatabase, actor: &str, args: &[&str]) -> Output {
     Whizbang::new(db)
@@ -69,6 +58,7 @@ fn operation_ids(rows: &[Value]) -> Value {
     rows.iter().map(|row| row["operation_id"].clone()).collect()
 }
 
+#[suite::test(era(C))]
 async fn a_plan_is_found_by_when_and_by_whom_it_was_applied(db: TestDatabase) {
     let plan = plan_hold(&db).await;
     let row = db.insert(Row::outbox()).await.to_string();
@@ -117,6 +107,7 @@ async fn a_plan_is_found_by_when_and_by_whom_it_was_applied(db: TestDatabase) {
     assert_eq!(list_operations(&db, &["--action", "hold"])[0]["undone"], 2);
 }
 
+#[suite::test(era(C))]
 async fn a_new_rule_of_the_policy_applies_to_a_stored_plan(db: TestDatabase) {
     let plan = plan_hold(&db).await;
     let owner = |args: &[&str]| {
@@ -177,6 +168,7 @@ async fn lossy_plan(db: &TestDatabase) -> String {
         .to_owned()
 }
 
+#[suite::test(any_era)]
 async fn a_stored_plan_keeps_its_warnings(db: TestDatabase) {
     let mut screens = Screens::new();
     let plan = lossy_plan(&db).await;
@@ -195,6 +187,7 @@ async fn a_stored_plan_keeps_its_warnings(db: TestDatabase) {
     screens.add(&apply(&[]));
 }
 
+#[suite::test(any_era)]
 async fn a_plan_with_an_unknown_action_is_left_alone(db: TestDatabase) {
     let plan = lossy_plan(&db).await;
     let rename_sql = "UPDATE whizbang_operator.operations SET action = 'teleport'";
@@ -217,6 +210,7 @@ async fn a_plan_with_an_unknown_action_is_left_alone(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(C))]
 async fn nobody_is_asked_about_a_plan_that_can_change_nothing(db: TestDatabase) {
     let plan = plan_hold(&db).await;
     db.execute("DELETE FROM wh_dead_letters").await;

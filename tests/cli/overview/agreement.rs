@@ -38,8 +38,7 @@ async fn troubled_service() -> TestDatabase {
     db
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn dead_letters_and_the_backlog_have_one_number_each() {
     let db = troubled_service().await;
     let totals = "4 dead letters: 2 need a decision, 1 will be retried, 1 closed.";
@@ -74,8 +73,7 @@ async fn dead_letters_and_the_backlog_have_one_number_each() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_worst_comes_first_and_unchecked_invariants_are_visible() {
     let mut screens = Screens::new();
     let db = troubled_service().await;

@@ -8,11 +8,8 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(quick: the_backlog_explains_delays_by_the_back_off_rule);
-on_every_era!(the_backlog_keeps_parked_rows_apart);
-
+#[suite::test(quick, any_era)]
 async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
     for table in WorkTable::ALL {
         let row = |attempts| table.row().attempts(attempts).failures(attempts);
@@ -67,6 +64,7 @@ async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era)]
 async fn the_backlog_keeps_parked_rows_apart(db: TestDatabase) {
     let empty = || {
         Whizbang::new(&db)

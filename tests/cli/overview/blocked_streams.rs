@@ -9,17 +9,8 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(
-    a_lease_does_not_block_an_outbox_stream,
-    an_inbox_stream_can_stall_but_is_never_blocked,
-    a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instance,
-    the_five_streams_blocked_longest_are_shown,
-    a_stream_that_is_stuck_in_several_tables_counts_once,
-);
-on_every_era!(an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later);
-
+#[suite::test(each_era)]
 async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: TestDatabase) {
     let row = |stream: Uuid, age: &str| Row::outbox().stream(stream).at(age);
     let blocked = Uuid::now_v7();
@@ -73,6 +64,7 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
     assert_eq!(worst["scheduled_for"], "infinity");
 }
 
+#[suite::test(any_era)]
 async fn a_lease_does_not_block_an_outbox_stream(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let instance = db.insert(Row::gone_instance()).await;
@@ -89,6 +81,7 @@ async fn a_lease_does_not_block_an_outbox_stream(db: TestDatabase) {
     assert_eq!(first_json_record(&db, "overview")["blocked_streams"], 0);
 }
 
+#[suite::test(any_era)]
 async fn an_inbox_stream_can_stall_but_is_never_blocked(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::inbox().stream(stream).at("-2h").parked())
@@ -105,6 +98,7 @@ async fn an_inbox_stream_can_stall_but_is_never_blocked(db: TestDatabase) {
     assert_eq!(overview["worst_streams"][0]["followers"], Value::Null);
 }
 
+#[suite::test(any_era)]
 async fn a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instance(
     db: TestDatabase,
 ) {
@@ -182,6 +176,7 @@ async fn a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instan
     );
 }
 
+#[suite::test(any_era)]
 async fn the_five_streams_blocked_longest_are_shown(db: TestDatabase) {
     let mut longest = Vec::new();
     for hours in (3..10).rev() {
@@ -210,6 +205,7 @@ async fn the_five_streams_blocked_longest_are_shown(db: TestDatabase) {
     assert_eq!(overview["blocked_streams"], 7);
 }
 
+#[suite::test(any_era)]
 async fn a_stream_that_is_stuck_in_several_tables_counts_once(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();

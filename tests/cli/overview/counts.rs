@@ -10,16 +10,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_two_eras!(
-    overview_and_poison_list_agree_about_every_state,
-    dead_letters_and_instances_are_counted,
-    overview_and_check_take_six_round_trips_at_most,
-);
-on_every_era!(each_table_is_counted_by_the_state_of_its_rows);
-on_eras!([A] a_service_without_dead_letters_has_an_overview);
-on_eras!([C] several_services_have_a_record_each);
 
 /// One row of each state that a work row can be in, failed or not.
 async fn insert_row_in_each_state(db: &TestDatabase, table: WorkTable) {
@@ -57,6 +47,7 @@ async fn insert_row_in_each_state(db: &TestDatabase, table: WorkTable) {
     }
 }
 
+#[suite::test(each_era)]
 async fn each_table_is_counted_by_the_state_of_its_rows(db: TestDatabase) {
     for table in WorkTable::ALL {
         insert_row_in_each_state(&db, table).await;
@@ -86,6 +77,7 @@ async fn each_table_is_counted_by_the_state_of_its_rows(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn overview_and_poison_list_agree_about_every_state(db: TestDatabase) {
     for table in WorkTable::ALL {
         insert_row_in_each_state(&db, table).await;
@@ -119,6 +111,7 @@ async fn overview_and_poison_list_agree_about_every_state(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn dead_letters_and_instances_are_counted(db: TestDatabase) {
     for status in [0, 0, 2, 4, 42] {
         db.insert(DeadLetter::outbox().status(status)).await;
@@ -147,6 +140,7 @@ async fn dead_letters_and_instances_are_counted(db: TestDatabase) {
     assert_eq!(overview["instances_gone"], 2);
 }
 
+#[suite::test(any_era)]
 async fn overview_and_check_take_six_round_trips_at_most(db: TestDatabase) {
     for table in WorkTable::ALL {
         insert_row_in_each_state(&db, table).await;
@@ -171,6 +165,7 @@ async fn overview_and_check_take_six_round_trips_at_most(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(A))]
 async fn a_service_without_dead_letters_has_an_overview(db: TestDatabase) {
     db.insert(Row::outbox().attempts(11).failed("boom").scheduled_in("5m"))
         .await;
@@ -189,6 +184,7 @@ async fn a_service_without_dead_letters_has_an_overview(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(C))]
 async fn several_services_have_a_record_each(db: TestDatabase) {
     db.execute(
         "CREATE SCHEMA billing_svc;

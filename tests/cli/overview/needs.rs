@@ -10,20 +10,13 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
-
-on_two_eras!(quick: the_overview_begins_with_what_needs_attention);
-on_two_eras!(
-    overview_watch_metrics_and_check_agree,
-    automatic_recoveries_need_no_operator,
-);
-on_every_era!(an_unreadable_table_is_named_and_the_rest_is_shown);
 
 /// The sentence of a check, without its performance data.
 fn status_text(output: &str) -> &str {
     output.split('|').next().unwrap()
 }
 
+#[suite::test(quick, any_era)]
 async fn the_overview_begins_with_what_needs_attention(db: TestDatabase) {
     let mut screens = Screens::new();
 
@@ -71,6 +64,7 @@ fn failing_checks(rows: &Value) -> Vec<(String, String)> {
     failing_checks
 }
 
+#[suite::test(any_era)]
 async fn overview_watch_metrics_and_check_agree(db: TestDatabase) {
     db.insert(Row::live_instance().column("last_heartbeat_at", time("1h")))
         .await;
@@ -120,6 +114,7 @@ async fn overview_watch_metrics_and_check_agree(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::EPlus]);
     db.insert(Row::live_instance()).await;
@@ -139,6 +134,7 @@ async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
     screens.add_part(&check, "status line", status_text(&check.stdout));
 }
 
+#[suite::test(each_era)]
 async fn an_unreadable_table_is_named_and_the_rest_is_shown(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -171,8 +167,7 @@ async fn an_unreadable_table_is_named_and_the_rest_is_shown(db: TestDatabase) {
     assert!(lines[unknown + 1].contains("wh_dead_letters"), "{output:?}");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn without_a_database_it_explains_setup_and_offers_the_demo() {
     let mut screens = Screens::new();
     // A port at which nothing listens, whatever runs on this machine.
@@ -182,8 +177,7 @@ fn without_a_database_it_explains_setup_and_offers_the_demo() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_abandoned_operation_is_flagged_for_resuming() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
@@ -227,8 +221,7 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
     screens.add(&run_overview(&db));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_starving_inbox_is_urgent_and_check_agrees() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;

@@ -47,8 +47,7 @@ fn run_suggestion(demo: &Demo, output: &Output, start: &str) -> Output {
     demo.run(&line.split(' ').skip(1).chain(["--yes"]).collect::<Vec<_>>())
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn each_count_equals_the_rows_of_its_command() {
     let demo = started_demo();
     let overview = &fetch_rows(&demo, "overview")[0];
@@ -91,8 +90,7 @@ fn each_count_equals_the_rows_of_its_command() {
     );
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     let demo = started_demo();
 
@@ -136,8 +134,7 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     assert_eq!(checks("on_hold"), ["dead-letters", "stuck-sagas"]);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_manual_repair_closes_the_findings_of_its_saga() {
     let demo = started_demo();
     run_suggestion(&demo, &run(&demo, "saga stuck"), "reconcile");
@@ -168,8 +165,7 @@ fn a_manual_repair_closes_the_findings_of_its_saga() {
     assert_eq!(open(), 0);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_overview_and_a_preview_fit_a_small_terminal() {
     let demo = started_demo();
     for (line, max_lines) in [("overview", 23), ("replay --all --dry-run", 23)] {
@@ -195,8 +191,7 @@ fn the_overview_and_a_preview_fit_a_small_terminal() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn scheduled_runs_do_not_bury_what_people_did() {
     let db = TestDatabase::new(Era::EPlus).await;
     let run = |line: &str| {

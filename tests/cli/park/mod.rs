@@ -6,7 +6,6 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::cross_cutting::work_rows::{fetch_column, first_item, item_codes, run_change, text};
-use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -14,21 +13,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
 
-on_every_era_and_e!(
-    quick:
-    a_parked_outbox_row_blocks_its_followers_until_it_is_unparked,
-    an_inbox_row_is_not_parked_past_its_deletion,
-);
-on_every_era_and_e!(
-    a_parked_projection_row_blocks_its_perspective_alone,
-    a_parked_inbox_row_does_not_block_its_stream,
-    a_timed_park_is_not_permanent,
-    a_time_that_has_passed_is_a_usage_error,
-    a_parked_row_is_not_parked_again,
-    a_person_is_warned_and_asked_before_a_stream_freezes,
-    a_yes_does_not_cover_what_was_shown_as_refused,
-);
-
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -62,6 +47,7 @@ async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestD
     assert!(ran.contains(&follower) || rest.contains(&follower));
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_parked_projection_row_blocks_its_perspective_alone(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -79,6 +65,7 @@ async fn a_parked_projection_row_blocks_its_perspective_alone(db: TestDatabase) 
     assert_eq!(worker.claim(WorkTable::Perspective).await, [other]);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_parked_inbox_row_does_not_block_its_stream(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -92,6 +79,7 @@ async fn a_parked_inbox_row_does_not_block_its_stream(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Inbox).await, [next]);
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
     let id = db.insert(Row::inbox().at("-2d")).await;
     let before = db.checksum_wh_tables().await;
@@ -141,6 +129,7 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
     run_change(&db, 0, &["park", &outbox_row, "--until", "+2d"]);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_timed_park_is_not_permanent(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(table.row()).await;
@@ -174,6 +163,7 @@ async fn a_timed_park_is_not_permanent(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_time_that_has_passed_is_a_usage_error(db: TestDatabase) {
     let id = text(db.insert(Row::outbox()).await);
     for args in [
@@ -191,6 +181,7 @@ async fn a_time_that_has_passed_is_a_usage_error(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_parked_row_is_not_parked_again(db: TestDatabase) {
     let id = db.insert(Row::outbox().parked()).await;
 
@@ -200,6 +191,7 @@ async fn a_parked_row_is_not_parked_again(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-2m")).await;
@@ -222,6 +214,7 @@ async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) 
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for kind in ["By.Ids", "By.Filter"] {

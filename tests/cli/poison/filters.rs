@@ -4,20 +4,12 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{fetch_histogram, list_ids, listed_row, poison};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-on_two_eras!(
-    ages_use_the_server_clock,
-    failed_only_requires_the_failed_bit_and_a_schedule,
-    every_filter_narrows_the_list,
-    the_where_flag_finds_a_tenant_in_metadata_scope_and_body,
-    the_where_flag_finds_a_projection_by_its_event,
-);
-
+#[suite::test(any_era)]
 async fn ages_use_the_server_clock(db: TestDatabase) {
     let row = |age: &str| Row::outbox().attempts(12).failed("boom").at(age);
     let old = db.insert(row("-3h")).await.to_string();
@@ -48,6 +40,7 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn failed_only_requires_the_failed_bit_and_a_schedule(db: TestDatabase) {
     for table in WorkTable::ALL {
         let row = || table.row().attempts(10).failures(10);
@@ -77,6 +70,7 @@ async fn failed_only_requires_the_failed_bit_and_a_schedule(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn every_filter_narrows_the_list(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let wanted = db
@@ -145,6 +139,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn the_where_flag_finds_a_tenant_in_metadata_scope_and_body(db: TestDatabase) {
     for table in [WorkTable::Outbox, WorkTable::Inbox] {
         let row = || table.row().attempts(10).failed("boom");
@@ -175,6 +170,7 @@ async fn the_where_flag_finds_a_tenant_in_metadata_scope_and_body(db: TestDataba
     );
 }
 
+#[suite::test(any_era)]
 async fn the_where_flag_finds_a_projection_by_its_event(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db

@@ -3,18 +3,12 @@
 use serde_json::json;
 
 use super::{fetch_histogram, list_ids, listed_row, poison};
-use crate::on_two_eras;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_two_eras!(quick: the_histogram_counts_failed_rows_only);
-on_two_eras!(
-    the_histogram_groups_by_each_dimension,
-    errors_that_differ_by_numbers_have_one_signature,
-);
-
+#[suite::test(quick, any_era)]
 async fn the_histogram_counts_failed_rows_only(db: TestDatabase) {
     for table in WorkTable::ALL {
         db.insert(table.row().failed("boom").reason(3)).await;
@@ -40,6 +34,7 @@ async fn the_histogram_counts_failed_rows_only(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn the_histogram_groups_by_each_dimension(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = |attempts: i32, age: &str| Row::outbox().attempts(attempts).failed("boom").at(age);
@@ -103,6 +98,7 @@ async fn the_histogram_groups_by_each_dimension(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn errors_that_differ_by_numbers_have_one_signature(db: TestDatabase) {
     for order in 0..3 {
         let error = format!(

@@ -8,24 +8,8 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(
-    most_attempts_come_first_then_the_oldest,
-    both_first_page_statements_agree,
-    candidates_can_be_sorted_by_time,
-    an_at_most_once_occurrence_shows_however_its_keys_are_written,
-    a_row_over_the_cap_shows_though_no_failure_was_reported,
-    dies_in_is_the_time_until_the_service_gives_up,
-    an_id_in_two_tables_is_two_rows_of_the_list,
-    hostile_text_never_reaches_the_terminal,
-);
-on_every_era!(
-    a_row_that_cannot_be_read_is_a_placeholder,
-    projections_are_judged_by_failures_where_they_are_counted,
-    a_row_that_no_claim_finishes_never_dies,
-);
-
+#[suite::test(any_era)]
 async fn most_attempts_come_first_then_the_oldest(db: TestDatabase) {
     let candidate = |table: WorkTable, attempts: i32, age: &str| {
         table
@@ -65,6 +49,7 @@ async fn most_attempts_come_first_then_the_oldest(db: TestDatabase) {
 }
 
 /// The plain first page uses a different statement.
+#[suite::test(any_era)]
 async fn both_first_page_statements_agree(db: TestDatabase) {
     for table in WorkTable::ALL {
         let row = table
@@ -84,6 +69,7 @@ async fn both_first_page_statements_agree(db: TestDatabase) {
     assert_eq!(data(&[]), data(&["--newer-than", "1000d"]));
 }
 
+#[suite::test(any_era)]
 async fn candidates_can_be_sorted_by_time(db: TestDatabase) {
     let stored = time("-2h");
     let row = |table: WorkTable, attempts: i32| table.row().attempts(attempts).failures(attempts);
@@ -151,6 +137,7 @@ async fn candidates_can_be_sorted_by_time(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era)]
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     for table in WorkTable::ALL {
         let row = |attempts: i32| table.row().attempts(attempts).failures(attempts).at("-1h");
@@ -209,6 +196,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn an_at_most_once_occurrence_shows_however_its_keys_are_written(db: TestDatabase) {
     for table in [WorkTable::Outbox, WorkTable::Inbox] {
         for (schedule, guarantee) in [
@@ -234,6 +222,7 @@ async fn an_at_most_once_occurrence_shows_however_its_keys_are_written(db: TestD
     }
 }
 
+#[suite::test(any_era)]
 async fn a_row_over_the_cap_shows_though_no_failure_was_reported(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(table.row().attempts(11).failures(11)).await;
@@ -244,6 +233,7 @@ async fn a_row_over_the_cap_shows_though_no_failure_was_reported(db: TestDatabas
     }
 }
 
+#[suite::test(each_era)]
 async fn projections_are_judged_by_failures_where_they_are_counted(db: TestDatabase) {
     let leased_often = db
         .insert(Row::perspective_event().attempts(30).failures(2))
@@ -266,6 +256,7 @@ async fn projections_are_judged_by_failures_where_they_are_counted(db: TestDatab
     }
 }
 
+#[suite::test(any_era)]
 async fn dies_in_is_the_time_until_the_service_gives_up(db: TestDatabase) {
     let minutes = |row: &Value| {
         row["dies_in"].as_str().map(|text| {
@@ -310,6 +301,7 @@ async fn dies_in_is_the_time_until_the_service_gives_up(db: TestDatabase) {
     assert_eq!(minutes(&raised), Some(10));
 }
 
+#[suite::test(each_era)]
 async fn a_row_that_no_claim_finishes_never_dies(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
@@ -333,6 +325,7 @@ async fn a_row_that_no_claim_finishes_never_dies(db: TestDatabase) {
     assert_eq!(listed_row(&db, without_event, &[])["dies_in"], Value::Null);
 }
 
+#[suite::test(any_era)]
 async fn an_id_in_two_tables_is_two_rows_of_the_list(db: TestDatabase) {
     let id = Uuid::now_v7();
     let stored = time("-1h");
@@ -358,6 +351,7 @@ async fn an_id_in_two_tables_is_two_rows_of_the_list(db: TestDatabase) {
     assert_eq!(second["data"][1], Value::Null);
 }
 
+#[suite::test(any_era)]
 async fn hostile_text_never_reaches_the_terminal(db: TestDatabase) {
     // This resets the terminal. It has no `[`, at which a table would cut a type name.
     let hostile = "\u{1b}c\u{202e}evil\nline";

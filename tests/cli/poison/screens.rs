@@ -6,7 +6,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn failing_messages_are_listed_counted_and_scheduled() {
     let db = TestDatabase::new(Era::EPlus).await;
     let mut screens = Screens::new();

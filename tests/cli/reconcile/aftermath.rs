@@ -4,17 +4,11 @@ use serde_json::json;
 
 use super::quiet::{change, insert_sagas, quiet_config, ship};
 use super::reconcile;
-use crate::on_eras;
 use crate::saga::rows;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-
-on_eras!([EPlus]
-    a_late_step_or_a_second_refund_is_a_critical_finding,
-    a_filter_never_runs_a_message_that_a_compensation_has_held,
-);
 
 /// Moves the compensations and the last check into the past.
 async fn pass_days(db: &TestDatabase, days: u32) {
@@ -26,6 +20,7 @@ async fn pass_days(db: &TestDatabase, days: u32) {
     .await;
 }
 
+#[suite::test(era(EPlus))]
 async fn a_late_step_or_a_second_refund_is_a_critical_finding(db: TestDatabase) {
     let mut screens = Screens::new();
     let [shipped_late, refunded_twice, shipped_before, too_old] = insert_sagas(&db).await;
@@ -64,6 +59,7 @@ async fn a_late_step_or_a_second_refund_is_a_critical_finding(db: TestDatabase) 
     assert_eq!(find(&config).await, [shipped_late]);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_filter_never_runs_a_message_that_a_compensation_has_held(db: TestDatabase) {
     let [completed, refunded] = insert_sagas(&db).await;
     let letter = |saga| DeadLetter::outbox_in_era_e().stream(saga);

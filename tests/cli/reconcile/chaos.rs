@@ -29,8 +29,7 @@ async fn assert_all_settled(db: &TestDatabase) {
     assert_eq!(twice, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
     let (db, _) = database_with_checkout("PAID").await;
     insert_captured_checkout(&db, 2, "PAID").await;
@@ -61,7 +60,7 @@ async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
     let (db, _) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -91,8 +90,7 @@ async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
     assert_all_settled(&db).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_saga_that_lost_its_completion_event_is_completed_only_if_the_probes_confirm_it() {
     let (db, id) = database_with_checkout("WAITING").await;
     let unpaid = checkout(2, "WAITING").times("-3h", "-2h").insert(&db).await;
@@ -111,8 +109,7 @@ async fn a_saga_that_lost_its_completion_event_is_completed_only_if_the_probes_c
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM captures").await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_overdue_compensation_of_the_service_is_only_a_finding() {
     let (db, _) = database_with_checkout("COMPENSATING").await;
     let config = config_with_policy("compensate");
@@ -125,8 +122,7 @@ async fn an_overdue_compensation_of_the_service_is_only_a_finding() {
     check.args(["check", "invariants"]).run().expect_status(2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_again() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -147,8 +143,7 @@ async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_aga
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn messages_held_by_a_killed_reconciler_stay_held_if_the_saga_has_ended() {
     let (db, id) = database_with_checkout("PAID").await;
     kill_while_holding_messages(&db, &id, &[]).await;

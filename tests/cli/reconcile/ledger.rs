@@ -19,8 +19,7 @@ fn compare_with_ledger(db: &TestDatabase, csv: impl AsRef<[u8]>, extra_args: &[&
     program.args(args).args(extra_args).run()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn sagas_that_share_an_id_each_keep_their_difference() {
     let (db, _) = database_with_checkout("COMPLETED").await;
     let config = r#"
@@ -44,8 +43,7 @@ succeeded = ["DONE"]
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
     let (db, matching) = database_with_checkout("COMPLETED").await;
     let mut ids = vec![matching];
@@ -108,8 +106,7 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
     assert_eq!(db.scalar::<i64>(findings_sql).await, 4);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_ledger_reads_the_same_in_every_spreadsheet_format() {
     let (db, id) = database_with_checkout("COMPLETED").await;
     db.execute("UPDATE checkouts SET amount = 1228.98").await;
@@ -154,8 +151,7 @@ async fn a_ledger_reads_the_same_in_every_spreadsheet_format() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_empty_or_ambiguous_ledger_changes_no_finding() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("COMPLETED").await;

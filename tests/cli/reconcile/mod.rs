@@ -37,7 +37,7 @@ fn reconcile(db: &TestDatabase, config: &str, extra_args: &[&str]) -> Output {
 
 const APPLY: &[&str] = &["--apply", "--max-repairs", "10", "--reason", "nightly"];
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {
     let (db, id) = database_with_checkout("PAID").await;
     insert_captured_checkout(&db, 2, "COMPLETED").await;
@@ -66,8 +66,7 @@ async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_participant_that_is_down_stops_all_repairs() {
     let mut screens = Screens::new();
     let (db, _) = database_with_checkout("PAID").await;
@@ -100,8 +99,7 @@ async fn a_participant_that_is_down_stops_all_repairs() {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 7);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn max_repairs_limits_the_repairs() {
     let (db, _) = database_with_checkout("PAID").await;
     insert_captured_checkout(&db, 2, "PAID").await;
@@ -128,8 +126,7 @@ async fn max_repairs_limits_the_repairs() {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn concurrent_reconcilers_repair_once() {
     let (db, _) = database_with_checkout("PAID").await;
     let sql = REFUND.replace(
@@ -164,8 +161,7 @@ query = """SELECT id AS saga_id, state FROM checkouts AS c \
            WHERE state = 'SHIPPED' AND NOT EXISTS (SELECT FROM captures WHERE checkout = c.id)"""
 "#;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_resolved() {
     let (db, _) = database_with_checkout("COMPLETED").await;
     let id = checkout(2, "SHIPPED").insert(&db).await;
@@ -206,8 +202,7 @@ async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_resol
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
     let (db, _) = database_with_checkout("PAID").await;
     let broken = SHIPPED
@@ -225,8 +220,7 @@ async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
     assert!(!proposed.stderr.contains("--apply"), "{}", proposed.stderr);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_duplicated_saga_is_skipped_without_blocking_others() {
     let mut screens = Screens::new();
     let (db, twice) = database_with_checkout("PAID").await;
@@ -254,8 +248,7 @@ async fn a_duplicated_saga_is_skipped_without_blocking_others() {
     screens.add(&output);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_saga_without_an_id_harms_no_other() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -276,8 +269,7 @@ async fn a_saga_without_an_id_harms_no_other() {
     screens.add_stderr(&list);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn on_a_terminal_repairs_need_a_yes() {
     let (db, _) = database_with_checkout("PAID").await;
     for (answer, status, refunds) in [("n", 5, 0), ("y", 0, 1)] {
@@ -296,8 +288,7 @@ async fn on_a_terminal_repairs_need_a_yes() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
     let (db, _) = database_with_checkout("PAID").await;
     insert_captured_checkout(&db, 2, "PAID").await;
@@ -322,8 +313,7 @@ async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
     terminal.finish().expect_status(5);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_audit_log_lists_a_repair_under_its_own_action_too() {
     let (db, _) = database_with_checkout("PAID").await;
     reconcile(&db, &config_with_policy("compensate"), APPLY).expect_status(0);

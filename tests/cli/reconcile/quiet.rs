@@ -14,21 +14,6 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(
-    an_unfinished_message_protects_its_saga,
-    a_published_message_protects_its_saga_for_the_quiet_period,
-);
-on_eras!([EPlus]
-    a_message_counts_in_whichever_way_it_names_the_saga,
-    an_approved_plan_is_checked_again_before_it_pays,
-    a_persons_plan_is_refused_after_a_replay,
-    a_refused_repair_does_not_use_up_the_limit,
-    an_interrupted_repair_resumes_although_it_holds_a_message,
-    a_person_need_not_wait_and_is_not_asked_in_vain,
-    a_shipment_an_excess_and_the_services_own_refund_are_left_to_a_person,
-);
 
 const DECLINED: &str = "HttpRequestException: Response status code does not indicate success: \
                         402 (Payment Required).";
@@ -98,6 +83,7 @@ async fn run_job(db: &TestDatabase, config: &str) -> Vec<Uuid> {
         .await
 }
 
+#[suite::test(any_era)]
 async fn an_unfinished_message_protects_its_saga(db: TestDatabase) {
     let [
         lost,
@@ -160,6 +146,7 @@ async fn an_unfinished_message_protects_its_saga(db: TestDatabase) {
     run(&["check", "stuck-sagas"]).assert_stdout_contains("6 sagas are stuck");
 }
 
+#[suite::test(any_era)]
 async fn a_published_message_protects_its_saga_for_the_quiet_period(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let mut publish = async || {
@@ -195,6 +182,7 @@ async fn a_published_message_protects_its_saga_for_the_quiet_period(db: TestData
     assert_eq!(run_job(&db, &config).await.len(), 5);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_message_counts_in_whichever_way_it_names_the_saga(db: TestDatabase) {
     let [with_row, with_letter, in_own_stream, lost] = insert_sagas(&db).await;
     db.insert(undecided(in_own_stream)).await;
@@ -232,6 +220,7 @@ async fn a_message_counts_in_whichever_way_it_names_the_saga(db: TestDatabase) {
     checked.run().assert_stdout_contains("compensates none");
 }
 
+#[suite::test(era(EPlus))]
 async fn an_approved_plan_is_checked_again_before_it_pays(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     let config = quiet_config();
@@ -267,6 +256,7 @@ async fn an_approved_plan_is_checked_again_before_it_pays(db: TestDatabase) {
     assert_eq!(run_job(&db, &config).await, [saga]);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_persons_plan_is_refused_after_a_replay(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     let letter = db.insert(undecided(saga)).await;
@@ -296,6 +286,7 @@ async fn a_persons_plan_is_refused_after_a_replay(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_refused_repair_does_not_use_up_the_limit(db: TestDatabase) {
     let [refused, first, _] = insert_sagas(&db).await;
     let shared = Uuid::now_v7();
@@ -316,6 +307,7 @@ async fn a_refused_repair_does_not_use_up_the_limit(db: TestDatabase) {
     assert_eq!(db.scalar::<Vec<Uuid>>(refunded).await, [first]);
 }
 
+#[suite::test(era(EPlus))]
 async fn an_interrupted_repair_resumes_although_it_holds_a_message(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     kill_while_holding_messages(&db, &saga.to_string(), &[]).await;
@@ -324,6 +316,7 @@ async fn an_interrupted_repair_resumes_although_it_holds_a_message(db: TestDatab
     assert_eq!(run_job(&db, &quiet_config()).await, [saga]);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_person_need_not_wait_and_is_not_asked_in_vain(db: TestDatabase) {
     let mut screens = Screens::new();
     let [lost, disturbed, waiting] = insert_sagas(&db).await;
@@ -372,6 +365,7 @@ async fn a_person_need_not_wait_and_is_not_asked_in_vain(db: TestDatabase) {
         .assert_stderr_contains("seen unchanged");
 }
 
+#[suite::test(era(EPlus))]
 async fn a_shipment_an_excess_and_the_services_own_refund_are_left_to_a_person(db: TestDatabase) {
     let mut screens = Screens::new();
     let [shipped, overpaid, compensating] = insert_sagas(&db).await;

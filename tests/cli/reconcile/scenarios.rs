@@ -14,8 +14,7 @@ fn classify_error(text: &str, extra_args: &[&str]) -> Value {
     rows(&output.expect_status(0))[0]["verdict"].clone()
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_transient_step_error_is_retried_within_its_deadline() {
     let unavailable = "System.Net.Http.HttpRequestException: 503 (Service Unavailable)";
     assert_eq!(classify_error(unavailable, &["--attempts", "2"]), "retry");
@@ -26,15 +25,13 @@ fn a_transient_step_error_is_retried_within_its_deadline() {
     assert_ne!(late, "retry");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_business_reject_is_compensated_at_once() {
     let declined = "System.Net.Http.HttpRequestException: 402 (Payment Required): card declined";
     assert_eq!(classify_error(declined, &["--attempts", "1"]), "compensate");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_poison_payload_is_quarantined() {
     let wrong = "System.Net.Http.HttpRequestException: 400 (Bad Request)";
     assert_eq!(
@@ -43,8 +40,7 @@ fn a_poison_payload_is_quarantined() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_partial_completion_is_compensated_by_policy() {
     let (db, id) = database_with_checkout("PAID").await;
 
@@ -57,8 +53,7 @@ async fn a_partial_completion_is_compensated_by_policy() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_compensation_failure_is_recorded_as_such_and_pages() {
     let mut screens = Screens::new();
     let (db, _) = database_with_checkout("PAID").await;
@@ -77,8 +72,7 @@ async fn a_compensation_failure_is_recorded_as_such_and_pages() {
     screens.add(&check.expect_status(2));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_duplicate_delivery_causes_no_second_repair() {
     let (db, id) = database_with_checkout("PAID").await;
     let args = ["saga", "compensate", &id, "--reason", "r", "--yes"];
@@ -100,8 +94,7 @@ async fn a_duplicate_delivery_causes_no_second_repair() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_lost_event_is_found_by_time_and_settled_by_probes() {
     let (db, id) = database_with_checkout("WAITING").await;
     let stuck = Whizbang::new(&db)
@@ -114,8 +107,7 @@ async fn a_lost_event_is_found_by_time_and_settled_by_probes() {
     assert_eq!(rows(&output)[0]["probes"], json!(["payment durable"]));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_lease_skew_is_refused_by_the_version() {
     let (db, id) = database_with_checkout("PAID").await;
     // Another driver writes while the participants are asked.
@@ -150,8 +142,7 @@ async fn a_lease_skew_is_refused_by_the_version() {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_zombie_is_swept() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("RUNNING").await;
@@ -163,8 +154,7 @@ async fn a_zombie_is_swept() {
     screens.add_field(&output, "/data/0/wrong");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_timeout_sweeper_leaves_a_saga_its_settle_time() {
     let (db, _) = database_with_checkout("PAID").await;
     let patient = config_with_policy("compensate").replace("settle = \"1ms\"", "settle = \"1d\"");
@@ -174,8 +164,7 @@ async fn the_timeout_sweeper_leaves_a_saga_its_settle_time() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_probe_decides_rather_than_the_age() {
     let (db, _) = database_with_checkout("WAITING").await;
     let config = format!("{}{COMPLETE}", config_with_policy("probe-and-complete"));
@@ -190,8 +179,7 @@ async fn the_probe_decides_rather_than_the_age() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_orphaned_participant_row_is_left_to_a_person() {
     let (db, _) = database_with_checkout("COMPLETED").await;
     let orphan = checkout_id(77);
@@ -218,8 +206,7 @@ query = "SELECT checkout AS saga_id FROM captures WHERE checkout NOT IN (SELECT 
     assert_eq!(row["state"], Value::Null);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_manual_compensation_is_audited() {
     let (db, id) = database_with_checkout("ON_HOLD").await;
     let args = [

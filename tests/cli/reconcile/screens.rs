@@ -31,8 +31,7 @@ fn command(db: &TestDatabase) -> Whizbang {
         .args(["reconcile", "checkout", "--rate", "1000"])
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_proposal_and_the_result_give_totals_by_currency() {
     let mut screens = Screens::new();
     let db = database_with_cases().await;
@@ -48,8 +47,7 @@ async fn the_proposal_and_the_result_give_totals_by_currency() {
     screens.add(&apply.run_on_terminal().expect_status(0));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_prompt_follows_the_amounts_and_what_will_be_undone() {
     let mut screens = Screens::new();
     let db = database_with_cases().await;
@@ -67,8 +65,7 @@ async fn the_prompt_follows_the_amounts_and_what_will_be_undone() {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn only_the_named_sagas_are_repaired() {
     let db = database_with_cases().await;
     let proposed = command(&db).args(["-o", "json"]).run().json();

@@ -13,7 +13,7 @@ struct Report {
     fields: BTreeSet<String>,
 }
 
-#[test]
+#[suite::test(quick)]
 fn every_field_still_exists() {
     // The released lists have no paths such as `summary.`. `field_versions` checks those.
     let mut current = current_fields();

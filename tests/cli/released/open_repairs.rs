@@ -126,8 +126,7 @@ impl OldRepair {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repair_that_was_killed_during_its_script_ends_as_done_whoever_confirmed_it() {
     for (was_approved, was_confirmed) in [(false, false), (false, true), (true, true)] {
         let repair = OldRepair::new().await;
@@ -148,8 +147,7 @@ async fn a_repair_that_was_killed_during_its_script_ends_as_done_whoever_confirm
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repair_that_was_killed_before_it_started_ends_without_running() {
     for (verb, status, result) in [("cancel", 0, "cancelled 0"), ("resume", 6, "settled 0")] {
         let repair = OldRepair::new().await;

@@ -12,43 +12,37 @@ use crate::support::database::TestDatabase;
 macro_rules! on_every_release {
     ($($name:ident),+ $(,)?) => {
         $(mod $name {
-            #[tokio::test]
-            #[ignore = "full suite"]
+            #[suite::test]
             async fn release_130171d() {
                 super::$name(super::Fixture::open(&super::recorded::FIRST).await).await;
             }
 
-            #[tokio::test]
-            #[ignore = "full suite"]
+            #[suite::test]
             async fn release_1f0b279() {
                 super::$name(super::Fixture::open(&super::recorded::SECOND).await).await;
             }
 
-            #[tokio::test]
-            #[ignore = "full suite"]
+            #[suite::test]
             async fn release_c641d06() {
                 super::$name(super::Fixture::open(&super::recorded::THIRD).await).await;
             }
 
-            #[tokio::test]
-            #[ignore = "full suite"]
+            #[suite::test]
             async fn release_bb15ff6() {
                 super::$name(super::Fixture::open(&super::recorded::FOURTH).await).await;
             }
 
-            #[tokio::test]
-            #[ignore = "full suite"]
+            #[suite::test]
             async fn release_0da195f() {
                 super::$name(super::Fixture::open(&super::recorded::FIFTH).await).await;
             }
 
-            #[tokio::test]
-            #[ignore = "full suite"]
+            #[suite::test]
             async fn release_0fe407a() {
                 super::$name(super::Fixture::open(&super::recorded::SIXTH).await).await;
             }
 
-            #[tokio::test]
+            #[suite::test(quick)]
             async fn release_647c236() {
                 super::$name(super::Fixture::open(&super::recorded::SEVENTH).await).await;
             }
@@ -399,8 +393,7 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
     fixture.assert_audit_log_is_intact();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_finished_request_keeps_its_reply_and_its_requester() {
     for recorded in [
         &recorded::THIRD,

@@ -75,7 +75,7 @@ fn find_incompatibilities(release: Release, program: Command) -> Vec<String> {
     broken
 }
 
-#[test]
+#[suite::test(quick)]
 fn every_command_flag_and_value_is_still_accepted() {
     assert_eq!(
         Release::ALL.map(|release| load_commands(release).len()),
@@ -91,7 +91,7 @@ fn every_command_flag_and_value_is_still_accepted() {
     }
 }
 
-#[test]
+#[suite::test(quick)]
 fn a_rename_is_noticed_unless_the_old_name_stays_as_an_alias() {
     let renamed = |command: fn(Command) -> Command, flag: fn(Arg) -> Arg| {
         let list = move |list: Command| list.mut_arg("limit", flag);
@@ -117,7 +117,7 @@ fn a_rename_is_noticed_unless_the_old_name_stays_as_an_alias() {
 
 /// Whole command lines cover what lists of names cannot: short flags, value formats, repetition and
 /// optional arguments.
-#[test]
+#[suite::test(quick)]
 fn command_lines_are_still_understood() {
     let lines = Release::FIRST.read("command-lines.txt");
     let mut program = Cli::command();
@@ -133,7 +133,7 @@ fn command_lines_are_still_understood() {
     assert!(refused.is_empty(), "{}", refused.join("\n"));
 }
 
-#[test]
+#[suite::test(quick)]
 fn exit_codes_mean_what_they_meant() {
     for (status, code) in [
         (ExitStatus::Ok, 0),

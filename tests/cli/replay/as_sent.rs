@@ -13,20 +13,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::message::{BrokerImport, Message, MessageKind};
 use crate::support::worker::Worker;
-use crate::{on_era_e, on_eras, on_every_era, on_newer_eras};
-
-on_eras!([B, C, D] columns_that_the_service_made_up_are_not_restored);
-on_newer_eras!(quick: an_import_from_a_broker_gets_its_stream_and_its_type);
-on_newer_eras!(
-    an_import_is_listed_under_the_type_of_its_message,
-    an_import_is_shown_and_counted_in_its_stream,
-);
-on_every_era!(an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag);
-on_era_e!(
-    the_service_is_told_the_stream_of_an_import,
-    an_import_that_failed_again_is_replayed_from_its_newer_dead_letter,
-    made_up_columns_in_a_dead_letter_are_ignored
-);
 
 const OLD_RABBITMQ_IMPORT: BrokerImport = BrokerImport {
     has_session: false,
@@ -39,6 +25,7 @@ async fn store_sibling(db: &TestDatabase, kind: MessageKind) {
         .await;
 }
 
+#[suite::test(each_era(B, C, D))]
 async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
     let [sent] = Message::events();
     let [received] = Message::events();
@@ -72,6 +59,7 @@ async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn made_up_columns_in_a_dead_letter_are_ignored(db: TestDatabase) {
     let [message] = Message::events();
     message.send(&db).await;
@@ -97,6 +85,7 @@ async fn made_up_columns_in_a_dead_letter_are_ignored(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(C, D, EPlus))]
 async fn an_import_is_shown_and_counted_in_its_stream(db: TestDatabase) {
     let [stored, imported] = Message::events();
     db.insert(stored.stored_event()).await;
@@ -121,6 +110,7 @@ async fn an_import_is_shown_and_counted_in_its_stream(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: TestDatabase) {
     let [message] = Message::events();
     let import = message.import(&db, BrokerImport::default()).await;
@@ -155,6 +145,7 @@ async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: 
     assert_ne!(report["data"][1]["result"], "skipped", "{report}");
 }
 
+#[suite::test(quick, each_era(C, D, EPlus))]
 async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) {
     store_sibling(&db, MessageKind::Event).await;
     let [message] = Message::events();
@@ -184,6 +175,7 @@ async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) 
     );
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = Message::events();
@@ -209,6 +201,7 @@ async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(C, D, EPlus))]
 async fn an_import_is_listed_under_the_type_of_its_message(db: TestDatabase) {
     let [message] = Message::events();
     let letter = message.import(&db, OLD_RABBITMQ_IMPORT).await.to_string();
@@ -238,6 +231,7 @@ async fn an_import_is_listed_under_the_type_of_its_message(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era)]
 async fn an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let mut letters = Vec::new();

@@ -3,24 +3,11 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_two_eras!(quick: a_plan_never_changes_what_the_preview_skipped);
-on_two_eras!(
-    the_operator_chooses_all_only_the_safe_ones_or_none,
-    accepting_the_risk_does_not_include_what_is_known_to_be_out_of_order,
-    the_choice_holds_for_a_plan_and_for_whole_streams,
-    a_plan_notices_what_changed_during_the_prompt,
-    a_hold_during_the_prompt_is_drift_or_draws_a_warning,
-    a_plan_leaves_out_what_was_declined,
-    a_warning_follows_the_risk_and_is_not_repeated_by_the_result,
-    no_reason_is_asked_for_if_nothing_can_be_changed,
-);
 
 const GRANTED: &str = "--allow-unknown-order";
 
@@ -65,6 +52,7 @@ async fn last_parameters(db: &TestDatabase) -> Value {
     .await
 }
 
+#[suite::test(any_era)]
 async fn the_operator_chooses_all_only_the_safe_ones_or_none(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_outage(&db).await;
@@ -92,6 +80,7 @@ async fn the_operator_chooses_all_only_the_safe_ones_or_none(db: TestDatabase) {
     assert_eq!(parameters["granted_at_prompt"], json!([GRANTED]));
 }
 
+#[suite::test(any_era)]
 async fn accepting_the_risk_does_not_include_what_is_known_to_be_out_of_order(db: TestDatabase) {
     insert_outage(&db).await;
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
@@ -113,6 +102,7 @@ async fn accepting_the_risk_does_not_include_what_is_known_to_be_out_of_order(db
     assert!(!db.scalar::<bool>(&is_requeued).await);
 }
 
+#[suite::test(any_era)]
 async fn the_choice_holds_for_a_plan_and_for_whole_streams(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for _ in 0..3 {
@@ -134,6 +124,7 @@ async fn the_choice_holds_for_a_plan_and_for_whole_streams(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_plan_notices_what_changed_during_the_prompt(db: TestDatabase) {
     for _ in 0..4 {
         db.insert(DeadLetter::outbox_without_stream()).await;
@@ -156,6 +147,7 @@ async fn a_plan_notices_what_changed_during_the_prompt(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, any_era)]
 async fn a_plan_never_changes_what_the_preview_skipped(db: TestDatabase) {
     db.insert(DeadLetter::outbox_without_stream()).await;
     db.insert(DeadLetter::outbox_without_stream().status(4))
@@ -175,6 +167,7 @@ async fn a_plan_never_changes_what_the_preview_skipped(db: TestDatabase) {
     assert_eq!(count_requeued(&db).await, 1);
 }
 
+#[suite::test(any_era)]
 async fn a_hold_during_the_prompt_is_drift_or_draws_a_warning(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let set_hold = "UPDATE wh_dead_letters SET (recovery_status, operator_disposition)";
@@ -197,6 +190,7 @@ async fn a_hold_during_the_prompt_is_drift_or_draws_a_warning(db: TestDatabase) 
     }
 }
 
+#[suite::test(any_era)]
 async fn a_plan_leaves_out_what_was_declined(db: TestDatabase) {
     insert_outage(&db).await;
 
@@ -206,6 +200,7 @@ async fn a_plan_leaves_out_what_was_declined(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(matched).await, 1);
 }
 
+#[suite::test(any_era)]
 async fn no_reason_is_asked_for_if_nothing_can_be_changed(db: TestDatabase) {
     let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
@@ -219,6 +214,7 @@ async fn no_reason_is_asked_for_if_nothing_can_be_changed(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(recorded).await, 0);
 }
 
+#[suite::test(any_era)]
 async fn a_warning_follows_the_risk_and_is_not_repeated_by_the_result(db: TestDatabase) {
     const WARNING: &str = "UUIDv7";
 

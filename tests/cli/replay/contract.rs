@@ -12,26 +12,11 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era_and_e};
 
 /// The type of an envelope around the message type of the test data.
 pub const ENVELOPE_TYPE: &str = "Whizbang.Core.Observability.MessageEnvelope`1[[Shop.Orders.Contracts.OrderPlaced, \
                                  Shop.Orders.Contracts, Version=1.0.0.0, Culture=neutral, \
                                  PublicKeyToken=null]], Whizbang.Core";
-
-on_every_era_and_e!(
-    quick:
-    an_outbox_row_equals_a_recovered_one,
-    a_projection_item_equals_a_recovered_one,
-);
-on_eras!(
-    [C, D]
-    a_broker_message_equals_a_recovered_one,
-    redeliveries_are_counted_where_recovery_counts_them,
-);
-// From era E on, only the service requeues inbox messages.
-on_eras!([B, C, D] quick: an_inbox_row_equals_a_recovered_one);
-on_eras!([B] a_broker_message_gets_its_handler_in_era_b);
 
 /// Inserts the same dead letter into `db` and a second database, so that a replay in the first can
 /// be compared with the service's recovery in the second.
@@ -92,6 +77,7 @@ fn outbox_differences(db: &TestDatabase) -> Vec<&'static str> {
     columns
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     // Avoid the first partition, which a recovered row gets anyway.
     let message = Uuid::now_v7();
@@ -133,6 +119,8 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     );
 }
 
+// From era E on, only the service requeues inbox messages.
+#[suite::test(quick, each_era(B, C, D))]
 async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let (other, id) = insert_in_two_databases(&db, DeadLetter::inbox().source(message)).await;
@@ -161,6 +149,7 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     assert_same_dead_letter(&db, &other, id).await;
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
     let item = Uuid::now_v7();
     let stream = Uuid::now_v7();
@@ -190,6 +179,7 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
 }
 
 /// The recovery of era B can't handle broker messages, so there is nothing to compare with.
+#[suite::test(era(B))]
 async fn a_broker_message_gets_its_handler_in_era_b(db: TestDatabase) {
     let message = Uuid::now_v7();
     let (_, id) = insert_in_two_databases(&db, DeadLetter::broker().source(message)).await;
@@ -201,6 +191,7 @@ async fn a_broker_message_gets_its_handler_in_era_b(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(C, D))]
 async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let (other, id) = insert_in_two_databases(&db, DeadLetter::broker().source(message)).await;
@@ -228,6 +219,7 @@ async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
     assert_same_dead_letter(&db, &other, id).await;
 }
 
+#[suite::test(each_era(C, D))]
 async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();

@@ -2,17 +2,9 @@
 
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-
-on_two_eras!(
-    the_prompt_holds_them_and_one_undo_takes_back_both,
-    an_undo_that_comes_too_late_keeps_the_hold,
-    a_script_and_a_dry_run_get_the_command_that_holds_them,
-    a_handover_asks_about_order_only_at_a_prompt,
-);
 
 /// Inserts a dead letter that stays in order, one of unknown order that waits for a decision, and
 /// `count` of unknown order that the service will retry.
@@ -51,6 +43,7 @@ async fn count_requeued(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_outbox").await
 }
 
+#[suite::test(any_era)]
 async fn the_prompt_holds_them_and_one_undo_takes_back_both(db: TestDatabase) {
     let ids = Vec::from_iter(insert_outage(&db, 2).await.iter().map(Uuid::to_string));
 
@@ -75,6 +68,7 @@ async fn the_prompt_holds_them_and_one_undo_takes_back_both(db: TestDatabase) {
     assert_eq!((count_requeued(&db).await, count_held(&db).await), (1, 0));
 }
 
+#[suite::test(any_era)]
 async fn an_undo_that_comes_too_late_keeps_the_hold(db: TestDatabase) {
     insert_outage(&db, 2).await;
     choose_those_in_order(&db, "replay --all", "y").expect_status(3);
@@ -86,6 +80,7 @@ async fn an_undo_that_comes_too_late_keeps_the_hold(db: TestDatabase) {
     assert_eq!(count_held(&db).await, 2);
 }
 
+#[suite::test(any_era)]
 async fn a_script_and_a_dry_run_get_the_command_that_holds_them(db: TestDatabase) {
     let mut held_count = 0;
     for count in [2, 21] {
@@ -113,6 +108,7 @@ async fn a_script_and_a_dry_run_get_the_command_that_holds_them(db: TestDatabase
     assert!(!nothing_to_hold.stderr.contains("will retry"));
 }
 
+#[suite::test(any_era)]
 async fn a_handover_asks_about_order_only_at_a_prompt(db: TestDatabase) {
     db.insert(DeadLetter::outbox_without_stream().status(2))
         .await;

@@ -10,23 +10,6 @@ use crate::support::database::TestDatabase;
 use crate::support::message::Message;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era_and_e, on_two_eras};
-
-on_every_era_and_e!(quick: a_filter_that_misses_the_first_event_replays_none);
-on_eras!([EPlus] a_former_position_is_not_used_ahead_of_a_requeued_message);
-on_two_eras!(
-    a_whole_stream_is_replayed_in_any_order_and_in_chunks,
-    a_dead_letter_that_was_given_up_holds_nothing_back,
-    the_service_is_not_handed_a_later_message_alone,
-    projections_and_received_events_wait_too,
-    an_undo_warns_if_a_later_message_could_run_first,
-    a_locked_dead_letter_holds_back_those_that_were_named_before_it,
-    a_head_is_not_promoted_without_a_follower_that_is_running,
-);
-on_eras!([C]
-    a_preview_follows_a_stream_from_one_batch_to_the_next,
-    an_item_that_the_server_refuses_keeps_its_followers_back,
-);
 
 /// Inserts dead letters for three consecutive events of a stream. The first has a different error
 /// than the other two.
@@ -61,6 +44,7 @@ fn change_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
         .args(["--reason", "test", "--yes"])
 }
 
+#[suite::test(any_era)]
 async fn a_locked_dead_letter_holds_back_those_that_were_named_before_it(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db)
         .await
@@ -83,6 +67,7 @@ async fn a_locked_dead_letter_holds_back_those_that_were_named_before_it(db: Tes
     assert_eq!(count_outbox_rows(&db).await, 0);
 }
 
+#[suite::test(any_era)]
 async fn a_head_is_not_promoted_without_a_follower_that_is_running(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let instance = db.insert(Row::live_instance()).await;
@@ -113,6 +98,7 @@ async fn a_head_is_not_promoted_without_a_follower_that_is_running(db: TestDatab
     assert_eq!(left, [head, running]);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatabase) {
     let [first, second] = Message::events();
     first.send(&db).await;
@@ -145,6 +131,7 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
     assert_eq!(order, [first.id, second.id]);
 }
 
+#[suite::test(any_era)]
 async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db)
         .await
@@ -178,6 +165,7 @@ async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     assert!(warnings.contains(&later), "{warnings}");
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
     let [first, ..] = insert_dead_lettered_stream(&db).await;
 
@@ -195,6 +183,7 @@ async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
     assert_eq!(count_outbox_rows(&db).await, 2);
 }
 
+#[suite::test(any_era)]
 async fn a_whole_stream_is_replayed_in_any_order_and_in_chunks(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db).await;
     let report = replay_command(&db, &[third, first], &[])
@@ -220,6 +209,7 @@ async fn a_whole_stream_is_replayed_in_any_order_and_in_chunks(db: TestDatabase)
     assert_eq!(count_outbox_rows(&db).await, 6);
 }
 
+#[suite::test(any_era)]
 async fn a_dead_letter_that_was_given_up_holds_nothing_back(db: TestDatabase) {
     let [first, second, _] = insert_dead_lettered_stream(&db).await;
     expect_refused_item(&db, second, &[], "out-of-order");
@@ -230,6 +220,7 @@ async fn a_dead_letter_that_was_given_up_holds_nothing_back(db: TestDatabase) {
     expect_done_item(&db, second, &[]);
 }
 
+#[suite::test(any_era)]
 async fn the_service_is_not_handed_a_later_message_alone(db: TestDatabase) {
     let [_, second, _] = insert_dead_lettered_stream(&db).await;
     change_command(&db, &["dlq", "hold", "--all"])
@@ -252,6 +243,7 @@ async fn the_service_is_not_handed_a_later_message_alone(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn projections_and_received_events_wait_too(db: TestDatabase) {
     for table in [WorkTable::Inbox, WorkTable::Perspective] {
         let mut letters = Vec::new();
@@ -273,6 +265,7 @@ async fn projections_and_received_events_wait_too(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(C))]
 async fn a_preview_follows_a_stream_from_one_batch_to_the_next(db: TestDatabase) {
     let template = db.insert(DeadLetter::perspective()).await;
     db.execute(&format!(
@@ -308,6 +301,7 @@ async fn a_preview_follows_a_stream_from_one_batch_to_the_next(db: TestDatabase)
     assert_eq!(summary["ready"], summary["judged"]);
 }
 
+#[suite::test(era(C))]
 async fn an_item_that_the_server_refuses_keeps_its_followers_back(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db).await;
     db.execute("ALTER TABLE wh_outbox ADD CHECK (event_data #>> '{p,Number}' <> '2')")

@@ -7,7 +7,6 @@ use super::{
     OUT_OF_ORDER, expect_done_item, expect_refused, expect_refused_item, fetch_dead_letter,
     promote, replay_command,
 };
-use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
@@ -16,18 +15,7 @@ use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-on_every_era_and_e!(
-    quick:
-    a_message_that_died_twice_and_then_ran_is_never_replayed,
-    a_message_that_ran_since_needs_the_again_flag,
-);
-on_every_era_and_e!(
-    older_incarnations_are_superseded_in_the_same_transaction,
-    an_older_incarnation_is_not_replayed_past_a_newer_one,
-    a_message_that_died_again_needs_the_again_flag,
-    only_an_incarnation_that_was_given_up_needs_no_flag,
-);
-
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
@@ -83,6 +71,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
     screens.add_text("operator_notes of the older dead letter", notes);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
     // From era E on, the service itself holds the older dead letter when the message fails again.
     let held_by_newer = db.era() >= Era::E;
@@ -139,6 +128,7 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_older_incarnation_is_not_replayed_past_a_newer_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let older = db
@@ -166,6 +156,7 @@ async fn an_older_incarnation_is_not_replayed_past_a_newer_one(db: TestDatabase)
     );
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in
@@ -201,6 +192,7 @@ async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
 }
 
 /// From era E on, the first dead letter is left behind as held instead of recovered (facts §6.32).
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDatabase) {
     let flags = [
         OUT_OF_ORDER,
@@ -247,6 +239,7 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();

@@ -4,29 +4,12 @@ use uuid::Uuid;
 
 use super::placement::ascending_ids;
 use super::{OUT_OF_ORDER, expect_done_item, expect_refused, expect_refused_item, replay_command};
-use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_every_era_and_e!(
-    quick:
-    a_later_version_that_no_longer_waits_ran,
-    without_evidence_it_is_unknown_and_a_person_is_asked,
-);
-on_every_era_and_e!(
-    later_versions_that_wait_or_are_dead_did_not_run,
-    a_later_row_that_is_leased_runs_now,
-    a_later_row_of_a_vanished_instance_may_have_run,
-    a_stream_that_carries_more_than_events_leaves_it_unknown,
-    a_cursor_past_the_event_rewinds,
-    a_cursor_before_the_event_needs_no_flag,
-    a_lone_inbox_or_streamless_row_needs_no_order_flag,
-    an_import_that_may_be_an_event_is_guarded_while_the_inbox_is_empty,
-);
 
 /// Inserts a dead-lettered outbox event with version 1 of `stream`. Returns the dead letter's id.
 async fn insert_dead_lettered_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {
@@ -35,6 +18,7 @@ async fn insert_dead_lettered_event(db: &TestDatabase, id: Uuid, stream: Uuid) -
         .await
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
     let mut screens = Screens::new();
     let [first, second] = ascending_ids();
@@ -51,6 +35,7 @@ async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
     let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -67,6 +52,7 @@ async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
     let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -85,6 +71,7 @@ async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
     expect_refused_item(&db, letter, &["--allow-lossy"], "out-of-order");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     let mut screens = Screens::new();
     let [first, second] = ascending_ids();
@@ -124,6 +111,7 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDatabase) {
     let mut screens = Screens::new();
     let [first, second] = ascending_ids();
@@ -152,6 +140,7 @@ async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDataba
     screens.add_field(&output, "/data/0/message");
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox()).await;
     let item = expect_refused_item(&db, letter, &[], "order-unknown");
@@ -202,6 +191,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
     assert_eq!(output.status, 0, "{}", output.stdout);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
     let mut screens = Screens::new();
     let [first, second] = ascending_ids();
@@ -219,6 +209,7 @@ async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
     expect_done_item(&db, letter, &[OUT_OF_ORDER]);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
     let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -232,6 +223,7 @@ async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
     expect_done_item(&db, letter, &[]);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_lone_inbox_or_streamless_row_needs_no_order_flag(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     let mut letters = vec![(DeadLetter::outbox_without_stream(), "no-order")];
@@ -252,6 +244,7 @@ async fn a_lone_inbox_or_streamless_row_needs_no_order_flag(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_import_that_may_be_an_event_is_guarded_while_the_inbox_is_empty(db: TestDatabase) {
     let [earlier, message, later] = ascending_ids();
     let (stream, name) = (Uuid::now_v7(), "Shop.Rare, Shop");

@@ -14,22 +14,6 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
-use crate::{on_eras, on_every_era_and_e};
-
-on_every_era_and_e!(quick: another_services_dead_letter_is_refused);
-on_every_era_and_e!(
-    another_services_incarnation_is_never_superseded,
-    what_another_service_promoted_is_foreign,
-    what_we_promoted_is_ours_whoever_else_has_a_copy,
-    an_unknown_owner_needs_assume_own_among_several_services,
-);
-on_eras!([C, D, E, EPlus] a_copy_elsewhere_is_named);
-// From era E on, only the service requeues inbox messages.
-on_eras!(
-    [B, C, D]
-    a_message_that_only_another_service_received_is_refused,
-    a_message_that_this_service_received_is_its_own,
-);
 
 /// Adds a second service with its own tables and functions.
 async fn add_service_with_functions(db: &TestDatabase) {
@@ -106,6 +90,7 @@ async fn copy_dead_letter(db: &TestDatabase, letter: Uuid, from: &str, to: &str)
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
     add_service_with_functions(&db).await;
     for table in WorkTable::replayed_by_whizbang(db.era()) {
@@ -140,6 +125,7 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn what_we_promoted_is_ours_whoever_else_has_a_copy(db: TestDatabase) {
     add_service_with_functions(&db).await;
     for table in
@@ -172,6 +158,7 @@ async fn add_second_service(db: &TestDatabase) {
     .await;
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn another_services_dead_letter_is_refused(db: TestDatabase) {
     add_second_service(&db).await;
     let mover = Uuid::now_v7();
@@ -193,6 +180,8 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
     );
 }
 
+// From era E on, only the service requeues inbox messages.
+#[suite::test(each_era(B, C, D))]
 async fn a_message_that_only_another_service_received_is_refused(db: TestDatabase) {
     add_second_service(&db).await;
     let message = Uuid::now_v7();
@@ -207,6 +196,7 @@ async fn a_message_that_only_another_service_received_is_refused(db: TestDatabas
     expect_refused_item(&db, letter, &["--assume-own"], "foreign");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     add_second_service(&db).await;
@@ -225,6 +215,8 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
     assert_eq!(expect_done_item(&db, letter, &[])["after"]["owner"], "own");
 }
 
+// From era E on, only the service requeues inbox messages.
+#[suite::test(each_era(B, C, D))]
 async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     add_second_service(&db).await;
@@ -235,6 +227,7 @@ async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
     assert_eq!(expect_done_item(&db, letter, &[])["after"]["owner"], "own");
 }
 
+#[suite::test(each_era(C, D, E, EPlus))]
 async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
@@ -249,6 +242,7 @@ async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     assert!(copy, "the copy is left alone");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     add_second_service(&db).await;
     let message = Uuid::now_v7();

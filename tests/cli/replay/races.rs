@@ -10,27 +10,13 @@ use super::placement::{ascending_ids, insert_dead_lettered_event};
 use super::{
     OUT_OF_ORDER, expect_done_item, expect_refused_item, fetch_dead_letter, replay_command,
 };
-use crate::on_every_era_and_e;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 
-on_every_era_and_e!(
-    quick:
-    two_operators_at_once_replay_a_message_once,
-    the_services_own_recovery_and_an_operator_replay_a_message_once,
-);
-on_every_era_and_e!(
-    the_service_does_not_recover_what_an_operator_replays,
-    a_locked_dead_letter_ends_in_a_conflict,
-    a_row_that_the_server_refuses_stops_no_other,
-    the_owner_of_the_stream_is_notified,
-    operators_at_once_place_messages_of_one_stream_apart,
-    an_item_that_appears_meanwhile_is_not_marked_recovered,
-);
-
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn two_operators_at_once_replay_a_message_once(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db
@@ -52,6 +38,7 @@ async fn two_operators_at_once_replay_a_message_once(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) {
     let all: [Uuid; 5] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -106,6 +93,7 @@ async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) 
     assert!(kept.is_sorted(), "{kept:?}");
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn the_services_own_recovery_and_an_operator_replay_a_message_once(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let mut service = db.connect().await;
@@ -141,6 +129,7 @@ async fn wait_for_lock(db: &TestDatabase) {
     .await;
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_service_does_not_recover_what_an_operator_replays(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db
@@ -163,6 +152,7 @@ async fn the_service_does_not_recover_what_an_operator_replays(db: TestDatabase)
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -204,6 +194,7 @@ async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase
     expect_refused_item(&db, letter, &[OUT_OF_ORDER], "unique-conflict");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_locked_dead_letter_ends_in_a_conflict(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let mut service = db.connect().await;
@@ -219,6 +210,7 @@ async fn a_locked_dead_letter_ends_in_a_conflict(db: TestDatabase) {
     expect_done_item(&db, letter, &[]);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
     let bad = Uuid::now_v7();
     let good = Uuid::now_v7();
@@ -245,6 +237,7 @@ async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let instance = db.insert(Row::live_instance()).await;

@@ -14,28 +14,8 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era_and_e};
 
-on_every_era_and_e!(quick: a_lost_tenant_scope_needs_allow_lossy);
-on_every_era_and_e!(
-    json_null_and_sql_null_stay_distinct,
-    the_event_store_restores_scope_flags_and_a_missing_body,
-    what_the_envelope_holds_is_restored,
-    a_promoted_outbox_row_comes_back_as_it_was,
-    a_promoted_projection_item_comes_back_as_it_was,
-    a_schedule_and_a_coalesce_group_do_not_come_back,
-    what_kept_a_promoted_row_from_running_is_reported_before_it_runs,
-    the_text_of_a_body_never_changes,
-);
-// From era E on, only the service requeues inbox messages.
-on_eras!(
-    [B, C, D]
-    a_promoted_inbox_row_comes_back_as_it_was,
-    an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time,
-    the_type_decides_whether_an_inbox_message_is_an_event,
-);
-on_eras!([C] a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_table);
-
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     let original = Row::outbox()
         .failed("boom")
@@ -103,6 +83,8 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     }
 }
 
+// From era E on, only the service requeues inbox messages.
+#[suite::test(each_era(B, C, D))]
 async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
     let original = Row::inbox()
         .failed("boom")
@@ -127,6 +109,7 @@ async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
     assert_eq!(after["status"], 3);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -178,6 +161,7 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     assert_eq!(after["status"], 1);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     let original = Row::outbox().scheduled_in("1h").failed("boom");
     let original = if db.era() == Era::B {
@@ -195,6 +179,7 @@ async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     assert!(after["coalesce_group"].is_null(), "{after}");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::E]);
     let mut kept = Vec::new();
@@ -239,6 +224,7 @@ async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: Te
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     for table in
         WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
@@ -302,6 +288,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     assert_eq!(scope.as_deref(), (db.era() != Era::E).then_some("null"));
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
@@ -333,6 +320,7 @@ async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabas
     assert_eq!(after["metadata"], json!({"hops": 2}));
 }
 
+#[suite::test(era(C))]
 async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_table(
     db: TestDatabase,
 ) {
@@ -369,6 +357,7 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
     // A row that the service's recovery created must not count as evidence for its type.
     db.insert(
@@ -392,6 +381,8 @@ async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
     );
 }
 
+// From era E on, only the service requeues inbox messages.
+#[suite::test(each_era(B, C, D))]
 async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     let mut screens = Screens::new();
@@ -415,6 +406,7 @@ async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase)
     assert!(lost.contains("is_event"), "{lost}");
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
     for table in
         WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
@@ -430,6 +422,8 @@ async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
     }
 }
 
+// From era E on, only the service requeues inbox messages.
+#[suite::test(each_era(B, C, D))]
 async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: TestDatabase) {
     for (age, kept) in [("-80h", true), ("-90h", false)] {
         let id = db.insert(Row::inbox().at(age).failed("boom")).await;
@@ -470,6 +464,7 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_text_of_a_body_never_changes(db: TestDatabase) {
     let forty = "1234567890123456789012345678901234567890.1234567890";
     let bodies = [

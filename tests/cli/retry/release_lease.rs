@@ -6,18 +6,12 @@ use uuid::Uuid;
 use crate::cross_cutting::work_rows::{
     fetch_column, first_item, item_codes, long_lived_instance, run_change, text,
 };
-use crate::on_every_era_and_e;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
 
-on_every_era_and_e!(
-    quick:
-    release_frees_what_a_vanished_instance_holds,
-    release_refuses_a_live_lease_and_a_row_without_one,
-);
-
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut vanishing = Worker::start(&db).await;
@@ -59,6 +53,7 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn release_refuses_a_live_lease_and_a_row_without_one(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(long_lived_instance()).await;

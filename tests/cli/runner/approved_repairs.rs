@@ -26,8 +26,7 @@ fn run_directly(team: &Team, args: &[&str]) -> Output {
     program.args(["--reason", "r", "--yes"]).run()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_approved_compensation_holds_its_messages() {
     let (team, id) = strict_team(&sql_compensation_config()).await;
     let _runner = team.start_runner().await;
@@ -41,8 +40,7 @@ async fn an_approved_compensation_holds_its_messages() {
     team.assert_audit_log_is_intact();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_message_that_the_approver_did_not_see_is_not_held() {
     let (team, id) = strict_team(&sql_compensation_config()).await;
     let _runner = team.start_runner().await;
@@ -62,8 +60,7 @@ async fn a_message_that_the_approver_did_not_see_is_not_held() {
     assert_eq!(team.count_rows("wh_outbox").await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_compensation_needs_approval_if_its_holds_do_and_break_glass_covers_them() {
     let (team, id) = strict_team(&sql_compensation_config()).await;
 
@@ -74,8 +71,7 @@ async fn a_compensation_needs_approval_if_its_holds_do_and_break_glass_covers_th
     assert_eq!(team.count_held().await, 2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_job_asks_once_for_the_approval_of_its_holds_and_then_goes_on() {
     let config = sql_compensation_config().replace("settle =", "repair = \"compensate\"\nsettle =");
     let (team, saga) = strict_team(&config).await;
@@ -105,8 +101,7 @@ async fn a_job_asks_once_for_the_approval_of_its_holds_and_then_goes_on() {
     assert_eq!(repair_operations(&team.db).await, ["reconcile settled 1"]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_requester_does_not_continue_a_repair_under_a_colleagues_approval() {
     let (db, id) = database_with_checkout("PAID").await;
     db.execute(

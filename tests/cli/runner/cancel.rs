@@ -30,8 +30,7 @@ async fn wait_for_paused(team: &Team, count: usize) {
     team.db.wait_until(&sql).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_requester_can_stop_a_running_operation() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -51,8 +50,7 @@ async fn a_requester_can_stop_a_running_operation() {
     assert!(team.count_held().await < 30);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_colleague_sees_that_a_replay_is_paused_and_can_stop_it() {
     let team = Team::new().await;
     let colleague = create_role(&team.db, "", &["--requester"]).await;
@@ -86,8 +84,7 @@ async fn a_colleague_sees_that_a_replay_is_paused_and_can_stop_it() {
     team.assert_audit_log_is_intact();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_cancellation_ends_the_wait_for_a_canary() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -107,8 +104,7 @@ async fn a_cancellation_ends_the_wait_for_a_canary() {
     assert_eq!(team.count_rows("wh_outbox").await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_colleague_cannot_cancel_a_plan_that_is_not_being_applied() {
     let team = Team::new().await;
     let colleague = create_role(&team.db, "", &["--requester"]).await;
@@ -140,8 +136,7 @@ async fn a_colleague_cannot_cancel_a_plan_that_is_not_being_applied() {
     assert_eq!(team.state_of(&plan).await, "planned");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_operation_is_cancelled_without_a_runner_and_nobody_takes_it_over() {
     for signal in [Signal::SIGTERM, Signal::SIGKILL] {
         let team = Team::new().await;
@@ -166,8 +161,7 @@ async fn an_operation_is_cancelled_without_a_runner_and_nobody_takes_it_over() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
     let team = Team::new().await;
     let runner = team.start_runner().await;
@@ -199,8 +193,7 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
     assert_eq!(team.db.scalar::<i64>(OPEN_REQUESTS_SQL).await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn paused_replays_block_no_other_role_and_free_their_slots_when_cancelled() {
     let team = Team::new().await;
     let other = create_role(&team.db, "", &["--requester"]).await;
@@ -228,8 +221,7 @@ async fn paused_replays_block_no_other_role_and_free_their_slots_when_cancelled(
     wait_for_paused(&team, 4).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_request_that_waits_for_cron_can_be_looked_up_and_cancelled() {
     let team = Team::new().await;
     let once = |interval: &str| {

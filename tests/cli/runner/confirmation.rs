@@ -6,8 +6,7 @@ use super::Team;
 use crate::support::data::DeadLetter;
 use crate::support::row::Row;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn only_what_the_preview_showed_as_ready_is_changed() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -31,8 +30,7 @@ async fn only_what_the_preview_showed_as_ready_is_changed() {
     assert_eq!(team.db.scalar::<Vec<String>>(replayed_sql).await, ids[1..]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_refused_item_stays_out_of_a_plan_that_runs_in_chunks() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -59,8 +57,7 @@ async fn a_refused_item_stays_out_of_a_plan_that_runs_in_chunks() {
     assert_eq!(team.db.scalar::<Vec<String>>(replayed_sql).await, ids[1..]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn declining_the_prompt_submits_nothing() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -79,8 +76,7 @@ async fn declining_the_prompt_submits_nothing() {
     assert_eq!(team.count_rows("whizbang_operator.requests").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_row_that_arrives_in_another_table_during_the_prompt_stays_unchanged() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -100,8 +96,7 @@ async fn a_row_that_arrives_in_another_table_during_the_prompt_stays_unchanged()
     assert_eq!(team.db.scalar::<i64>(&parked("wh_inbox")).await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_hold_during_the_prompt_is_not_overridden() {
     for selection in ["IDS", "--all", "--all --chunk 1"] {
         let team = Team::new().await;
@@ -122,8 +117,7 @@ async fn a_hold_during_the_prompt_is_not_overridden() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_override_that_was_granted_at_the_prompt_is_recorded_as_such() {
     for flags in [&[][..], &["--chunk", "1"]] {
         let team = Team::new().await;

@@ -5,8 +5,7 @@ use serde_json::json;
 use super::{Team, create_role};
 use crate::support::command::Whizbang;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_approver_and_whoever_resumes_are_named_with_their_roles() {
     let team = Team::new().await;
     team.insert_dead_letters(4).await;

@@ -6,8 +6,7 @@ use super::Team;
 use crate::support::command::Whizbang;
 use crate::support::screens::Screens;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn monitoring_shows_the_runner_once_one_has_registered() {
     let team = Team::new().await;
     let run = |args: &[&str]| team.command(&team.requester, args).run();
@@ -65,8 +64,7 @@ async fn monitoring_shows_the_runner_once_one_has_registered() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_example_manifest_starts_a_production_runner() {
     let team = Team::new().await;
     let manifest = include_str!("../../../packaging/kubernetes/runner.yaml");
@@ -93,8 +91,7 @@ async fn the_example_manifest_starts_a_production_runner() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn doctor_reports_a_runner_that_is_too_old_to_record_its_version() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -111,8 +108,7 @@ async fn doctor_reports_a_runner_that_is_too_old_to_record_its_version() {
     doctor().assert_stdout_contains("on jobs-1 is older than 0.5.0");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runner_survives_a_change_of_its_password() {
     let team = Team::new().await;
     let letters = team.insert_dead_letters(2).await;

@@ -4,8 +4,7 @@ use super::rejections::{change, decide, run_job, team_with_job};
 use crate::support::command::Whizbang;
 use crate::support::screens::Screens;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_job_leaves_a_saga_to_the_plan_that_a_person_has_made() {
     let (team, id) = team_with_job().await;
     change(&team, &["saga", "compensate", &id]).expect_status(5);
@@ -20,8 +19,7 @@ async fn a_job_leaves_a_saga_to_the_plan_that_a_person_has_made() {
     assert_eq!(team.count_rows("refunds").await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn only_a_person_refunds_a_payment_that_was_captured_twice() {
     let (mut team, id) = team_with_job().await;
     team.config = team
@@ -42,8 +40,7 @@ async fn only_a_person_refunds_a_payment_that_was_captured_twice() {
     assert!(message.contains("12.50 EUR (25.00 EUR captured)"), "{item}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_job_does_not_pay_more_than_the_sagas_amount() {
     let (mut team, _) = team_with_job().await;
     team.config = team
@@ -56,8 +53,7 @@ async fn a_job_does_not_pay_more_than_the_sagas_amount() {
     Screens::new().add(&job);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_rule_for_reconcile_makes_the_jobs_refunds_wait() {
     let (team, _) = team_with_job().await;
     let mut screens = Screens::new();

@@ -64,8 +64,7 @@ async fn assert_each_was_replayed_once(team: &Team) {
     team.assert_audit_log_is_intact();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn without_a_runner_nothing_is_left_to_run_later() {
     let team = Team::new().await;
     let id = team.insert_dead_letters(1).await.remove(0);
@@ -80,8 +79,7 @@ async fn without_a_runner_nothing_is_left_to_run_later() {
     assert_eq!(team.count_rows("whizbang_operator.requests").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_request_is_withdrawn_when_the_runner_turns_out_to_be_dead() {
     let team = Team::new().await;
     drop(team.start_runner().await);
@@ -100,8 +98,7 @@ async fn a_request_is_withdrawn_when_the_runner_turns_out_to_be_dead() {
     assert_eq!(team.count_held().await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
     let team = Team::new().await;
 
@@ -144,8 +141,7 @@ async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
     assert_eq!(team.count_held().await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_operation_continues_without_its_requester() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -159,8 +155,7 @@ async fn the_operation_continues_without_its_requester() {
     assert_each_was_replayed_once(&team).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_second_runner_finishes_what_a_killed_one_started() {
     let team = Team::new().await;
     let first = team.start_runner().await;
@@ -184,8 +179,7 @@ async fn a_second_runner_finishes_what_a_killed_one_started() {
     assert_each_was_replayed_once(&team).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
     let team = Team::new().await;
     let first = team.start_runner().await;
@@ -222,8 +216,7 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
     assert_each_was_replayed_once(&team).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runner_hands_over_at_once_when_it_is_terminated() {
     let team = Team::new().await;
     let first = team.start_runner().await;
@@ -241,7 +234,7 @@ async fn a_runner_hands_over_at_once_when_it_is_terminated() {
     assert_each_was_replayed_once(&team).await;
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn two_runners_execute_each_request_once() {
     let team = Team::new().await;
     let _runners = (team.start_runner().await, team.start_runner().await);
@@ -266,8 +259,7 @@ async fn two_runners_execute_each_request_once() {
     team.assert_audit_log_is_intact();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runner_reconnects_and_continues() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -283,8 +275,7 @@ async fn a_runner_reconnects_and_continues() {
     assert_each_was_replayed_once(&team).await;
 }
 
-#[tokio::test]
-#[ignore = "needs PgBouncer"]
+#[suite::test]
 async fn a_runner_works_through_a_transaction_pooler() {
     let team = Team::new().await;
     let runner = Whizbang::new(&team.db).args(["runner"]);
@@ -309,8 +300,7 @@ async fn a_runner_works_through_a_transaction_pooler() {
     assert_eq!(team.count_held().await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runner_without_its_grants_says_which_it_needs() {
     let team = Team::new().await;
 
@@ -322,8 +312,7 @@ async fn a_runner_without_its_grants_says_which_it_needs() {
     output.assert_stderr_contains("--runner");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_takeover_does_not_get_past_a_canary_that_failed() {
     let team = Team::new().await;
     team.insert_dead_letters(6).await;
@@ -331,8 +320,7 @@ async fn a_takeover_does_not_get_past_a_canary_that_failed() {
     assert_canary_fails_between_runners(&team, first, &["replay", "--all", "--expect", "6"]).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_takeover_of_a_plan_does_not_start_another_canary() {
     let team = Team::new().await;
     team.insert_dead_letters(6).await;
@@ -385,8 +373,7 @@ async fn assert_canary_fails_between_runners(team: &Team, first: Process, change
     assert_eq!(team.count_rows("wh_outbox").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -422,8 +409,7 @@ async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
     assert_eq!(team.db.scalar::<String>(&reply_sql).await, "0");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_request_waits_for_a_free_connection_without_using_up_its_attempts() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -450,8 +436,7 @@ async fn a_request_waits_for_a_free_connection_without_using_up_its_attempts() {
     assert_eq!(team.db.scalar::<i32>(attempts_sql).await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runner_with_a_broken_configuration_says_so_until_it_is_fixed() {
     let team = Team::new().await;
     let dir = tempfile::tempdir().unwrap();
@@ -490,8 +475,7 @@ async fn a_runner_with_a_broken_configuration_says_so_until_it_is_fixed() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_request_that_is_still_reading_the_configuration_does_not_miss_sigterm() {
     let team = Team::new().await;
     let dir = tempfile::tempdir().unwrap();

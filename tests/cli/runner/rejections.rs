@@ -45,8 +45,7 @@ pub(super) fn run_job(team: &Team) -> Output {
     change(team, &["reconcile", "checkout", "--apply", "-o", "json"]).expect_status(0)
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_rejection_holds_until_the_saga_changes() {
     let (team, _) = team_after_rejection().await;
 
@@ -68,8 +67,7 @@ async fn a_rejection_holds_until_the_saga_changes() {
     assert_eq!(team.count_rows("refunds").await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_new_plan_warns_and_only_a_person_can_apply_it() {
     let (team, id) = team_after_rejection().await;
 
@@ -83,8 +81,7 @@ async fn a_new_plan_warns_and_only_a_person_can_apply_it() {
     assert_eq!(team.count_rows("refunds").await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_attempt_without_an_effect_overrules_nothing() {
     let (mut team, id) = team_after_rejection().await;
     let config = team.config.clone();
@@ -98,8 +95,7 @@ async fn an_attempt_without_an_effect_overrules_nothing() {
     assert_eq!(team.count_rows("refunds").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_rejection_stops_a_plan_that_was_approved_before() {
     let (team, id) = team_after_rejection().await;
     let plan = async |verb| {

@@ -25,8 +25,7 @@ fn apply(team: &Team, operation: &str) -> Output {
     team.request(&["operation", "apply", operation])
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_approved_compensation_is_refused_while_the_money_differs() {
     let mut screens = Screens::new();
     let (team, id) = team_with_details("PAID", "sum(amount) AS captured").await;
@@ -52,8 +51,7 @@ async fn an_approved_compensation_is_refused_while_the_money_differs() {
     team.assert_audit_log_is_intact();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn details_that_change_by_themselves_refuse_nothing() {
     let columns = "clock_timestamp() AS seen, extract(epoch FROM now())::bigint AS checked_at, \
                    random() AS nonce, gen_random_uuid() AS trace";
@@ -65,8 +63,7 @@ async fn details_that_change_by_themselves_refuse_nothing() {
     apply(&team, &operation).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_value_binds_whatever_its_name_unless_the_configuration_names_it() {
     let (mut team, id) = team_with_details("PAID", "min(dispute) AS dispute_request").await;
     let runner = team.start_runner().await;
@@ -94,8 +91,7 @@ async fn a_value_binds_whatever_its_name_unless_the_configuration_names_it() {
     apply(&team, &operation).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_payment_that_changes_during_the_prompt_is_not_refunded() {
     let (team, id) = team_with_details("PAID", "sum(amount) AS captured").await;
     let _runner = team.start_runner().await;
@@ -118,8 +114,7 @@ async fn a_payment_that_changes_during_the_prompt_is_not_refunded() {
     assert_eq!(team.count_rows("refunds").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_requester_the_approver_and_the_audit_log_see_the_same_facts() {
     let mut screens = Screens::new();
     let (team, id) = team_with_details("COMPLETED", "sum(amount) AS captured").await;
@@ -167,8 +162,7 @@ async fn the_requester_the_approver_and_the_audit_log_see_the_same_facts() {
     assert_eq!(steps["after"][0]["answer"], "not-durable");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_unattended_compensation_of_a_successful_saga_warns() {
     let (team, id) = team_with_details("COMPLETED", "'x' AS password").await;
 
@@ -182,8 +176,7 @@ async fn an_unattended_compensation_of_a_successful_saga_warns() {
     assert_eq!(team.db.scalar::<String>(detail_sql).await, "[redacted]");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_plan_of_an_earlier_version_applies_with_a_warning() {
     let (team, id) = team_with_details("PAID", "sum(amount) AS captured").await;
     let _runner = team.start_runner().await;
@@ -202,8 +195,7 @@ async fn the_plan_of_an_earlier_version_applies_with_a_warning() {
     assert_eq!(team.count_rows("refunds").await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_approver_is_told_that_the_plan_is_out_of_date() {
     let (team, id) = team_with_details("PAID", "sum(amount) AS captured").await;
     let _runner = team.start_runner().await;
@@ -217,8 +209,7 @@ async fn an_approver_is_told_that_the_plan_is_out_of_date() {
     review.assert_stderr_contains("the amount has changed from 12.50 EUR to 900 EUR");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_job_shows_the_details_and_replaces_its_plan_if_they_change() {
     let (mut team, _) = team_with_details("PAID", "sum(amount) AS captured").await;
     team.config = team
@@ -244,8 +235,7 @@ async fn a_job_shows_the_details_and_replaces_its_plan_if_they_change() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_change_during_the_prompt_of_a_job_is_not_taken_for_noise() {
     let (mut team, _) = team_with_details("PAID", "max(dispute) AS dispute").await;
     team.config = team

@@ -7,8 +7,7 @@ use super::{Team, create_role};
 use crate::saga;
 use crate::support::row::Row;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_requester_is_told_once_that_findings_are_not_recorded() {
     let (db, _) = saga::repair::database_with_checkout("PAID").await;
     let invariant = |name: &str| {
@@ -39,8 +38,7 @@ async fn a_requester_is_told_once_that_findings_are_not_recorded() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repair_runs_with_the_runners_configuration() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let mut team = Team::for_database(db, &saga::repair::sql_compensation_config()).await;
@@ -66,8 +64,7 @@ async fn a_repair_runs_with_the_runners_configuration() {
     team.assert_audit_log_is_intact();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_applies_it() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let mut team = Team::for_database(db, &saga::repair::sql_compensation_config()).await;
@@ -96,8 +93,7 @@ async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_app
     team.assert_audit_log_is_intact();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_saga_that_changes_during_the_prompt_is_not_repaired() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let team = Team::for_database(db, &saga::repair::sql_compensation_config()).await;
@@ -128,8 +124,7 @@ async fn a_saga_that_changes_during_the_prompt_is_not_repaired() {
     assert_eq!(team.checkout_state().await, "COMPENSATED");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repair_that_the_runners_preview_refuses_is_not_submitted() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let config = saga::repair::sql_compensation_config();
@@ -158,8 +153,7 @@ fn with_keyed_probe(config: &str, dir: &std::path::Path) -> String {
     format!("{config}\n[saga.checkout.probes.provider]\ncommand = {command}\n")
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn probes_run_only_on_the_runner_and_its_keys_stay_there() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -195,8 +189,7 @@ async fn probes_run_only_on_the_runner_and_its_keys_stay_there() {
     assert!(!dir.path().join("probed-with-no-key").exists());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_terminated_runner_finishes_its_repair_and_hands_over_the_rest() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -219,8 +212,7 @@ async fn a_terminated_runner_finishes_its_repair_and_hands_over_the_rest() {
     assert!(dir.path().join("finished").exists());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_takeover_asks_the_participants_and_never_repeats_the_script() {
     for needs_approval in [false, true] {
         let (db, id) = saga::repair::database_with_checkout("PAID").await;

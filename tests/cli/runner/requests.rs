@@ -3,7 +3,6 @@
 use uuid::Uuid;
 
 use super::{Role, Team, create_role};
-use crate::on_newer_eras;
 use crate::saga;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -12,9 +11,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::triage::TriageScreen;
 
-on_newer_eras!(quick: a_requested_replay_has_the_result_of_a_direct_one);
-
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_requester_has_no_write_privilege_on_any_table() {
     let team = Team::for_database(
         saga::database().await,
@@ -35,6 +32,7 @@ async fn a_requester_has_no_write_privilege_on_any_table() {
     assert!(team.db.scalar::<i64>(&writable(&team.runner)).await > 10);
 }
 
+#[suite::test(quick, each_era(C, D, EPlus))]
 async fn a_requested_replay_has_the_result_of_a_direct_one(db: TestDatabase) {
     let team = Team::for_database(db, "").await;
     let _runner = team.start_runner().await;
@@ -63,8 +61,7 @@ async fn a_requested_replay_has_the_result_of_a_direct_one(db: TestDatabase) {
     assert_eq!(team.count_rows("wh_outbox").await, 2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_audit_log_names_the_requesters_role_and_the_runner() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -95,8 +92,7 @@ async fn the_audit_log_names_the_requesters_role_and_the_runner() {
     team.assert_audit_log_is_intact();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn every_kind_of_change_can_be_requested_and_undone() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -141,8 +137,7 @@ async fn every_kind_of_change_can_be_requested_and_undone() {
     team.assert_audit_log_is_intact();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn id_lists_are_read_on_the_requesters_side() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -159,8 +154,7 @@ async fn id_lists_are_read_on_the_requesters_side() {
     assert_eq!(team.count_held().await, 3);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_local_time_is_in_the_requesters_time_zone() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -189,8 +183,7 @@ async fn a_local_time_is_in_the_requesters_time_zone() {
     assert_eq!(team.count_held().await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_dry_run_checks_each_match_without_a_runner() {
     let team = Team::new().await;
     team.insert_dead_letters(3).await;
@@ -203,8 +196,7 @@ async fn a_dry_run_checks_each_match_without_a_runner() {
     Screens::new().add(&output.expect_status(0));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_triage_screen_works_for_a_requester() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -228,8 +220,7 @@ async fn the_triage_screen_works_for_a_requester() {
     assert_eq!(team.count_held().await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn on_the_triage_screen_only_another_role_is_offered_the_approval() {
     let team = Team::new().await;
     team.db
@@ -266,8 +257,7 @@ async fn on_the_triage_screen_only_another_role_is_offered_the_approval() {
     assert_eq!(team.count_held().await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_request_that_needs_approval_waits_for_another_person() {
     let team = Team::new().await;
     team.db
@@ -301,8 +291,7 @@ async fn a_request_that_needs_approval_waits_for_another_person() {
     team.assert_audit_log_is_intact();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_plan_is_applied_only_when_its_requester_asks() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -335,8 +324,7 @@ async fn a_plan_is_applied_only_when_its_requester_asks() {
     assert_eq!(team.count_held().await, 2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn commands_that_need_direct_access_say_so() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -362,8 +350,7 @@ async fn commands_that_need_direct_access_say_so() {
     assert_eq!(team.count_rows("whizbang_operator.requests").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_requester_can_acknowledge_a_check() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;

@@ -6,7 +6,6 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::{Role, Team, query_as_role};
-use crate::on_eras;
 use crate::saga::repair::{database_with_checkout, sql_compensation_config};
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
@@ -15,8 +14,6 @@ use crate::support::era::Era;
 use crate::support::release::Release;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
-
-on_eras!([C] only_a_dba_turns_row_security_on_or_off);
 
 const HAS_ROW_SECURITY_SQL: &str =
     "SELECT relrowsecurity FROM pg_class WHERE oid = 'whizbang_operator.items'::regclass";
@@ -47,8 +44,7 @@ fn run(role: &Role, service: &str, line: &str) -> Output {
     command(role, service, line).run()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn another_service_can_neither_read_nor_approve() {
     let db = Team::new().await.db;
     db.insert(DeadLetter::outbox_without_stream()).await;
@@ -93,8 +89,7 @@ async fn another_service_can_neither_read_nor_approve() {
     run(&operator, SCHEMA, "undo --yes").expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_policy_on_any_other_table_is_still_an_error() {
     let (db, id) = database_with_checkout("PAID").await;
     add_billing_service(&db).await;
@@ -150,6 +145,7 @@ fn suggested_statement(finding: &Value) -> &str {
     remedies.last().unwrap().as_str().unwrap()
 }
 
+#[suite::test(era(C))]
 async fn only_a_dba_turns_row_security_on_or_off(db: TestDatabase) {
     let reader = create_role_for(&db, SCHEMA, "", &["--read-only"]).await;
     let backup = create_backup_role(&db).await;
@@ -189,8 +185,7 @@ async fn only_a_dba_turns_row_security_on_or_off(db: TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_copy_of_the_outbox_is_not_a_service() {
     let db = TestDatabase::new(Era::EPlus).await;
     let reader = create_role_for(&db, SCHEMA, "", &["--read-only"]).await;
@@ -220,8 +215,7 @@ fn migrate(db: &TestDatabase, verb: &[&str]) -> Output {
     command.run().expect_status(0)
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn no_way_of_migrating_breaks_the_backups() {
     for is_new in [false, true] {
         for by_script in [false, true] {
@@ -243,8 +237,7 @@ async fn no_way_of_migrating_breaks_the_backups() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_database_that_has_row_security_keeps_it() {
     for release in [Release::FOURTH, Release::FIFTH] {
         let db = share_released_database(release).await;
@@ -256,8 +249,7 @@ async fn a_database_that_has_row_security_keeps_it() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_outsider_cannot_approve_without_row_security_either() {
     let db = Team::new().await.db;
     db.insert(DeadLetter::outbox_without_stream()).await;
@@ -275,8 +267,7 @@ async fn an_outsider_cannot_approve_without_row_security_either() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn released_grants_keep_working_after_the_owner_has_migrated() {
     let db = share_released_database(Release::FOURTH).await;
     let (name, url) = db.create_role().await;

@@ -26,8 +26,7 @@ async fn submit_and_get_reply(team: &Team, command: &Value) -> Value {
     team.db.scalar(&format!("SELECT {outcome}")).await
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_runner_refuses_what_the_command_line_would_not_send() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -100,8 +99,7 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
     assert_eq!(team.count_held().await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_request_cannot_hide_which_operation_it_applies() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -129,7 +127,7 @@ async fn a_request_cannot_hide_which_operation_it_applies() {
     assert_eq!(team.count_held().await, 0);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn guards_apply_whatever_a_request_says_was_confirmed() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -150,8 +148,7 @@ async fn guards_apply_whatever_a_request_says_was_confirmed() {
     assert_eq!(team.count_rows("wh_outbox").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_runner_decides_which_environment_this_is() {
     let team = Team::new().await;
     let policy_sql = "INSERT INTO whizbang_operator.policy (action, environment, over_items) \
@@ -187,8 +184,7 @@ async fn the_runner_decides_which_environment_this_is() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_runner_without_an_environment_adopts_that_of_another() {
     let team = Team::new().await;
     team.db
@@ -211,8 +207,7 @@ async fn a_runner_without_an_environment_adopts_that_of_another() {
     log.assert_stderr_contains("has the environment production");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_requester_cannot_silence_a_check_for_long() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -228,8 +223,7 @@ async fn a_requester_cannot_silence_a_check_for_long() {
     assert_eq!(team.count_rows("whizbang_operator.operations").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_requester_controls_only_their_own_requests() {
     let team = Team::new().await;
     let other = create_role(&team.db, "", &["--requester"]).await;
@@ -284,8 +278,7 @@ async fn a_requester_controls_only_their_own_requests() {
     assert_eq!(team.count_held().await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn one_role_cannot_flood_the_runner() {
     let team = Team::new().await;
     team.command(&team.runner, &["runner", "--once"])
@@ -308,8 +301,7 @@ async fn one_role_cannot_flood_the_runner() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_limit_of_open_requests_cannot_be_raced() {
     let team = Team::new().await;
     team.command(&team.runner, &["runner", "--once"])
@@ -348,8 +340,7 @@ async fn the_limit_of_open_requests_cannot_be_raced() {
     assert!(run_first(from_snapshot).await.is_err());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_claimed_name_does_not_redirect_somebody_elses_undo() {
     let team = Team::new().await;
     let bob = create_role(&team.db, "", &["--requester"]).await;

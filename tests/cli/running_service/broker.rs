@@ -14,20 +14,6 @@ use crate::support::living_service::{Broker, LivingService};
 use crate::support::message::Message;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_era_e, on_eras, on_every_era_and_e, on_two_eras};
-
-on_era_e!(quick: a_silent_outage_is_reported_as_that);
-on_era_e!(messages_that_were_dead_lettered_unsent_point_to_the_broker);
-on_every_era_and_e!(every_main_command_works_after_three_hours_without_a_broker);
-on_two_eras!(
-    one_late_stream_may_be_poison,
-    a_service_that_is_catching_up_has_a_broker,
-    messages_that_an_operator_has_just_freed_are_no_evidence,
-    the_rows_of_a_dead_instance_are_late_and_in_the_backlog,
-    recent_scheduled_and_replayed_messages_are_not_late,
-    real_failures_are_still_posted_during_an_outage,
-);
-on_eras!([D, EPlus] leased_idle_work_is_not_late);
 
 const DIAGNOSIS: &str = "the broker is probably down";
 const OK: i32 = 0;
@@ -53,6 +39,7 @@ async fn begin_outage(db: &TestDatabase) -> (LivingService<'_>, Vec<Uuid>) {
     (service, ids)
 }
 
+#[suite::test(quick, each_era(E, EPlus))]
 async fn a_silent_outage_is_reported_as_that(db: TestDatabase) {
     let (_service, ids) = begin_outage(&db).await;
 
@@ -94,6 +81,7 @@ async fn a_silent_outage_is_reported_as_that(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn messages_that_were_dead_lettered_unsent_point_to_the_broker(db: TestDatabase) {
     let (mut service, _) = begin_outage(&db).await;
 
@@ -109,6 +97,7 @@ async fn messages_that_were_dead_lettered_unsent_point_to_the_broker(db: TestDat
     assert_eq!(replayed.json()["summary"]["done"], 5);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn every_main_command_works_after_three_hours_without_a_broker(db: TestDatabase) {
     let (mut service, mut ids) = begin_outage(&db).await;
 
@@ -160,6 +149,7 @@ fn held_by(instance: Uuid) -> Row {
         .leased_by(instance, "4m")
 }
 
+#[suite::test(any_era)]
 async fn one_late_stream_may_be_poison(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     db.insert(held_by(instance).attempts(10)).await;
@@ -173,6 +163,7 @@ async fn one_late_stream_may_be_poison(db: TestDatabase) {
     screens.add(&run(&db, "stream blocked --oldest"));
 }
 
+#[suite::test(any_era)]
 async fn a_service_that_is_catching_up_has_a_broker(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for _ in 0..3 {
@@ -193,6 +184,7 @@ async fn a_service_that_is_catching_up_has_a_broker(db: TestDatabase) {
     run(&db, "overview").assert_stdout_contains(DIAGNOSIS);
 }
 
+#[suite::test(any_era)]
 async fn messages_that_an_operator_has_just_freed_are_no_evidence(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for _ in 0..3 {
@@ -216,6 +208,7 @@ async fn messages_that_an_operator_has_just_freed_are_no_evidence(db: TestDataba
     run(&db, "overview").assert_stdout_contains("3 outbox messages have waited up to 1h");
 }
 
+#[suite::test(any_era)]
 async fn the_rows_of_a_dead_instance_are_late_and_in_the_backlog(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;
@@ -229,6 +222,7 @@ async fn the_rows_of_a_dead_instance_are_late_and_in_the_backlog(db: TestDatabas
     assert!(!run(&db, "overview").stdout.contains(DIAGNOSIS));
 }
 
+#[suite::test(any_era)]
 async fn recent_scheduled_and_replayed_messages_are_not_late(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for _ in 0..2 {
@@ -251,6 +245,7 @@ async fn recent_scheduled_and_replayed_messages_are_not_late(db: TestDatabase) {
     assert!(!run(&db, "stream blocked").stderr.contains(DIAGNOSIS));
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn leased_idle_work_is_not_late(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for row in [Row::inbox(), Row::perspective_event()] {
@@ -262,6 +257,7 @@ async fn leased_idle_work_is_not_late(db: TestDatabase) {
     checked.assert_stdout_contains("'backlog'=0;");
 }
 
+#[suite::test(any_era)]
 async fn real_failures_are_still_posted_during_an_outage(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for _ in 0..3 {

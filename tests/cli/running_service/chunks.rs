@@ -7,14 +7,8 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::message::{Message, MessageKind};
 use crate::support::worker::Worker;
-use crate::{on_every_era_and_e, on_two_eras};
 
-on_two_eras!(
-    a_head_stays_if_an_earlier_chunk_left_its_follower,
-    many_commands_do_not_hide_an_earlier_event,
-);
-on_every_era_and_e!(a_replay_leaves_room_for_its_later_chunks);
-
+#[suite::test(any_era)]
 async fn a_head_stays_if_an_earlier_chunk_left_its_follower(db: TestDatabase) {
     let worker = Worker::start(&db).await;
     let [head, _, leased, _] = send_stream(&db).await;
@@ -35,6 +29,7 @@ async fn a_head_stays_if_an_earlier_chunk_left_its_follower(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 3);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_replay_leaves_room_for_its_later_chunks(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = send_stream::<5>(&db).await;
@@ -54,6 +49,7 @@ async fn a_replay_leaves_room_for_its_later_chunks(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn many_commands_do_not_hide_an_earlier_event(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter_of = |message: &Message| {

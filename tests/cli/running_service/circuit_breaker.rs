@@ -7,28 +7,11 @@ use uuid::Uuid;
 
 use super::change;
 use crate::cross_cutting::notify::Webhook;
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_eras!([D] it_changes_no_schedule_that_someone_else_has_set);
-on_eras!([C, EPlus] a_renewed_pause_is_still_a_pause);
-on_eras!([EPlus]
-    a_message_that_waits_behind_another_is_never_the_trial,
-    half_the_threshold_is_enough_after_a_pause,
-    it_trips_only_if_waiting_can_help,
-    it_leaves_out_projections_and_unstored_events,
-    a_pause_is_shown_and_can_be_ended_alone,
-    a_freeze_leaves_one_request_and_does_not_outlast_itself,
-    an_approved_pause_needs_attention_until_it_is_applied,
-    a_message_whose_pause_has_just_ended_is_not_late,
-    a_message_that_has_just_been_unparked_is_not_late,
-    it_pauses_as_much_of_a_backlog_as_needs_no_approval,
-    an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused,
-);
 
 pub const BREAKER: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
@@ -53,6 +36,7 @@ async fn add_outage(db: &TestDatabase) {
     add_failures(db, 12, parcel, TIMEOUT).await;
 }
 
+#[suite::test(era(EPlus))]
 async fn it_trips_only_if_waiting_can_help(db: TestDatabase) {
     let invalid = "System.ComponentModel.DataAnnotations.ValidationException: Street is required.";
     let rejected = "Shop.PaymentException: status 422";
@@ -104,6 +88,7 @@ async fn it_trips_only_if_waiting_can_help(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(EPlus))]
 async fn it_leaves_out_projections_and_unstored_events(db: TestDatabase) {
     add_failures(&db, 10, |_| Row::perspective_event(), TIMEOUT).await;
     add_failures(&db, 10, |_| Row::inbox(), TIMEOUT).await;
@@ -120,6 +105,7 @@ async fn it_leaves_out_projections_and_unstored_events(db: TestDatabase) {
     assert!(recorded.contains(&stored) && !recorded.contains(&unstored));
 }
 
+#[suite::test(era(EPlus))]
 async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
     let mut screens = Screens::new();
     let command = |line: &str| Whizbang::new(&db).args(line.split(' '));
@@ -157,6 +143,7 @@ async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
     assert_eq!(db.scalar::<Vec<Uuid>>(parked).await, [by_hand]);
 }
 
+#[suite::test(each_era(C, EPlus))]
 async fn a_renewed_pause_is_still_a_pause(db: TestDatabase) {
     let pause = |until: &str| {
         let park = change(&db, &format!("park --failing-types 10 --until {until}"));
@@ -203,6 +190,7 @@ async fn a_renewed_pause_is_still_a_pause(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(waiting).await, 0);
 }
 
+#[suite::test(era(EPlus))]
 async fn half_the_threshold_is_enough_after_a_pause(db: TestDatabase) {
     let pause = || {
         let park = change(&db, "park --failing-types 10 --until +15m").run();
@@ -227,6 +215,7 @@ async fn half_the_threshold_is_enough_after_a_pause(db: TestDatabase) {
     assert_eq!(pause(), 0, "a few stragglers don't keep their type paused");
 }
 
+#[suite::test(era(EPlus))]
 async fn a_message_that_waits_behind_another_is_never_the_trial(db: TestDatabase) {
     let pause = || change(&db, "park --failing-types 10 --until +15m").run();
     let stream = Uuid::now_v7();
@@ -246,6 +235,7 @@ async fn a_message_that_waits_behind_another_is_never_the_trial(db: TestDatabase
     assert_eq!(db.scalar::<Vec<i32>>(trials).await, [7]);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabase) {
     let set_policy = |rule: &str| {
         let policy = change(&db, &format!("policy set any {rule}")).by_owner();
@@ -280,6 +270,7 @@ async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabas
     assert_eq!(run_breaker().await, ["cancelled", "cancelled", "settled"]);
 }
 
+#[suite::test(era(EPlus))]
 async fn an_approved_pause_needs_attention_until_it_is_applied(db: TestDatabase) {
     let check = Whizbang::new(&db).args(["check", "pending-approvals"]);
     add_outage(&db).await;
@@ -316,6 +307,7 @@ async fn an_approved_pause_needs_attention_until_it_is_applied(db: TestDatabase)
     assert!(!check.run().stdout.contains("circuit breaker"));
 }
 
+#[suite::test(era(EPlus))]
 async fn it_pauses_as_much_of_a_backlog_as_needs_no_approval(db: TestDatabase) {
     let untried = || message("Shop.ShipParcel, Shop", "c");
     let oldest = db.insert(untried().at("-2h")).await;
@@ -335,6 +327,7 @@ async fn it_pauses_as_much_of_a_backlog_as_needs_no_approval(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(EPlus))]
 async fn an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused(db: TestDatabase) {
     let pause = async |name: &str, tenant: &str| {
         add_failures(&db, 1, |_| message(name, tenant), TIMEOUT).await;
@@ -371,6 +364,7 @@ async fn an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused(d
     }
 }
 
+#[suite::test(era(EPlus))]
 async fn a_message_that_has_just_been_unparked_is_not_late(db: TestDatabase) {
     let check = Whizbang::new(&db).args(["check", "oldest"]);
     let id = db.insert(Row::outbox().at("-2h")).await;
@@ -385,6 +379,7 @@ async fn a_message_that_has_just_been_unparked_is_not_late(db: TestDatabase) {
     assert!(explain.run().stdout.contains(&late.to_string()));
 }
 
+#[suite::test(era(EPlus))]
 async fn a_message_whose_pause_has_just_ended_is_not_late(db: TestDatabase) {
     let check = Whizbang::new(&db).args(["check", "oldest"]);
     db.insert(Row::outbox().at("-2h").scheduled_in("-1s")).await;
@@ -394,6 +389,7 @@ async fn a_message_whose_pause_has_just_ended_is_not_late(db: TestDatabase) {
     check.run().expect_status(2);
 }
 
+#[suite::test(era(D))]
 async fn it_changes_no_schedule_that_someone_else_has_set(db: TestDatabase) {
     let failed = || Row::outbox().attempts(2).failed("timeout");
     let mut expected = BTreeSet::from([db.insert(Row::outbox()).await]);

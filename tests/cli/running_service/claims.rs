@@ -16,18 +16,6 @@ use crate::support::message::{Message, MessageKind};
 use crate::support::pause::PausedChange;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
-use crate::{on_era_e, on_eras, on_every_era_and_e};
-
-on_every_era_and_e!(quick: a_claim_during_a_replay_takes_nothing_from_its_stream);
-on_every_era_and_e!(
-    a_claim_just_before_a_replay_holds_its_stream_is_noticed,
-    a_claim_during_a_park_takes_none_of_the_followers,
-    the_undo_of_a_replay_warns_about_the_messages_behind_it,
-);
-on_era_e!(a_replay_does_not_reorder_the_projections_of_its_stream);
-on_era_e!(an_interruption_after_the_commit_still_reports_the_change);
-on_eras!([D] a_message_that_overtakes_during_a_replay_is_reported);
-on_eras!([D, EPlus] a_bulk_replay_beside_a_busy_worker_keeps_every_stream_in_order);
 
 async fn start_worker(db: &TestDatabase) -> Worker {
     let mut worker = Worker::start(db).await;
@@ -56,6 +44,7 @@ async fn fetch_outbox(db: &TestDatabase) -> Value {
     db.scalar(sql).await
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_claim_during_a_replay_takes_nothing_from_its_stream(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let messages = send_stream::<4>(&db).await;
@@ -75,6 +64,7 @@ async fn a_claim_during_a_replay_takes_nothing_from_its_stream(db: TestDatabase)
     assert_eq!(drain(&mut worker).await, ids(&messages));
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn an_interruption_after_the_commit_still_reports_the_change(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let messages = send_stream::<3>(&db).await;
@@ -95,6 +85,7 @@ async fn an_interruption_after_the_commit_still_reports_the_change(db: TestDatab
     assert_eq!(drain(&mut worker).await, ids(&messages));
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_claim_just_before_a_replay_holds_its_stream_is_noticed(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let messages = send_stream::<3>(&db).await;
@@ -111,6 +102,7 @@ async fn a_claim_just_before_a_replay_holds_its_stream_is_noticed(db: TestDataba
     assert_eq!(drain(&mut worker).await, [messages[2].id]);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_claim_during_a_park_takes_none_of_the_followers(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let [head, _, _] = send_stream(&db).await;
@@ -123,6 +115,7 @@ async fn a_claim_during_a_park_takes_none_of_the_followers(db: TestDatabase) {
     assert!(drain(&mut worker).await.is_empty());
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_undo_of_a_replay_warns_about_the_messages_behind_it(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let followed = send_stream::<2>(&db).await;
@@ -140,6 +133,7 @@ async fn the_undo_of_a_replay_warns_about_the_messages_behind_it(db: TestDatabas
     }
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_replay_does_not_reorder_the_projections_of_its_stream(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let [first, second] = send_stream(&db).await;
@@ -161,6 +155,7 @@ async fn a_replay_does_not_reorder_the_projections_of_its_stream(db: TestDatabas
     assert_eq!(worker.claim(WorkTable::Perspective).await.len(), 2);
 }
 
+#[suite::test(era(D))]
 async fn a_message_that_overtakes_during_a_replay_is_reported(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let [first, _] = send_stream(&db).await;
@@ -183,6 +178,7 @@ async fn a_message_that_overtakes_during_a_replay_is_reported(db: TestDatabase) 
     assert!(warnings.contains(&expected), "{warnings}");
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn a_bulk_replay_beside_a_busy_worker_keeps_every_stream_in_order(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let mut messages = BTreeMap::new();

@@ -10,18 +10,6 @@ use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::message::{Message, MessageKind};
 use crate::support::worker::Worker;
-use crate::{on_era_e, on_every_era_and_e, on_two_eras};
-
-on_every_era_and_e!(a_dry_run_locks_nothing_that_could_be_claimed);
-on_era_e!(
-    a_dry_run_without_a_trial_locks_no_dead_letter,
-    a_row_that_arrives_while_a_dry_run_waits_is_not_locked,
-    a_preview_says_how_a_replay_would_leave_the_dead_letter,
-);
-on_two_eras!(
-    a_dry_run_without_a_trial_still_checks_the_grants,
-    a_dry_run_without_a_trial_still_asks_the_policy,
-);
 
 const NO_TRIAL: &str = "a trial would lock";
 
@@ -52,6 +40,7 @@ fn dry_run(db: &TestDatabase, line: &str) -> Whizbang {
     change(db, &format!("{line} --dry-run"))
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_dry_run_locks_nothing_that_could_be_claimed(db: TestDatabase) {
     let WaitingStream { dead_letter, head } = WaitingStream::insert(&db).await;
     let lockers = fetch_last_lockers(&db, "wh_outbox").await;
@@ -72,6 +61,7 @@ async fn a_dry_run_locks_nothing_that_could_be_claimed(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_dry_run_without_a_trial_locks_no_dead_letter(db: TestDatabase) {
     let WaitingStream { dead_letter, .. } = WaitingStream::insert(&db).await;
     let lockers = fetch_last_lockers(&db, "wh_dead_letters").await;
@@ -85,6 +75,7 @@ async fn a_dry_run_without_a_trial_locks_no_dead_letter(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_row_that_arrives_while_a_dry_run_waits_is_not_locked(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [dead] = send_stream(&db).await;
@@ -109,6 +100,7 @@ async fn a_row_that_arrives_while_a_dry_run_waits_is_not_locked(db: TestDatabase
     assert_eq!(fetch_last_lockers(&db, "wh_outbox").await, lockers);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_preview_says_how_a_replay_would_leave_the_dead_letter(db: TestDatabase) {
     let WaitingStream { dead_letter, .. } = WaitingStream::insert(&db).await;
     let line = format!("replay {dead_letter}");
@@ -125,6 +117,7 @@ async fn a_preview_says_how_a_replay_would_leave_the_dead_letter(db: TestDatabas
     assert_eq!(left(previewed.json()), left(applied.json()));
 }
 
+#[suite::test(any_era)]
 async fn a_dry_run_without_a_trial_still_checks_the_grants(db: TestDatabase) {
     let WaitingStream { head, .. } = WaitingStream::insert(&db).await;
 
@@ -142,6 +135,7 @@ async fn a_dry_run_without_a_trial_still_checks_the_grants(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_dry_run_without_a_trial_still_asks_the_policy(db: TestDatabase) {
     let WaitingStream { head, .. } = WaitingStream::insert(&db).await;
     let needs_approval = || {

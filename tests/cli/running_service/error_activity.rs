@@ -3,7 +3,6 @@
 use serde_json::{Value, json};
 
 use super::{change, run_all};
-use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -12,12 +11,6 @@ use crate::support::housekeeping::advance_clock;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-
-on_eras!([C, EPlus] the_advice_follows_an_outage_that_no_rule_knows);
-on_eras!([EPlus]
-    parked_or_edited_messages_do_not_show_that_an_error_has_passed,
-    the_suggested_replay_leaves_out_the_errors_that_still_occur,
-);
 
 const UNKNOWN: &str = "Shop.LedgerException: The ledger is being rebuilt";
 
@@ -46,6 +39,7 @@ async fn try_one(db: &TestDatabase, worker: &mut Worker, id: &str) -> uuid::Uuid
     worker.claim(WorkTable::Outbox).await[0]
 }
 
+#[suite::test(each_era(C, EPlus))]
 async fn the_advice_follows_an_outage_that_no_rule_knows(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [first, second, ..] = insert_letters::<12>(&db, UNKNOWN).await;
@@ -81,6 +75,7 @@ async fn the_advice_follows_an_outage_that_no_rule_knows(db: TestDatabase) {
     look("passed");
 }
 
+#[suite::test(era(EPlus))]
 async fn parked_or_edited_messages_do_not_show_that_an_error_has_passed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [edited, replayed, failing, _] = insert_letters(&db, UNKNOWN).await;
@@ -105,6 +100,7 @@ async fn parked_or_edited_messages_do_not_show_that_an_error_has_passed(db: Test
     run(&db, "dlq groups").assert_stderr_contains("Wait before you replay");
 }
 
+#[suite::test(era(EPlus))]
 async fn the_suggested_replay_leaves_out_the_errors_that_still_occur(db: TestDatabase) {
     const REFUSED: &str = "Connection refused";
     let mut worker = Worker::start(&db).await;

@@ -3,7 +3,6 @@
 use serde_json::Value;
 
 use super::change;
-use crate::on_era_e;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::housekeeping::run_maintenance;
@@ -11,17 +10,11 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-on_era_e!(
-    a_second_handover_is_skipped,
-    a_hold_warns_that_it_cancels_a_handover,
-    undo_says_that_a_pending_dead_letter_is_not_withdrawn,
-    a_command_that_the_service_never_retries_can_be_replayed,
-);
-
 fn first_item(db: &TestDatabase, line: &str, status: i32) -> Value {
     change(db, line).run().expect_status(status).json()["data"][0].clone()
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_second_handover_is_skipped(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox().status(2)).await;
@@ -35,6 +28,7 @@ async fn a_second_handover_is_skipped(db: TestDatabase) {
     assert!(worker.claim(WorkTable::Inbox).await.is_empty());
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_hold_warns_that_it_cancels_a_handover(db: TestDatabase) {
     let mut screens = Screens::new();
     let _worker = Worker::start(&db).await;
@@ -48,6 +42,7 @@ async fn a_hold_warns_that_it_cancels_a_handover(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn undo_says_that_a_pending_dead_letter_is_not_withdrawn(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
@@ -60,6 +55,7 @@ async fn undo_says_that_a_pending_dead_letter_is_not_withdrawn(db: TestDatabase)
     assert!(effect.contains("may still retry it"), "{effect}");
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_command_that_the_service_never_retries_can_be_replayed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let unheard = |letter: Row, reason| letter.reason(reason).message_type("Shop.Unheard, Shop");

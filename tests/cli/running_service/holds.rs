@@ -6,21 +6,13 @@ use sqlx::{AssertSqlSafe, Executor};
 use uuid::Uuid;
 
 use super::{change, die, queue_up, run_all};
-use crate::on_eras;
 use crate::support::data::WorkTable::{Inbox, Outbox, Perspective};
 use crate::support::database::TestDatabase;
 use crate::support::message::{Message, MessageKind};
 use crate::support::pause::PausedChange;
 use crate::support::worker::Worker;
 
-on_eras!([D, EPlus]
-    a_claim_that_began_before_a_park_finds_its_rows_leased,
-    a_hold_leaves_no_lease_behind,
-    a_change_that_waited_for_another_holds_the_stream_that_it_released,
-    every_verb_reports_a_stream_that_it_could_not_hold,
-);
-on_eras!([EPlus] an_edit_holds_its_stream);
-
+#[suite::test(each_era(D, EPlus))]
 async fn a_claim_that_began_before_a_park_finds_its_rows_leased(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let cases = [
@@ -59,6 +51,7 @@ async fn a_claim_that_began_before_a_park_finds_its_rows_leased(db: TestDatabase
     }
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn a_change_that_waited_for_another_holds_the_stream_that_it_released(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = queue_up(&db, Outbox, Uuid::now_v7(), 3, "-50m").await;
@@ -100,6 +93,7 @@ async fn a_change_that_waited_for_another_holds_the_stream_that_it_released(db: 
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn a_hold_leaves_no_lease_behind(db: TestDatabase) {
     for table in [Perspective, Inbox] {
         let messages = queue_up(&db, table, Uuid::now_v7(), 3, "-50m").await;
@@ -112,6 +106,7 @@ async fn a_hold_leaves_no_lease_behind(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn every_verb_reports_a_stream_that_it_could_not_hold(db: TestDatabase) {
     for verb in ["park", "retry --at +1h", "promote --generation g"] {
         let messages = queue_up(&db, Outbox, Uuid::now_v7(), 3, "-50m").await;
@@ -132,6 +127,7 @@ async fn every_verb_reports_a_stream_that_it_could_not_hold(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(EPlus))]
 async fn an_edit_holds_its_stream(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();

@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{change, die, send_stream};
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -12,12 +11,6 @@ use crate::support::era::Era;
 use crate::support::message::{BrokerImport, Message, MessageKind};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-
-on_eras!([B, C, D]
-    the_overview_leads_to_the_repair_of_outbox_messages,
-    a_damaged_message_is_reported_after_it_was_sent,
-);
-on_eras!([C, D, EPlus] doctor_reports_the_events_that_were_never_stored);
 
 fn read(db: &TestDatabase, line: &str) -> Whizbang {
     Whizbang::new(db).args(line.split(' '))
@@ -33,6 +26,7 @@ fn run_check(db: &TestDatabase, name: &str) -> (Value, String) {
     (check["measures"][0]["value"].clone(), arguments.to_owned())
 }
 
+#[suite::test(each_era(B, C, D))]
 async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -67,6 +61,7 @@ async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
     assert_eq!(run_check(&db, "damaged-messages").0, json!(0));
 }
 
+#[suite::test(each_era(B, C, D))]
 async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [replayed] = send_stream(&db).await;
@@ -103,6 +98,7 @@ async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(C, D, EPlus))]
 async fn doctor_reports_the_events_that_were_never_stored(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     db.execute(&format!(

@@ -3,18 +3,12 @@
 use uuid::Uuid;
 
 use super::{change, run};
-use crate::on_two_eras;
 use crate::support::data::WorkTable::Outbox;
 use crate::support::database::TestDatabase;
 use crate::support::living_service::{LivingService, UNREACHABLE};
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-
-on_two_eras!(
-    a_late_failure_report_ends_a_park,
-    a_park_that_ended_as_intended_is_not_lost,
-);
 
 fn is_reported(db: &TestDatabase, id: Uuid) -> [bool; 2] {
     ["message show", "stream blocked"].map(|command| {
@@ -23,6 +17,7 @@ fn is_reported(db: &TestDatabase, id: Uuid) -> [bool; 2] {
     })
 }
 
+#[suite::test(any_era)]
 async fn a_late_failure_report_ends_a_park(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox()).await;
@@ -44,6 +39,7 @@ async fn a_late_failure_report_ends_a_park(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_park_that_ended_as_intended_is_not_lost(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let succeed = |line: &str| change(&db, line).run().expect_status(0);

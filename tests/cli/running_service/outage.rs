@@ -9,7 +9,6 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::change;
-use crate::on_eras;
 use crate::runbook::with_paging_step;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
@@ -20,17 +19,6 @@ use crate::support::message::{Message, MessageKind};
 use crate::support::screens::Screens;
 use crate::support::terminal::Terminal;
 use crate::support::worker::{RowOutcome, Worker};
-
-// In era B, a message's retries start again with each dead letter, so the service never stops.
-// Each era takes minutes, so this runs only on the oldest and the newest of the others.
-on_eras!([C, EPlus] the_suggestions_clear_a_large_outage_with_an_approver);
-on_eras!([EPlus]
-    the_screens_describe_only_what_needs_a_decision_and_what_will_change,
-    an_unattended_replay_needs_the_suggested_limit,
-    a_prompt_skips_a_lasting_error_and_a_failed_replay,
-    the_example_runbook_heals_an_outage_beside_held_dead_letters,
-    the_example_runbook_tries_only_a_few_while_the_outage_lasts,
-);
 
 const UNREACHABLE: &str = "RabbitMQ.Client.Exceptions.BrokerUnreachableException: None of the \
                            specified endpoints were reachable";
@@ -178,6 +166,9 @@ fn follow_first_suggestion(db: &TestDatabase) -> Terminal {
         .spawn_on_terminal()
 }
 
+// In era B, a message's retries start again with each dead letter, so the service never stops.
+// Each era takes minutes, so this runs only on the oldest and the newest of the others.
+#[suite::test(each_era(C, EPlus))]
 async fn the_suggestions_clear_a_large_outage_with_an_approver(db: TestDatabase) {
     let mut outage = Outage::begin(&db, 2_000, 300).await;
     let policy = change(&db, "policy set replay --over 1000").by_owner();
@@ -221,6 +212,7 @@ async fn the_suggestions_clear_a_large_outage_with_an_approver(db: TestDatabase)
     outage.assert_sent(|stream| !stream.has_events() || !stream.is_overtaken);
 }
 
+#[suite::test(era(EPlus))]
 async fn the_screens_describe_only_what_needs_a_decision_and_what_will_change(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut outage = Outage::begin(&db, 24, 6).await;
@@ -248,6 +240,7 @@ async fn the_screens_describe_only_what_needs_a_decision_and_what_will_change(db
     }
 }
 
+#[suite::test(era(EPlus))]
 async fn an_unattended_replay_needs_the_suggested_limit(db: TestDatabase) {
     let mut outage = Outage::begin(&db, 24, 6).await;
 
@@ -274,6 +267,7 @@ async fn an_unattended_replay_needs_the_suggested_limit(db: TestDatabase) {
     assert_ne!(rest.json()["summary"]["done"], 0, "{rest:?}");
 }
 
+#[suite::test(era(EPlus))]
 async fn a_prompt_skips_a_lasting_error_and_a_failed_replay(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [undone, replayed, broken] = [(); 3].map(|()| Message::events::<1>());
@@ -296,6 +290,7 @@ async fn a_prompt_skips_a_lasting_error_and_a_failed_replay(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, [undone[0].id]);
 }
 
+#[suite::test(era(EPlus))]
 async fn the_example_runbook_heals_an_outage_beside_held_dead_letters(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let held = Message::events::<120>();
@@ -341,6 +336,7 @@ fn example_runbook(db: &TestDatabase, folder: &Path, canary_wait: &str) -> Whizb
     command(db, "runbook").args([&file])
 }
 
+#[suite::test(era(EPlus))]
 async fn the_example_runbook_tries_only_a_few_while_the_outage_lasts(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for _ in 0..12 {

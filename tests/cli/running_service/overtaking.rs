@@ -9,24 +9,6 @@ use crate::support::era::Era;
 use crate::support::living_service::{Broker, LivingService, TOO_LARGE, UNREACHABLE};
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_every_era!(quick: the_followers_of_a_rejected_message_can_overtake_it);
-on_every_era!(
-    in_an_outage_only_an_older_service_loses_the_order,
-    a_park_keeps_the_order,
-);
-on_two_eras!(
-    a_message_without_followers_cannot_be_overtaken,
-    messages_that_were_stored_together_do_not_wait_for_each_other,
-    a_stolen_message_and_its_followers_may_still_be_sent,
-    a_leased_follower_does_not_hide_those_that_wait,
-    a_park_does_not_pause_a_projection,
-);
-on_eras!([D, EPlus]
-    projection_items_are_set_aside_only_if_their_queue_would_stop,
-    set_aside_leaves_projections_alone_unless_it_is_given_their_stream,
-);
 
 const WARNING: &str = "can overtake it";
 
@@ -54,6 +36,7 @@ fn is_warned_about(db: &TestDatabase, head: Uuid) -> bool {
     preview.stderr.contains(WARNING)
 }
 
+#[suite::test(quick, each_era)]
 async fn the_followers_of_a_rejected_message_can_overtake_it(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let [head, followers @ ..] = failed_stream(&db, TOO_LARGE).await;
@@ -69,6 +52,7 @@ async fn the_followers_of_a_rejected_message_can_overtake_it(db: TestDatabase) {
     assert_eq!(service.ran, followers);
 }
 
+#[suite::test(each_era)]
 async fn in_an_outage_only_an_older_service_loses_the_order(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     service.broker = Broker::Failing;
@@ -83,6 +67,7 @@ async fn in_an_outage_only_an_older_service_loses_the_order(db: TestDatabase) {
     assert_eq!(failed > 1, db.era() < Era::D, "the followers were tried");
 }
 
+#[suite::test(each_era)]
 async fn a_park_keeps_the_order(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let ids = failed_stream(&db, TOO_LARGE).await;
@@ -99,6 +84,7 @@ async fn a_park_keeps_the_order(db: TestDatabase) {
     assert_eq!(service.ran, ids);
 }
 
+#[suite::test(any_era)]
 async fn a_message_without_followers_cannot_be_overtaken(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let failed = Row::outbox().attempts(2).failed(TOO_LARGE);
@@ -107,6 +93,7 @@ async fn a_message_without_followers_cannot_be_overtaken(db: TestDatabase) {
     assert!(!is_warned_about(&db, alone));
 }
 
+#[suite::test(any_era)]
 async fn messages_that_were_stored_together_do_not_wait_for_each_other(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let [head, others @ ..] = failed_stream(&db, TOO_LARGE).await;
@@ -127,6 +114,7 @@ async fn messages_that_were_stored_together_do_not_wait_for_each_other(db: TestD
     assert_eq!(service.ran, others);
 }
 
+#[suite::test(any_era)]
 async fn a_stolen_message_and_its_followers_may_still_be_sent(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
@@ -144,6 +132,7 @@ async fn a_stolen_message_and_its_followers_may_still_be_sent(db: TestDatabase) 
     screens.add(&run(&db, &format!("stream blocked {stream}")));
 }
 
+#[suite::test(any_era)]
 async fn a_leased_follower_does_not_hide_those_that_wait(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
@@ -159,6 +148,7 @@ async fn a_leased_follower_does_not_hide_those_that_wait(db: TestDatabase) {
     preview.assert_stderr_contains("1 message behind it is already leased");
 }
 
+#[suite::test(any_era)]
 async fn a_park_does_not_pause_a_projection(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let stream = Uuid::now_v7();
@@ -186,6 +176,7 @@ async fn count_postponed(db: &TestDatabase) -> i64 {
         .await
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn projection_items_are_set_aside_only_if_their_queue_would_stop(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let price = "ewer events will overtake";
@@ -203,6 +194,7 @@ async fn projection_items_are_set_aside_only_if_their_queue_would_stop(db: TestD
     assert_eq!(count_postponed(&db).await, 210);
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn set_aside_leaves_projections_alone_unless_it_is_given_their_stream(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();

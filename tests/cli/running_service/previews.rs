@@ -1,15 +1,9 @@
 //! A preview only reads.
 
 use super::{change, die, send_stream};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::worker::Worker;
-
-on_two_eras!(
-    a_prompt_writes_and_locks_nothing_before_its_answer,
-    a_dry_run_has_the_digest_of_its_plan,
-);
 
 /// Dead-letters both messages of three streams, and returns the ids of the dead letters.
 async fn insert_letters(db: &TestDatabase) -> Vec<String> {
@@ -23,6 +17,7 @@ async fn insert_letters(db: &TestDatabase) -> Vec<String> {
     letters
 }
 
+#[suite::test(any_era)]
 async fn a_prompt_writes_and_locks_nothing_before_its_answer(db: TestDatabase) {
     insert_letters(&db).await;
     // The server refuses any write or row lock in such a session.
@@ -38,6 +33,7 @@ async fn a_prompt_writes_and_locks_nothing_before_its_answer(db: TestDatabase) {
     terminal.expect("Replay 6 dead letters");
 }
 
+#[suite::test(any_era)]
 async fn a_dry_run_has_the_digest_of_its_plan(db: TestDatabase) {
     let mut letters = insert_letters(&db).await;
     letters.reverse();

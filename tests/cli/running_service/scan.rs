@@ -10,18 +10,8 @@ use crate::support::era::Era;
 use crate::support::housekeeping::deploy;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
-use crate::{on_era_e, on_eras};
 
-on_eras!([D, EPlus] a_message_is_not_handed_over_behind_one_without_retries);
-on_eras!([D, EPlus] a_released_cohort_runs_in_order_and_undamaged);
-on_era_e!(
-    the_scan_leaves_a_replayed_dead_letter_alone,
-    a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed,
-    a_dead_letter_that_is_swept_after_its_recovery_is_reported,
-    no_change_leaves_a_pending_dead_letter_at_infinity,
-);
-on_eras!([EPlus] an_event_that_was_cut_off_its_stream_is_not_appended_again);
-
+#[suite::test(each_era(D, EPlus))]
 async fn a_message_is_not_handed_over_behind_one_without_retries(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [first, second] = send_stream(&db).await;
@@ -46,6 +36,7 @@ async fn a_message_is_not_handed_over_behind_one_without_retries(db: TestDatabas
     }
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn a_released_cohort_runs_in_order_and_undamaged(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = send_stream::<3>(&db).await;
@@ -74,6 +65,7 @@ async fn a_released_cohort_runs_in_order_and_undamaged(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
@@ -90,6 +82,7 @@ async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
     assert_eq!(db.scalar::<i32>(status_sql).await, 3);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
@@ -127,6 +120,7 @@ async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: 
     read("check dead-letters detached-letters").expect_status(0);
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn a_dead_letter_that_is_swept_after_its_recovery_is_reported(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
@@ -148,6 +142,7 @@ async fn a_dead_letter_that_is_swept_after_its_recovery_is_reported(db: TestData
     assert!(worker.claim(WorkTable::Outbox).await.is_empty());
 }
 
+#[suite::test(each_era(E, EPlus))]
 async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
@@ -167,6 +162,7 @@ async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(due_sql).await, 1);
 }
 
+#[suite::test(era(EPlus))]
 async fn an_event_that_was_cut_off_its_stream_is_not_appended_again(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [event] = send_stream(&db).await;

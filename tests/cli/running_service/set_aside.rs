@@ -4,7 +4,6 @@ use sqlx::Executor;
 use uuid::Uuid;
 
 use super::{change, queue_up, run_all};
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable::{Outbox, Perspective};
 use crate::support::database::TestDatabase;
@@ -12,25 +11,6 @@ use crate::support::pause::PausedChange;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-
-on_eras!([EPlus] quick: a_park_of_a_long_stream_lets_the_others_run);
-on_eras!([EPlus]
-    followers_return_when_their_head_is_released,
-    followers_return_by_themselves_after_a_timed_park,
-    followers_that_were_left_behind_are_reported,
-    followers_count_as_left_behind_while_their_head_is_retried,
-    the_way_out_of_a_stopped_queue_brings_back_those_left_behind,
-    two_releases_at_once_leave_nothing_behind,
-    a_stream_that_is_unparked_in_chunks_does_not_stop_the_queue,
-    a_follower_keeps_its_own_schedule,
-    a_follower_that_is_set_aside_is_changed_like_any_other,
-    a_park_goes_on_if_its_followers_cannot_be_set_aside,
-);
-on_eras!([D, EPlus]
-    small_parks_change_nothing_else_until_they_add_up,
-    a_replay_behind_a_parked_message_is_set_aside,
-);
-on_eras!([C] a_service_without_a_window_needs_nothing_set_aside);
 
 /// More than the window of the tests' worker holds.
 const LONG: usize = 221;
@@ -48,6 +28,7 @@ async fn park_long_stream(db: &TestDatabase, flags: &str) -> Vec<Uuid> {
     messages
 }
 
+#[suite::test(quick, era(EPlus))]
 async fn a_park_of_a_long_stream_lets_the_others_run(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -74,6 +55,7 @@ async fn a_park_of_a_long_stream_lets_the_others_run(db: TestDatabase) {
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
+#[suite::test(era(EPlus))]
 async fn followers_return_when_their_head_is_released(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for (table, length) in [(Outbox, 110), (Perspective, 210)] {
@@ -95,6 +77,7 @@ async fn followers_return_when_their_head_is_released(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(EPlus))]
 async fn followers_return_by_themselves_after_a_timed_park(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = park_long_stream(&db, "").await;
@@ -107,6 +90,7 @@ async fn followers_return_by_themselves_after_a_timed_park(db: TestDatabase) {
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
+#[suite::test(era(EPlus))]
 async fn followers_that_were_left_behind_are_reported(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for flags in ["", " --until +7d"] {
@@ -133,6 +117,7 @@ async fn reschedule_with_sql(db: &TestDatabase, id: Uuid, schedule: &str) {
     db.execute(&sql).await;
 }
 
+#[suite::test(era(EPlus))]
 async fn followers_count_as_left_behind_while_their_head_is_retried(db: TestDatabase) {
     let messages = park_long_stream(&db, "").await;
     reschedule_with_sql(&db, messages[0], "now() + interval '4 minutes'").await;
@@ -144,6 +129,7 @@ async fn followers_count_as_left_behind_while_their_head_is_retried(db: TestData
     assert!(lane.contains("left behind"), "{lane}");
 }
 
+#[suite::test(era(EPlus))]
 async fn the_way_out_of_a_stopped_queue_brings_back_those_left_behind(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let mut messages = park_long_stream(&db, "").await;
@@ -155,6 +141,7 @@ async fn the_way_out_of_a_stopped_queue_brings_back_those_left_behind(db: TestDa
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
+#[suite::test(era(EPlus))]
 async fn two_releases_at_once_leave_nothing_behind(db: TestDatabase) {
     let messages = park_long_stream(&db, "").await;
     change(&db, &format!("park {}", messages[1]))
@@ -175,6 +162,7 @@ async fn two_releases_at_once_leave_nothing_behind(db: TestDatabase) {
     assert_eq!(count_scheduled(&db).await, 0);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_stream_that_is_unparked_in_chunks_does_not_stop_the_queue(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let retrying = Row::outbox()
@@ -197,6 +185,7 @@ async fn a_stream_that_is_unparked_in_chunks_does_not_stop_the_queue(db: TestDat
         .expect_status(0);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_follower_keeps_its_own_schedule(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = park_long_stream(&db, "").await;
@@ -212,6 +201,7 @@ async fn a_follower_keeps_its_own_schedule(db: TestDatabase) {
     assert_eq!(run_all(&mut worker, Outbox).await, messages[10..]);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_follower_that_is_set_aside_is_changed_like_any_other(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = park_long_stream(&db, "").await;
@@ -228,6 +218,7 @@ async fn a_follower_that_is_set_aside_is_changed_like_any_other(db: TestDatabase
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_park_goes_on_if_its_followers_cannot_be_set_aside(db: TestDatabase) {
     let messages = queue_up(&db, Outbox, Uuid::now_v7(), LONG, "-50m").await;
     let mut other = db.connect().await;
@@ -246,6 +237,7 @@ async fn a_park_goes_on_if_its_followers_cannot_be_set_aside(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn small_parks_change_nothing_else_until_they_add_up(db: TestDatabase) {
     let mut scheduled = Vec::new();
     for _ in 0..3 {
@@ -257,6 +249,7 @@ async fn small_parks_change_nothing_else_until_they_add_up(db: TestDatabase) {
     assert_eq!(scheduled, [1, 2, 43]);
 }
 
+#[suite::test(each_era(D, EPlus))]
 async fn a_replay_behind_a_parked_message_is_set_aside(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -278,6 +271,7 @@ async fn a_replay_behind_a_parked_message_is_set_aside(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
+#[suite::test(era(C))]
 async fn a_service_without_a_window_needs_nothing_set_aside(db: TestDatabase) {
     park_long_stream(&db, "").await;
     change(&db, "stream set-aside").run().expect_status(0);

@@ -6,7 +6,6 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::{change, queue_up, run, run_all};
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::data::WorkTable::{self, Outbox, Perspective};
@@ -15,20 +14,6 @@ use crate::support::living_service::LivingService;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-
-on_eras!([EPlus] quick: the_screens_lead_out_of_a_stopped_outbox);
-on_eras!([D] a_late_command_without_a_stream_is_not_stuck_on_an_older_service);
-on_eras!([EPlus]
-    projections_can_stop_too,
-    a_queue_counts_as_stopped_only_on_evidence,
-    a_service_between_two_batches_has_not_stopped,
-    retries_are_reported_only_if_they_stop_the_queue,
-    a_stream_park_says_whose_park_it_replaces,
-    a_blocked_message_slows_the_retries_of_dead_letters,
-    a_parked_inbox_event_lets_eight_messages_stop_the_outbox,
-    a_parked_inbox_event_slows_the_retries_of_dead_letters,
-    an_inbox_message_without_a_stream_may_never_run,
-);
 
 /// Adds a stream whose first message has `length` followers, and returns the followers.
 async fn block(db: &TestDatabase, table: WorkTable, head: Row, length: usize) -> Vec<Uuid> {
@@ -46,6 +31,7 @@ const OK: i32 = 0;
 const WARNING: i32 = 1;
 const CRITICAL: i32 = 2;
 
+#[suite::test(quick, era(EPlus))]
 async fn the_screens_lead_out_of_a_stopped_outbox(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -78,6 +64,7 @@ async fn the_screens_lead_out_of_a_stopped_outbox(db: TestDatabase) {
     assert_eq!(ran, [vec![head], followers].concat());
 }
 
+#[suite::test(era(EPlus))]
 async fn projections_can_stop_too(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for _ in 0..2 {
@@ -100,6 +87,7 @@ async fn projections_can_stop_too(db: TestDatabase) {
     assert_eq!(run_all(&mut worker, Perspective).await, [healthy]);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_queue_counts_as_stopped_only_on_evidence(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     block(&db, Outbox, Row::outbox().parked(), 199).await;
@@ -136,6 +124,7 @@ async fn a_queue_counts_as_stopped_only_on_evidence(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(EPlus))]
 async fn a_service_between_two_batches_has_not_stopped(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     block(&db, Outbox, Row::outbox().parked(), 210).await;
@@ -158,6 +147,7 @@ async fn a_service_between_two_batches_has_not_stopped(db: TestDatabase) {
     assert_eq!(check_during_claims().await, CRITICAL);
 }
 
+#[suite::test(era(EPlus))]
 async fn retries_are_reported_only_if_they_stop_the_queue(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     let retrying = Row::outbox()
@@ -171,6 +161,7 @@ async fn retries_are_reported_only_if_they_stop_the_queue(db: TestDatabase) {
     assert_eq!(check(&db), CRITICAL);
 }
 
+#[suite::test(era(EPlus))]
 async fn a_stream_park_says_whose_park_it_replaces(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let messages = queue_up(&db, Outbox, stream, 3, "-50m").await;
@@ -194,6 +185,7 @@ async fn a_stream_park_says_whose_park_it_replaces(db: TestDatabase) {
     assert!(released.contains(&messages[1].to_string()), "{released}");
 }
 
+#[suite::test(era(EPlus))]
 async fn a_blocked_message_slows_the_retries_of_dead_letters(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     for _ in 0..21 {
@@ -220,6 +212,7 @@ async fn receive_events(db: &TestDatabase, count: usize) -> Uuid {
     ids[0]
 }
 
+#[suite::test(era(EPlus))]
 async fn a_parked_inbox_event_lets_eight_messages_stop_the_outbox(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;
@@ -254,6 +247,7 @@ async fn a_parked_inbox_event_lets_eight_messages_stop_the_outbox(db: TestDataba
     assert!(service.ran.contains(&healthy));
 }
 
+#[suite::test(era(EPlus))]
 async fn a_parked_inbox_event_slows_the_retries_of_dead_letters(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     db.insert(DeadLetter::outbox_in_era_e()).await;
@@ -276,6 +270,7 @@ async fn a_parked_inbox_event_slows_the_retries_of_dead_letters(db: TestDatabase
     assert!(!overview().stdout.contains("busy"));
 }
 
+#[suite::test(era(EPlus))]
 async fn an_inbox_message_without_a_stream_may_never_run(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let streamless = Row::inbox().column("stream_id", Value::Null);
@@ -295,6 +290,7 @@ async fn an_inbox_message_without_a_stream_may_never_run(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(D))]
 async fn a_late_command_without_a_stream_is_not_stuck_on_an_older_service(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let streamless = Row::inbox().column("stream_id", Value::Null).at("-1h");

@@ -1,14 +1,12 @@
 //! A service without dead letters is called unsupported, and nothing is said of what it lacks.
 
 use super::run;
-use crate::on_eras;
 use crate::support::database::TestDatabase;
 use crate::support::living_service::TOO_LARGE;
 use crate::support::message::Message;
 use crate::support::row::Row;
 
-on_eras!([A] no_screen_speaks_of_dead_letters_or_commit_sequences);
-
+#[suite::test(era(A))]
 async fn no_screen_speaks_of_dead_letters_or_commit_sequences(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for _ in 0..2 {

@@ -150,8 +150,7 @@ impl<'d> Week<'d> {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn short_flaps_post_nothing() {
     let db = TestDatabase::new(Era::EPlus).await;
     let mut week = Week::start(&db).await;
@@ -174,8 +173,7 @@ async fn short_flaps_post_nothing() {
     week.assert_each_event_ran_once();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_outage_of_twelve_hours_costs_no_message_its_place_and_posts_a_handful() {
     let db = TestDatabase::new(Era::EPlus).await;
     let mut week = Week::start(&db).await;
@@ -225,8 +223,7 @@ async fn an_outage_of_twelve_hours_costs_no_message_its_place_and_posts_a_handfu
     assert!(!json!(week.posts).to_string().contains("unpark"));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_poison_message_posts_once() {
     let db = TestDatabase::new(Era::EPlus).await;
     let mut week = Week::start(&db).await;
@@ -240,8 +237,7 @@ async fn a_poison_message_posts_once() {
     assert_eq!(week.posted(), ["problem warning"], "{:#?}", week.titles());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_database_that_is_down_for_an_hour_posts_once_and_then_an_all_clear() {
     let db = TestDatabase::new(Era::EPlus).await;
     let mut week = Week::start(&db).await;

@@ -56,7 +56,7 @@ async fn fetch_checkout_state(db: &TestDatabase) -> String {
     db.scalar("SELECT state FROM checkouts").await
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn completing_a_saga_needs_approval() {
     let (db, id) = database_with_checkout("WAITING").await;
     let operation = plan_completion(&db, &id).await;
@@ -104,8 +104,7 @@ async fn completing_a_saga_needs_approval() {
         .expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_compensation_warns_if_the_saga_could_be_completed_or_is_about_to_be() {
     let (db, id) = database_with_checkout("WAITING").await;
     let warnings = || {
@@ -135,8 +134,7 @@ async fn a_compensation_warns_if_the_saga_could_be_completed_or_is_about_to_be()
     assert!(!warnings().contains("saga complete"), "{}", warnings());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn reconcile_leaves_a_planned_completion_to_its_approver() {
     let (db, id) = database_with_checkout("WAITING").await;
     let operation = plan_completion(&db, &id).await;
@@ -152,8 +150,7 @@ async fn reconcile_leaves_a_planned_completion_to_its_approver() {
     assert_eq!(fetch_checkout_state(&db).await, "WAITING");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("WAITING").await;
@@ -170,8 +167,7 @@ async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     assert_eq!(fetch_checkout_state(&db).await, "COMPLETED");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_approval_does_not_cover_a_saga_that_changed_without_a_new_version() {
     let (db, id) = database_with_checkout("WAITING").await;
     let operation = plan_and_approve(&db, &id).await;
@@ -188,8 +184,7 @@ async fn an_approval_does_not_cover_a_saga_that_changed_without_a_new_version() 
     run(&db, &db.operator_url(), &apply).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
     for is_too_late in [false, true] {
         let (db, id) = database_with_checkout("PAID").await;
@@ -258,8 +253,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("WAITING").await;
@@ -281,8 +275,7 @@ async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
     let (db, id) = database_with_checkout("WAITING").await;
     run(
@@ -301,8 +294,7 @@ async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
     assert!(!record["glass_broken_at"].is_null());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_compensation_needs_approval_if_the_policy_requires_it() {
     let (db, id) = database_with_checkout("PAID").await;
     let set = [
@@ -366,8 +358,7 @@ async fn count_refunds(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM refunds").await
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_job_that_needs_approval_repairs_nothing() {
     let mut screens = Screens::new();
     let (db, _) = database_with_checkout("PAID").await;

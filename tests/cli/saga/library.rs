@@ -3,15 +3,12 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_two_eras!(quick: only_abandoned_unwatched_and_motionless_sagas_are_stuck);
 
 const TICK: &str = "Whizbang.Sagas.SagaCompletionWatchdogTickEvent, Whizbang.Sagas";
 
@@ -104,6 +101,7 @@ fn assert_monitoring_of_four_stuck_sagas(db: &TestDatabase) {
     run(db, "", &["check", "library-sagas"]).expect_status(1);
 }
 
+#[suite::test(quick, any_era)]
 async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabase) {
     create_tables(&db).await;
     db.insert(Row::live_instance()).await;
@@ -182,8 +180,7 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
     run(&db, "", &["reconcile", "BulkImport"]).expect_status(78);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn show_counts_the_items_and_names_what_blocks_them() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
@@ -238,8 +235,7 @@ async fn show_counts_the_items_and_names_what_blocks_them() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_configured() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
@@ -322,8 +318,7 @@ fn show(db: &TestDatabase, saga: Uuid) -> Value {
     rows(run(db, "", &["saga", "show", &saga.to_string()]).expect_status(0)).remove(0)
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_saga_has_ended_once_it_is_rolled_back_or_its_completion_is_dispatched() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
@@ -373,8 +368,7 @@ async fn a_saga_has_ended_once_it_is_rolled_back_or_its_completion_is_dispatched
     assert_eq!(rows(unknown_outcome).len(), 3);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn each_kind_of_stuck_saga_gets_advice_that_can_be_followed() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
@@ -417,8 +411,7 @@ async fn each_kind_of_stuck_saga_gets_advice_that_can_be_followed() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_large_saga_is_not_stuck_before_its_first_tick() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
@@ -438,8 +431,7 @@ async fn a_large_saga_is_not_stuck_before_its_first_tick() {
     assert_eq!(stuck_count(""), 1, "the tick is overdue");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_registry_names_further_tables_and_a_configured_query_wins() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.execute(
@@ -489,8 +481,7 @@ async fn the_registry_names_further_tables_and_a_configured_query_wins() {
         .expect_status(78);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn unreadable_or_locked_read_models_break_nothing() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;
@@ -560,8 +551,7 @@ async fn unreadable_or_locked_read_models_break_nothing() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_saga_whose_claim_may_be_pruned_is_probably_complete_once_its_items_have_ended() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;

@@ -13,8 +13,7 @@ fn saga_ids(rows: &[Value]) -> Vec<String> {
         .collect()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
     let db = database().await;
     checkout(1, "PAID").times("-3h", "-1m").insert(&db).await;
@@ -77,8 +76,7 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
     saga(&db, &["stuck", "--after", cursor]).expect_status(2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_saga_shows_what_the_query_gives_and_null_for_what_it_does_not() {
     let db = database().await;
     checkout(1, "COMPENSATION_FAILED")
@@ -113,8 +111,7 @@ async fn a_saga_shows_what_the_query_gives_and_null_for_what_it_does_not() {
     assert_eq!(row["started_at"], Value::Null);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn states_and_standings_narrow_the_list() {
     let db = database().await;
     for (n, state) in [
@@ -151,8 +148,7 @@ async fn states_and_standings_narrow_the_list() {
     saga(&db, &["list", "--state", "NONE", "--fail-if-empty"]).expect_status(4);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_value_that_cannot_be_read_is_reported_and_hides_no_saga() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -171,8 +167,7 @@ query = """SELECT 1 AS saga_id, 'soon' AS deadline, '2026-11-30 12:00'::timestam
     screens.add_stderr(&output);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_failing_query_does_not_hide_the_other_sagas() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -194,7 +189,7 @@ async fn a_failing_query_does_not_hide_the_other_sagas() {
     screens.add(&nameless);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_configured_query_is_read_only_and_has_its_own_timeout() {
     let db = database().await;
     db.execute("CREATE SEQUENCE orders_svc.numbers").await;
@@ -207,8 +202,7 @@ async fn a_configured_query_is_read_only_and_has_its_own_timeout() {
     saga_with(&db, config, &["list"]).expect_status(10);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_configured_query_may_read_tables_named_like_our_own_subqueries() {
     let db = database().await;
     db.execute("CREATE TABLE orders_svc.events AS SELECT 'mine' AS saga_id")
@@ -223,8 +217,7 @@ async fn a_configured_query_may_read_tables_named_like_our_own_subqueries() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -237,8 +230,7 @@ async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
     screens.add(&output);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_saga_section_applies_only_to_its_profiles() {
     let db = database().await;
     checkout(1, "PAID").insert(&db).await;

@@ -28,7 +28,7 @@ fn probe_with_script(db: &TestDatabase, script: &str, id: &str) -> (Output, Dura
     (output, started.elapsed())
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_statement_answers_with_one_row() {
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;
@@ -60,8 +60,7 @@ async fn a_statement_answers_with_one_row() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_statement_that_says_neither_yes_nor_no_is_unknown() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -99,8 +98,7 @@ async fn a_statement_that_says_neither_yes_nor_no_is_unknown() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_command_answers_with_exit_0_and_json_and_everything_else_is_unknown() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -128,8 +126,7 @@ async fn a_command_answers_with_exit_0_and_json_and_everything_else_is_unknown()
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_probe_that_is_not_configured_is_an_error() {
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;

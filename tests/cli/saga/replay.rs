@@ -5,13 +5,10 @@ use uuid::Uuid;
 
 use super::repair::{config, database_with_checkout, script};
 use super::{CONFIG, checkout, checkout_id, create_tables, database};
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
-
-on_two_eras!(quick: messages_of_closed_sagas_stay_dead);
 
 const INCLUDE: &str = "--include-closed-sagas";
 
@@ -51,6 +48,7 @@ async fn insert_dead_letter(db: &TestDatabase, n: u32) -> String {
         .to_string()
 }
 
+#[suite::test(quick, any_era)]
 async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
     create_tables(&db).await;
     let states = [
@@ -116,8 +114,7 @@ fn unreadable_configurations() -> [(String, i32, &'static str); 4] {
 
 // If a guard cannot read what it needs, the change fails, whether it came from ids, a filter or an
 // earlier plan.
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn unreadable_sagas_stop_the_replay() {
     let db = database().await;
     checkout(1, "COMPENSATING").insert(&db).await;
@@ -182,8 +179,7 @@ async fn unreadable_sagas_stop_the_replay() {
 }
 
 // Replay hands some inbox messages to the service, which would run them regardless of the saga.
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
     let db = database().await;
     let stream: Uuid = checkout(1, "COMPENSATING")
@@ -224,8 +220,7 @@ async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
     retry_by_service(&[INCLUDE]).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_payload_path_also_identifies_the_saga() {
     let db = database().await;
     db.execute(
@@ -247,8 +242,7 @@ async fn a_payload_path_also_identifies_the_saga() {
     replay(&db, &config, &[&open]).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_message_that_a_compensation_holds_stays_dead_while_the_service_knows_nothing_of_it() {
     let (db, id) = database_with_checkout("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap())).await;

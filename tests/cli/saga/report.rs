@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{checkout, database, rows, saga};
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_report_shows_success_durations_late_sagas_and_money_at_risk() {
     let db = database().await;
     for n in 1..=10 {
@@ -86,8 +86,7 @@ async fn a_report_shows_success_durations_late_sagas_and_money_at_risk() {
     assert!(median.contains('6') && p95.contains("20"), "{median} {p95}");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_report_groups_by_start_time_and_since_never_hides_open_sagas() {
     let db = database().await;
     checkout(1, "COMPLETED")

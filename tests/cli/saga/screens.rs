@@ -13,7 +13,7 @@ fn on_terminal(db: &TestDatabase, line: &str) -> Output {
     command.args(line.split(' ')).run_on_terminal()
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn lists_show_the_money_and_put_a_failed_compensation_first() {
     let mut screens = Screens::new();
     let (db, oldest) = database_with_checkout("PAID").await;
@@ -41,8 +41,7 @@ async fn lists_show_the_money_and_put_a_failed_compensation_first() {
     assert_eq!(rows(&stuck)[0]["saga_id"], oldest);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_id_is_short_only_if_every_kind_of_saga_was_read() {
     let (db, id) = database_with_checkout("PAID").await;
 
@@ -54,7 +53,7 @@ async fn an_id_is_short_only_if_every_kind_of_saga_was_read() {
     one_kind.assert_stdout_contains(&id);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_saga_is_shown_with_what_holds_it_up() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -70,8 +69,7 @@ async fn a_saga_is_shown_with_what_holds_it_up() {
     screens.add(&on_terminal(&db, &format!("saga probe {id}")).expect_status(0));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repair_names_its_amount_before_and_after() {
     let (db, id) = database_with_checkout("PAID").await;
     let without_amount = checkout(2, "PAID").insert(&db).await;
@@ -87,8 +85,7 @@ async fn a_repair_names_its_amount_before_and_after() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn stuck_suggests_no_repair_for_sagas_that_the_filter_excludes() {
     let db = database().await;
     checkout(1, "PAID").times("-3h", "-2h").insert(&db).await;

@@ -3,14 +3,11 @@
 use serde_json::{Value, json};
 
 use super::{CONFIG, checkout, checkout_id, create_tables, database, rows, saga, saga_with};
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
-
-on_two_eras!(a_saga_and_its_messages_are_one_timeline);
 
 fn timeline(row: &Value) -> Vec<(String, String)> {
     let entries = row["timeline"].as_array().unwrap().iter();
@@ -33,6 +30,7 @@ async fn checkout_with_steps(db: &TestDatabase) -> String {
     id
 }
 
+#[suite::test(any_era)]
 async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
     let mut screens = Screens::new();
     create_tables(&db).await;
@@ -108,8 +106,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
     table.assert_stdout_contains("SHIPPED   not recorded");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn findings_are_on_the_timeline() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -154,8 +151,7 @@ async fn findings_are_on_the_timeline() {
     assert!(findings(&show(&ids[1])).is_empty());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn completion_names_the_missing_steps() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -170,8 +166,7 @@ async fn completion_names_the_missing_steps() {
     screens.add_field(&output, "/data/0/completion");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn messages_are_found_by_a_path() {
     let db = database().await;
     db.execute(
@@ -200,8 +195,7 @@ async fn messages_are_found_by_a_path() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn unknown_sagas_and_unreadable_steps_are_reported() {
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;

@@ -47,8 +47,7 @@ async fn insert_checkouts(db: &TestDatabase) {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn sagas_are_stuck_by_age_progress_or_state_but_not_for_being_slow() {
     let mut screens = Screens::new();
     let db = database().await;
@@ -97,8 +96,7 @@ async fn sagas_are_stuck_by_age_progress_or_state_but_not_for_being_slow() {
     screens.add_stderr(&table);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_missing_column_is_reported_and_not_guessed() {
     let mut screens = Screens::new();
     let db = database().await;

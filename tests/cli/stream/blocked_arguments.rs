@@ -9,17 +9,8 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
 
-on_two_eras!(quick: an_unknown_id_is_not_reported_as_unblocked);
-on_two_eras!(
-    any_id_leads_to_its_stream,
-    a_table_in_which_the_stream_is_not_blocked_is_only_mentioned,
-    commands_name_the_schema_that_was_given,
-    the_where_flag_leads_from_an_order_to_its_stream,
-);
-on_eras!([A] streams_are_explained_without_dead_letters);
-
+#[suite::test(any_era)]
 async fn any_id_leads_to_its_stream(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -54,6 +45,7 @@ async fn any_id_leads_to_its_stream(db: TestDatabase) {
         .expect_status(2);
 }
 
+#[suite::test(quick, any_era)]
 async fn an_unknown_id_is_not_reported_as_unblocked(db: TestDatabase) {
     let mut screens = Screens::new();
     let typo = Uuid::now_v7().to_string();
@@ -75,6 +67,7 @@ async fn an_unknown_id_is_not_reported_as_unblocked(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_table_in_which_the_stream_is_not_blocked_is_only_mentioned(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -106,6 +99,7 @@ async fn a_table_in_which_the_stream_is_not_blocked_is_only_mentioned(db: TestDa
     );
 }
 
+#[suite::test(any_era)]
 async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let stream = Uuid::now_v7();
@@ -141,6 +135,7 @@ async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
     assert_eq!(ids.stdout, format!("{head}\n"));
 }
 
+#[suite::test(any_era)]
 async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let other = Uuid::now_v7();
@@ -203,6 +198,7 @@ async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
     assert_eq!(blocked["data"][0]["stream_id"], json!(projection));
 }
 
+#[suite::test(era(A))]
 async fn streams_are_explained_without_dead_letters(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = db

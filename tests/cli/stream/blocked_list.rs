@@ -11,16 +11,8 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(
-    a_stalled_projection_is_listed,
-    a_command_names_the_table_where_the_id_is_in_two,
-    a_filtered_list_says_nothing_about_other_streams,
-    streams_with_a_live_lease_are_listed_on_request,
-);
-on_every_era!(blocked_streams_come_longest_waiting_first);
-
+#[suite::test(each_era)]
 async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
     let streams: Vec<Uuid> = (0..3).map(|_| Uuid::now_v7()).collect();
     for (stream, at) in streams.iter().zip(["-7m", "-9m", "-8m"]) {
@@ -90,6 +82,7 @@ async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
     assert_eq!(rest, [json!(streams[2]), json!(streams[0])]);
 }
 
+#[suite::test(any_era)]
 async fn a_stalled_projection_is_listed(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(
@@ -108,6 +101,7 @@ async fn a_stalled_projection_is_listed(db: TestDatabase) {
     assert_eq!(row["stalled"], true);
 }
 
+#[suite::test(any_era)]
 async fn a_command_names_the_table_where_the_id_is_in_two(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let retrying = || {
@@ -138,6 +132,7 @@ async fn a_command_names_the_table_where_the_id_is_in_two(db: TestDatabase) {
     assert!(!command(&next).contains("--table"), "{next}");
 }
 
+#[suite::test(any_era)]
 async fn a_filtered_list_says_nothing_about_other_streams(db: TestDatabase) {
     let mut screens = Screens::new();
     let blocked = |args: &[&str]| {
@@ -156,6 +151,7 @@ async fn a_filtered_list_says_nothing_about_other_streams(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn streams_with_a_live_lease_are_listed_on_request(db: TestDatabase) {
     let worker = Worker::start(&db).await;
     let row = Row::perspective_event;

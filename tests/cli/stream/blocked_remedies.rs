@@ -3,20 +3,12 @@
 use uuid::Uuid;
 
 use super::find_remedy;
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-
-on_two_eras!(
-    ids_are_those_of_rows_that_block_or_stall,
-    a_row_out_of_tries_is_not_promised_another_run,
-    only_the_requested_tables_are_reported_as_empty,
-    flags_of_the_list_are_refused_with_an_id,
-);
 
 fn blocked(db: &TestDatabase, id: Uuid, extra_args: &[&str]) -> Output {
     Whizbang::new(db)
@@ -25,6 +17,7 @@ fn blocked(db: &TestDatabase, id: Uuid, extra_args: &[&str]) -> Output {
         .run()
 }
 
+#[suite::test(any_era)]
 async fn ids_are_those_of_rows_that_block_or_stall(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -48,6 +41,7 @@ async fn ids_are_those_of_rows_that_block_or_stall(db: TestDatabase) {
     assert_eq!(ids, format!("{head}\n"));
 }
 
+#[suite::test(any_era)]
 async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -92,6 +86,7 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
     assert_eq!(claimed, [head, follower]);
 }
 
+#[suite::test(any_era)]
 async fn only_the_requested_tables_are_reported_as_empty(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -102,6 +97,7 @@ async fn only_the_requested_tables_are_reported_as_empty(db: TestDatabase) {
     screens.add(&shown);
 }
 
+#[suite::test(any_era)]
 async fn flags_of_the_list_are_refused_with_an_id(db: TestDatabase) {
     for flag in [["--limit", "5"], ["--after", "x"]] {
         let refused = blocked(&db, Uuid::now_v7(), &flag).expect_status(2);

@@ -10,17 +10,8 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(
-    an_expired_lease_is_explained_by_its_instance,
-    without_an_instance_nothing_is_claimed,
-    a_row_that_no_rule_explains_shows_its_columns,
-    a_parked_row_shows_who_parked_it_and_why,
-    a_parked_occurrence_is_distinguished_from_a_failed_one,
-);
-on_every_era!(causes_are_shown_to_a_role_that_may_not_read_our_records);
-
+#[suite::test(any_era)]
 async fn an_expired_lease_is_explained_by_its_instance(db: TestDatabase) {
     let live = db.insert(Row::live_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;
@@ -43,6 +34,7 @@ async fn an_expired_lease_is_explained_by_its_instance(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn without_an_instance_nothing_is_claimed(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::gone_instance()).await;
@@ -61,6 +53,7 @@ async fn without_an_instance_nothing_is_claimed(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_row_that_no_rule_explains_shows_its_columns(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     Worker::start(&db).await;
@@ -81,6 +74,7 @@ async fn a_row_that_no_rule_explains_shows_its_columns(db: TestDatabase) {
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, id_set([]));
 }
 
+#[suite::test(any_era)]
 async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -126,6 +120,7 @@ async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
 }
 
 // The occurrence never ran, so it neither failed nor was parked by the service.
+#[suite::test(any_era)]
 async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -169,6 +164,7 @@ async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase
     );
 }
 
+#[suite::test(each_era)]
 async fn causes_are_shown_to_a_role_that_may_not_read_our_records(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-9m").parked())

@@ -9,14 +9,11 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::run;
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
-
-on_two_eras!(the_list_the_explanation_the_overview_and_a_park_agree);
 
 /// The number of lanes in a run, and the maximum number of rows in each.
 const LANES: usize = 24;
@@ -267,6 +264,7 @@ async fn insert_instances(db: &TestDatabase) -> Instances {
     Instances { live, gone }
 }
 
+#[suite::test(any_era)]
 async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase) {
     db.execute("ALTER TABLE wh_perspective_events ALTER COLUMN partition_number DROP NOT NULL")
         .await;

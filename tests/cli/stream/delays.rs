@@ -10,11 +10,8 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era};
 
-on_every_era!(a_message_that_starves_the_inbox_is_named);
-on_eras!([C, D, EPlus] messages_that_are_late_to_be_grouped_are_named);
-
+#[suite::test(each_era(C, D, EPlus))]
 async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -43,6 +40,7 @@ async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era)]
 async fn a_message_that_starves_the_inbox_is_named(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let hog = db
@@ -85,8 +83,7 @@ fn mentioned_by(db: &TestDatabase, message: Uuid, words: &str) -> [bool; 4] {
     })
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn messages_that_wait_for_their_commit_sequence_are_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;
@@ -118,8 +115,7 @@ async fn messages_that_wait_for_their_commit_sequence_are_named() {
     assert_eq!(mentioned_by(&db, event, "commit stamper"), [false; 4]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn partitions_without_a_live_owner_are_named() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;

@@ -5,20 +5,12 @@ use sqlx::Executor;
 use uuid::Uuid;
 
 use crate::cross_cutting::rerun::{expect_done, operation_id, promote, purge_stream, run_change};
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::message::{BrokerImport, Message};
 use crate::support::row::Row;
-
-on_eras!([EPlus] quick: dead_letters_and_saved_rows_of_purged_streams_are_deleted);
-on_eras!(
-    [EPlus]
-    a_stream_that_was_not_purged_is_not_erased,
-    an_erasure_can_be_planned,
-);
 
 /// Leaves copies of `secret` in a dead letter, and in operations of one transaction and of several.
 async fn insert_stream_with_secret(db: &TestDatabase, secret: &str) -> Uuid {
@@ -89,6 +81,7 @@ fn assert_audit_log_is_intact(db: &TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(quick, era(EPlus))]
 async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatabase) {
     let purged = insert_stream_with_secret(&db, "Lovelace").await;
     let _ = insert_stream_with_secret(&db, "Babbage").await;
@@ -117,6 +110,7 @@ async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatab
     assert_eq!(again.json()["data"][0]["code"], "erased");
 }
 
+#[suite::test(era(EPlus))]
 async fn a_stream_that_was_not_purged_is_not_erased(db: TestDatabase) {
     let stream = insert_stream_with_secret(&db, "Lovelace").await;
 
@@ -136,6 +130,7 @@ async fn a_stream_that_was_not_purged_is_not_erased(db: TestDatabase) {
     assert_eq!(count_copies(&db, "Lovelace").await, 4);
 }
 
+#[suite::test(era(EPlus))]
 async fn an_erasure_can_be_planned(db: TestDatabase) {
     let stream = insert_stream_with_secret(&db, "Lovelace").await;
     purge_stream(&db, stream).await;
@@ -148,8 +143,7 @@ async fn an_erasure_can_be_planned(db: TestDatabase) {
     run_change(&db, &["undo", &planned]).expect_status(6);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
     let db = TestDatabase::new(Era::EPlus).await;
     let [message] = Message::events();

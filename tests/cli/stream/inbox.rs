@@ -12,23 +12,13 @@ use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(
-    an_inbox_runs_past_a_parked_row,
-    each_cause_of_an_inbox_row_is_reported_in_words
-);
-on_eras!([D, E, EPlus] a_message_that_starves_the_inbox_is_named_with_its_remedy);
-on_eras!([D]
-    an_inbox_row_without_state_is_never_claimed_until_retried,
-    an_inbox_row_without_stream_waits_while_another_instance_owns_any,
-);
 
 /// The delivery guarantee of a schedule whose occurrences are delivered at most once.
 const AT_MOST_ONCE: i32 = 1;
 
 /// Facts §4: one waiting message without a stream and with an interactive priority starves the
 /// others.
+#[suite::test(each_era(D, E, EPlus))]
 async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let other = db.insert(Row::inbox()).await.to_string();
@@ -76,6 +66,7 @@ async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatab
     assert_eq!(worker.claim(WorkTable::Inbox).await.len(), 1);
 }
 
+#[suite::test(any_era)]
 async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -106,6 +97,7 @@ async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(D))]
 async fn an_inbox_row_without_state_is_never_claimed_until_retried(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -126,6 +118,7 @@ async fn an_inbox_row_without_state_is_never_claimed_until_retried(db: TestDatab
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, id_set([id]));
 }
 
+#[suite::test(era(D))]
 async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db
@@ -145,6 +138,7 @@ async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any(db: T
 }
 
 /// Each cause for an inbox row is reported with the row's state and the reason for it.
+#[suite::test(any_era)]
 async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     let mut screens = Screens::new();
     let keep_alive = |row: Row| row.column("last_heartbeat_at", time("1h"));

@@ -11,16 +11,8 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
 
-on_two_eras!(
-    the_where_flag_looks_into_metadata_scope_and_body_of_each_table,
-    a_row_that_cannot_be_read_is_a_placeholder,
-    paging_continues_after_any_name,
-    an_at_most_once_occurrence_is_recognized_in_any_key_spelling,
-);
-on_eras!([C] the_where_flag_says_when_it_hits_its_limit);
-
+#[suite::test(any_era)]
 async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: TestDatabase) {
     let streams = |verb: &str, condition: &str| -> Vec<String> {
         let report = run(&db, &["stream", verb, "--where", condition]);
@@ -79,6 +71,7 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
     assert!(streams("blocked", "order.no=none").is_empty());
 }
 
+#[suite::test(era(C))]
 async fn the_where_flag_says_when_it_hits_its_limit(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db
@@ -119,6 +112,7 @@ async fn the_where_flag_says_when_it_hits_its_limit(db: TestDatabase) {
     add_screen();
 }
 
+#[suite::test(any_era)]
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -186,6 +180,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     screens.add(&explained);
 }
 
+#[suite::test(any_era)]
 async fn paging_continues_after_any_name(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for name in ["a\u{1b}[2J\n", "b~%7E`'\u{202e}", "c"] {
@@ -227,6 +222,7 @@ async fn paging_continues_after_any_name(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn an_at_most_once_occurrence_is_recognized_in_any_key_spelling(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let schedule = db.insert(Row::schedule(1)).await;

@@ -14,22 +14,8 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-use crate::{on_eras, on_two_eras};
 
-on_two_eras!(quick: a_parked_outbox_row_blocks_its_followers);
-on_two_eras!(
-    a_retrying_outbox_row_blocks_until_its_time,
-    further_blockers_keep_blocking,
-    a_mere_lease_does_not_block_an_outbox,
-    rows_with_equal_times_do_not_block_each_other,
-    an_at_most_once_occurrence_names_its_schedule,
-    a_row_without_stream_is_never_blocked,
-    the_oldest_message_may_have_any_lease_and_status,
-    a_retry_that_has_just_become_due_is_not_the_oldest_message,
-);
-on_eras!([C, D] a_row_that_waits_to_be_grouped_blocks_in_era_c_alone);
-on_eras!([C] the_head_is_shown_even_when_counting_runs_into_its_limit);
-
+#[suite::test(quick, any_era)]
 async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -72,6 +58,7 @@ async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_retrying_outbox_row_blocks_until_its_time(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -105,6 +92,7 @@ async fn a_retrying_outbox_row_blocks_until_its_time(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn further_blockers_keep_blocking(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -139,6 +127,7 @@ async fn further_blockers_keep_blocking(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -174,6 +163,7 @@ async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -191,6 +181,7 @@ async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn an_at_most_once_occurrence_names_its_schedule(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -225,6 +216,7 @@ async fn an_at_most_once_occurrence_names_its_schedule(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
     Worker::start(&db).await;
     let row = |at: &str| Row::outbox().column("stream_id", Value::Null).at(at);
@@ -251,6 +243,7 @@ async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
 
 /// A row that waits to be coalesced blocks its followers in era C, but not from era D on (facts
 /// §6.16).
+#[suite::test(each_era(C, D))]
 async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D]);
     let blocks = db.era() == Era::C;
@@ -311,6 +304,7 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
     );
 }
 
+#[suite::test(era(C))]
 async fn the_head_is_shown_even_when_counting_runs_into_its_limit(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -352,6 +346,7 @@ async fn the_head_is_shown_even_when_counting_runs_into_its_limit(db: TestDataba
     screens.add_stderr(&output);
 }
 
+#[suite::test(any_era)]
 async fn the_oldest_message_may_have_any_lease_and_status(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let row = |at: &str| Row::outbox().stream(Uuid::now_v7()).at(at);
@@ -375,6 +370,7 @@ async fn the_oldest_message_may_have_any_lease_and_status(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_retry_that_has_just_become_due_is_not_the_oldest_message(db: TestDatabase) {
     for (table, new_row) in [
         ("outbox", Row::outbox as fn() -> Row),

@@ -11,21 +11,8 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
-use crate::{on_eras, on_two_eras};
 
-// Newer services ignore an owner that isn't live.
-on_eras!([B, C, D] a_dead_owner_keeps_its_projections);
-on_eras!([EPlus] an_item_without_partition_is_listed_if_its_owner_is_gone);
-on_two_eras!(
-    a_projection_leased_by_a_vanished_instance_blocks,
-    a_live_lease_blocks_a_projection,
-    a_blocked_perspective_leaves_the_others_alone,
-    a_finished_projection_row_with_a_later_schedule_blocks,
-    an_event_that_is_missing_or_unstamped_is_leased_again_and_again,
-    a_locked_or_rewinding_cursor_holds_a_projection,
-    a_projection_without_partition_is_never_claimed,
-);
-
+#[suite::test(any_era)]
 async fn a_projection_leased_by_a_vanished_instance_blocks(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -51,6 +38,7 @@ async fn a_projection_leased_by_a_vanished_instance_blocks(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_live_lease_blocks_a_projection(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -76,6 +64,7 @@ async fn a_live_lease_blocks_a_projection(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_blocked_perspective_leaves_the_others_alone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -108,6 +97,7 @@ async fn a_blocked_perspective_leaves_the_others_alone(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_finished_projection_row_with_a_later_schedule_blocks(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -131,6 +121,8 @@ async fn a_finished_projection_row_with_a_later_schedule_blocks(db: TestDatabase
     );
 }
 
+// Newer services ignore an owner that isn't live.
+#[suite::test(each_era(B, C, D))]
 async fn a_dead_owner_keeps_its_projections(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -148,6 +140,7 @@ async fn a_dead_owner_keeps_its_projections(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn an_event_that_is_missing_or_unstamped_is_leased_again_and_again(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -188,6 +181,7 @@ async fn an_event_that_is_missing_or_unstamped_is_leased_again_and_again(db: Tes
     assert_eq!(lane(&db)["cause"], "live-lease");
 }
 
+#[suite::test(any_era)]
 async fn a_locked_or_rewinding_cursor_holds_a_projection(db: TestDatabase) {
     Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -214,6 +208,7 @@ async fn a_locked_or_rewinding_cursor_holds_a_projection(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_projection_without_partition_is_never_claimed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -235,6 +230,7 @@ async fn a_projection_without_partition_is_never_claimed(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(EPlus))]
 async fn an_item_without_partition_is_listed_if_its_owner_is_gone(db: TestDatabase) {
     db.execute("ALTER TABLE wh_perspective_events ALTER COLUMN partition_number DROP NOT NULL")
         .await;

@@ -3,19 +3,11 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_eras!([A] a_service_without_dead_letters_is_not_said_to_dead_letter);
-on_eras!([C]
-    a_stuck_order_is_found_listed_and_traced,
-    an_id_that_is_only_in_the_event_store_stays_whole,
-);
-on_eras!([C] quick: the_list_leads_to_the_stuck_stream_and_its_remedies);
 
 const INVALID: &str = "FluentValidation.ValidationException: Invoice.Number is already in use";
 
@@ -64,6 +56,7 @@ async fn insert_retrying_stream(db: &TestDatabase, attempts: i32) -> Uuid {
     stream
 }
 
+#[suite::test(quick, era(C))]
 async fn the_list_leads_to_the_stuck_stream_and_its_remedies(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -87,6 +80,7 @@ async fn the_list_leads_to_the_stuck_stream_and_its_remedies(db: TestDatabase) {
     screens.add(&on_terminal(&db, &format!("stream blocked {retrying}")));
 }
 
+#[suite::test(era(C))]
 async fn a_stuck_order_is_found_listed_and_traced(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -105,6 +99,7 @@ async fn a_stuck_order_is_found_listed_and_traced(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(C))]
 async fn an_id_that_is_only_in_the_event_store_stays_whole(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -117,6 +112,7 @@ async fn an_id_that_is_only_in_the_event_store_stays_whole(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(A))]
 async fn a_service_without_dead_letters_is_not_said_to_dead_letter(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = insert_retrying_stream(&db, 20).await;

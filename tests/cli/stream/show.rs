@@ -6,15 +6,12 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{claim_all, insert_projection_rows, run};
-use crate::on_two_eras;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 
-on_two_eras!(quick: a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them);
-on_two_eras!(the_states_shown_are_what_a_claim_takes);
-
+#[suite::test(quick, any_era)]
 async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let first = db
@@ -95,6 +92,7 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
 }
 
 /// In a stream with rows in every state, a worker claims exactly those that are shown as free.
+#[suite::test(any_era)]
 async fn the_states_shown_are_what_a_claim_takes(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let gone = db.insert(Row::gone_instance()).await;

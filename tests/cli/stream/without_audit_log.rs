@@ -2,13 +2,10 @@
 
 use uuid::Uuid;
 
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::Row;
-
-on_eras!([D] a_status_that_needs_the_audit_log_does_not_match_nothing);
 
 /// The role that the README describes.
 async fn reader(db: &TestDatabase) -> Whizbang {
@@ -23,8 +20,7 @@ async fn reader(db: &TestDatabase) -> Whizbang {
     Whizbang::without_database().env("WHIZBANG_DATABASE_URL", url)
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_park_is_neither_denied_nor_overruled() {
     let db = TestDatabase::new(Era::EPlus).await;
     let stream = Uuid::now_v7();
@@ -45,6 +41,7 @@ async fn a_park_is_neither_denied_nor_overruled() {
     );
 }
 
+#[suite::test(era(D))]
 async fn a_status_that_needs_the_audit_log_does_not_match_nothing(db: TestDatabase) {
     for command in ["list", "groups", "histogram"] {
         let refused = reader(&db)

@@ -6,15 +6,9 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 use super::{OVERRIDES, change_command, run_change, totals};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-
-on_two_eras!(
-    an_undo_is_planned_and_applied_later,
-    a_killed_undo_resumes_where_it_stopped
-);
 
 /// Replays `count` dead letters of 20 streams in one operation, and returns its id.
 async fn replay_many(db: &TestDatabase, count: usize) -> String {
@@ -36,6 +30,7 @@ async fn replay_many(db: &TestDatabase, count: usize) -> String {
     run_change(db, &[&args, &OVERRIDES[..]].concat())
 }
 
+#[suite::test(any_era)]
 async fn an_undo_is_planned_and_applied_later(db: TestDatabase) {
     let operation = replay_many(&db, 30).await;
     let plan = [
@@ -84,6 +79,7 @@ async fn an_undo_is_planned_and_applied_later(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
     let operation = replay_many(&db, 300).await;
     let plan = [

@@ -1,15 +1,12 @@
 //! `undo` without an id takes the actor's last change.
 
 use super::{change_command, run_change};
-use crate::on_every_era_and_e;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era_and_e!(quick: a_bare_undo_takes_the_last_change_of_the_same_actor);
-on_every_era_and_e!(undo_stops_at_a_change_that_cannot_be_undone);
-
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
     let mut screens = Screens::new();
     let first = db.insert(Row::outbox()).await.to_string();
@@ -66,6 +63,7 @@ async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
         .expect_status(6);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();

@@ -14,20 +14,8 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(
-    quick:
-    an_undo_that_would_run_a_message_twice_is_refused,
-    an_operation_is_undone_once,
-);
-on_two_eras!(
-    an_edit_or_import_that_changed_since_is_not_undone,
-    rows_that_changed_since_are_skipped_and_reported,
-    what_cannot_be_undone_is_refused,
-);
-on_every_era!(a_row_that_a_worker_touched_stays_in_its_table);
-
+#[suite::test(any_era)]
 async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for (later_change, column) in [("claim", "instance_id"), ("note", "operator_notes")] {
@@ -67,6 +55,7 @@ async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
     assert_eq!(left, [letters[0]]);
 }
 
+#[suite::test(any_era)]
 async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
@@ -123,6 +112,7 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era)]
 async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::EPlus]);
     let mut worker = Worker::start(&db).await;
@@ -146,6 +136,7 @@ async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, any_era)]
 async fn an_undo_that_would_run_a_message_twice_is_refused(db: TestDatabase) {
     // The message is requeued, so releasing the hold would let the service run it twice.
     let message = Uuid::now_v7();
@@ -176,6 +167,7 @@ async fn an_undo_that_would_run_a_message_twice_is_refused(db: TestDatabase) {
     );
 }
 
+#[suite::test(quick, any_era)]
 async fn an_operation_is_undone_once(db: TestDatabase) {
     let ids = [
         db.insert(Row::outbox()).await.to_string(),
@@ -204,6 +196,7 @@ async fn an_operation_is_undone_once(db: TestDatabase) {
     assert_eq!(parked, 2);
 }
 
+#[suite::test(any_era)]
 async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await.to_string();

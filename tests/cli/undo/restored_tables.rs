@@ -12,22 +12,6 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
-use crate::{on_eras, on_every_era, on_every_era_and_e};
-
-on_every_era!(quick: an_undone_replay_leaves_every_table_as_it_was);
-on_every_era!(
-    an_undone_edit_leaves_every_table_as_it_was,
-    a_dead_letter_that_the_service_deleted_is_recreated,
-    later_operations_ignore_an_undone_one,
-);
-on_every_era_and_e!(
-    an_undone_decision_leaves_every_table_as_it_was,
-    an_undone_import_leaves_every_table_as_it_was,
-    an_undone_sweep_leaves_every_table_as_it_was,
-    an_undone_change_of_work_rows_leaves_every_table_as_it_was,
-    an_undone_promote_leaves_every_table_as_it_was,
-);
-on_eras!([A] an_undo_needs_no_dead_letters);
 
 /// Asserts that a change has an effect, and that undoing it leaves no trace.
 async fn assert_undo_restores(db: &TestDatabase, args: &[&str]) {
@@ -68,6 +52,7 @@ async fn assert_undo_restores_with(db: &TestDatabase, args: &[&str], input: &str
         .expect_status(0);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let steps: [&[&str]; 6] = [
@@ -112,6 +97,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
     let message = db.insert(Row::inbox()).await;
     db.execute("DELETE FROM wh_message_deduplication").await;
@@ -167,6 +153,7 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, each_era)]
 async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
     for table in WorkTable::replayed_by_whizbang(db.era()) {
         let row = table
@@ -226,6 +213,7 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
     .await;
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     let pending = db.insert(DeadLetter::outbox()).await.to_string();
     let held = db
@@ -275,6 +263,7 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
     const PENDING: i32 = 0;
     const RECOVERING: i32 = 1;
@@ -318,6 +307,7 @@ async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
     .await;
 }
 
+#[suite::test(each_era)]
 async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
     for table in message_tables(&db) {
         for status in [0, 2] {
@@ -351,6 +341,7 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
     assert_undo_restores_with(&db, &[&args[..], &OVERRIDES[..]].concat(), BODY).await;
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
     for table in WorkTable::ALL {
         db.insert(table.dead_letter().at("-1h")).await;
@@ -395,6 +386,7 @@ async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era)]
 async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
     for table in message_tables(&db) {
         let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();
@@ -415,6 +407,7 @@ async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
     }
 }
 
+#[suite::test(era(A))]
 async fn an_undo_needs_no_dead_letters(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await.to_string();
 
@@ -423,6 +416,7 @@ async fn an_undo_needs_no_dead_letters(db: TestDatabase) {
 
 // Earlier operations determine who parked a row and what ending a park, quarantine or hold
 // restores.
+#[suite::test(each_era)]
 async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let row = db

@@ -7,19 +7,11 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::triage::TriageScreen;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(browsing_changes_and_records_nothing);
-on_eras!([C]
-    a_key_that_its_command_would_refuse_is_not_offered,
-    in_production_the_dialog_has_the_same_guards_as_the_prompt,
-    a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only,
-    a_dead_letter_on_hold_shows_why_before_any_key_is_pressed,
-);
 
 const PARKED_COUNT_SQL: &str = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
 const OPERATION_COUNT_SQL: &str = "SELECT count(*) FROM whizbang_operator.operations";
 
+#[suite::test(any_era)]
 async fn browsing_changes_and_records_nothing(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     db.insert(DeadLetter::outbox().status(2)).await;
@@ -42,7 +34,7 @@ async fn browsing_changes_and_records_nothing(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(OPERATION_COUNT_SQL).await, 0);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_key_runs_the_command_in_a_dialog_and_can_be_undone() {
     let db = TestDatabase::new(Era::EPlus).await;
     insert_blocked_stream(&db).await;
@@ -81,6 +73,7 @@ async fn a_key_runs_the_command_in_a_dialog_and_can_be_undone() {
     );
 }
 
+#[suite::test(era(C))]
 async fn a_key_that_its_command_would_refuse_is_not_offered(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(DeadLetter::outbox().status(4)).await;
@@ -98,6 +91,7 @@ async fn a_key_that_its_command_would_refuse_is_not_offered(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(OPERATION_COUNT_SQL).await, 0);
 }
 
+#[suite::test(era(C))]
 async fn in_production_the_dialog_has_the_same_guards_as_the_prompt(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let id = db.insert(DeadLetter::outbox().status(2)).await;
@@ -126,6 +120,7 @@ async fn in_production_the_dialog_has_the_same_guards_as_the_prompt(db: TestData
     audit.run().assert_stdout_contains("granted_at_prompt");
 }
 
+#[suite::test(era(C))]
 async fn a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let file = tempfile::NamedTempFile::new().unwrap();
@@ -152,6 +147,7 @@ async fn a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only(db:
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "precious");
 }
 
+#[suite::test(era(C))]
 async fn a_dead_letter_on_hold_shows_why_before_any_key_is_pressed(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let id = db.insert(DeadLetter::outbox().status(2)).await;

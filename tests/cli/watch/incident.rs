@@ -25,8 +25,7 @@ impl TriageScreen {
     }
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

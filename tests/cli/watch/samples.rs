@@ -7,11 +7,8 @@ use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
 
-on_two_eras!(quick: samples_show_totals_arrivals_and_departures);
-on_eras!([C] without_a_terminal_watch_can_only_print_samples);
-
+#[suite::test(quick, any_era)]
 async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     let stream = insert_blocked_stream(&db).await;
     let file = tempfile::NamedTempFile::new().unwrap();
@@ -64,6 +61,7 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     assert_eq!(first["operations"], json!([]));
 }
 
+#[suite::test(era(C))]
 async fn without_a_terminal_watch_can_only_print_samples(db: TestDatabase) {
     let mut screens = Screens::new();
 

@@ -4,19 +4,10 @@
 use nix::sys::signal::Signal;
 
 use super::{insert_blocked_stream, open_screen};
-use crate::on_eras;
 use crate::support::command::Output;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-
-on_eras!([C]
-    the_screen_follows_what_happens,
-    the_terminal_is_restored_on_every_exit,
-    a_signal_does_not_hide_what_was_changed,
-    keys_work_while_the_database_is_slow,
-);
-on_eras!([C] quick: pasted_text_is_not_taken_for_keys);
 
 /// Escape sequences that leave the alternate screen, show the cursor and stop marking pasted text.
 const RESTORE_SEQUENCES: [&str; 3] = ["\u{1b}[?1049l", "\u{1b}[?25h", "\u{1b}[?2004l"];
@@ -36,6 +27,7 @@ fn assert_terminal_is_restored(output: &Output) {
     }
 }
 
+#[suite::test(era(C))]
 async fn the_screen_follows_what_happens(db: TestDatabase) {
     let screen = open_screen(&db, &[]);
     screen.resize(40, 120);
@@ -47,6 +39,7 @@ async fn the_screen_follows_what_happens(db: TestDatabase) {
     assert_terminal_is_restored(&screen.quit());
 }
 
+#[suite::test(era(C))]
 async fn the_terminal_is_restored_on_every_exit(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &[]);
@@ -70,6 +63,7 @@ async fn the_terminal_is_restored_on_every_exit(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 2);
 }
 
+#[suite::test(era(C))]
 async fn a_signal_does_not_hide_what_was_changed(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &[]);
@@ -84,6 +78,7 @@ async fn a_signal_does_not_hide_what_was_changed(db: TestDatabase) {
     assert!(summary.contains("whizbang audit show"), "{summary}");
 }
 
+#[suite::test(quick, era(C))]
 async fn pasted_text_is_not_taken_for_keys(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &[]);
@@ -96,6 +91,7 @@ async fn pasted_text_is_not_taken_for_keys(db: TestDatabase) {
     assert!(screen.quit().stdout.contains("\u{1b}]52;c;"));
 }
 
+#[suite::test(era(C))]
 async fn keys_work_while_the_database_is_slow(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &["--lock-timeout", "1h", "--statement-timeout", "1h"]);
@@ -121,8 +117,7 @@ async fn keys_work_while_the_database_is_slow(db: TestDatabase) {
     db.wait_until(&format!("SELECT {waiting_count} = 0")).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_server_that_goes_away_is_reported_on_the_screen() {
     let db = TestDatabase::on_private_server(Era::C).await;
     let screen = open_screen(&db, &[]);

@@ -14,7 +14,6 @@ mod scenario;
 
 use self::model::{Model, NO_OVERRIDES};
 use self::scenario::{Arrival, MESSAGES, Scenario, Selection, Step, WorkerTiming, scenario};
-use crate::on_every_era_and_e;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::message::MessageKind;
@@ -23,12 +22,7 @@ use crate::support::seeds::{generate, seeds};
 /// The number of scenarios for each era. It is small because most steps start a process.
 const RUNS: u64 = 4;
 
-on_every_era_and_e!(
-    quick:
-    requeued_messages_arrive_in_order_and_whole,
-    a_claim_in_the_middle_of_a_change_overtakes_nothing,
-);
-
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn requeued_messages_arrive_in_order_and_whole(db: TestDatabase) {
     let mut checked_count = 0;
     for seed in seeds(RUNS) {
@@ -42,6 +36,7 @@ async fn requeued_messages_arrive_in_order_and_whole(db: TestDatabase) {
 }
 
 /// Covers what random runs rarely hit: the head of a stream returns while the rest is ready to run.
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_claim_in_the_middle_of_a_change_overtakes_nothing(db: TestDatabase) {
     let worker = WorkerTiming::BeforeCommit;
     let promote_head = Step::Promote {

@@ -8,23 +8,8 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
-use crate::{on_eras, on_every_era_and_e};
 
-on_every_era_and_e!(
-    quick:
-    a_scheduled_row_blocks_its_stream,
-    rows_with_equal_times_do_not_block_each_other,
-    nothing_blocks_an_inbox_row,
-    a_scheduled_item_blocks_only_its_projection,
-    a_finished_item_that_is_scheduled_blocks_the_next,
-    the_first_failure_waits_a_minute,
-    an_inbox_row_without_stream_waits_for_the_streams_of_others_from_d_on,
-    an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on,
-    maintenance_deletes_what_is_parked_in_the_inbox,
-);
-on_eras!([D, E, EPlus] quick: an_inbox_row_without_state_is_lost_when_it_is_moved);
-on_eras!([EPlus] quick: a_row_without_position_comes_last);
-
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_scheduled_row_blocks_its_stream(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
@@ -39,6 +24,7 @@ async fn a_scheduled_row_blocks_its_stream(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Outbox).await, [2, 3]);
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let at = time("-5m");
@@ -51,6 +37,7 @@ async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Outbox).await, [2, 3]);
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn nothing_blocks_an_inbox_row(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene.add(scene.next_row(WorkTable::Inbox).parked()).await;
@@ -60,6 +47,7 @@ async fn nothing_blocks_an_inbox_row(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Inbox).await, [2, 3]);
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_scheduled_item_blocks_only_its_projection(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let second = Uuid::now_v7();
@@ -78,6 +66,7 @@ async fn a_scheduled_item_blocks_only_its_projection(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Perspective).await, [3]);
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn a_finished_item_that_is_scheduled_blocks_the_next(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
@@ -94,6 +83,7 @@ async fn a_finished_item_that_is_scheduled_blocks_the_next(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Perspective).await, NOTHING);
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn the_first_failure_waits_a_minute(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     assert_eq!(scene.claim(WorkTable::Outbox).await, [1]);
@@ -116,6 +106,7 @@ async fn the_first_failure_waits_a_minute(db: TestDatabase) {
     assert_eq!(row, json!([1, 32769, "00:01:00"]));
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn an_inbox_row_without_stream_waits_for_the_streams_of_others_from_d_on(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
@@ -138,6 +129,7 @@ async fn an_inbox_row_without_stream_waits_for_the_streams_of_others_from_d_on(d
     );
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let stops = scene.era() >= Era::D;
@@ -164,6 +156,7 @@ async fn an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on(db: TestDa
     );
 }
 
+#[suite::test(quick, each_era(D, E, EPlus))]
 async fn an_inbox_row_without_state_is_lost_when_it_is_moved(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let id = scene
@@ -179,6 +172,7 @@ async fn an_inbox_row_without_state_is_lost_when_it_is_moved(db: TestDatabase) {
     assert_eq!(scene.count_due().await, 0);
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn maintenance_deletes_what_is_parked_in_the_inbox(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
@@ -194,6 +188,7 @@ async fn maintenance_deletes_what_is_parked_in_the_inbox(db: TestDatabase) {
     assert_eq!(scene.numbers(&[left]), [2]);
 }
 
+#[suite::test(quick, era(EPlus))]
 async fn a_row_without_position_comes_last(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene

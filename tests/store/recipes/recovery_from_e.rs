@@ -8,21 +8,6 @@ use crate::support::data::{DeadLetter, GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::{on_era_e, on_eras};
-
-on_era_e!(
-    quick:
-    a_dead_letter_recovers_until_its_message_is_done,
-    changing_a_recovering_dead_letter_breaks_the_link,
-    the_sweep_breaks_the_link_and_the_message_runs_twice,
-    a_newer_dead_letter_reopens_the_recovered_one,
-    the_service_brings_an_inbox_message_back,
-    a_dead_letter_holds_what_the_message_was,
-    an_item_comes_back_and_rewinds_its_projection,
-    an_item_that_cannot_run_is_held,
-    a_message_that_the_event_store_lacks_is_appended,
-);
-on_eras!([EPlus] quick: an_old_dead_letter_takes_its_scope_from_its_event);
 
 /// Recovers an outbox dead letter, so that its message is requeued. Returns the scene and the dead
 /// letter.
@@ -45,6 +30,7 @@ async fn publish(scene: &mut Scene) {
     assert_eq!(scene.count_rows(WorkTable::Outbox).await, 0);
 }
 
+#[suite::test(quick, each_era(E, EPlus))]
 async fn a_dead_letter_recovers_until_its_message_is_done(db: TestDatabase) {
     let (mut scene, letter) = scene_with_recovered_message(db).await;
     assert_eq!(scene.fetch_status_and_disposition(letter).await, (1, 0));
@@ -59,6 +45,7 @@ async fn a_dead_letter_recovers_until_its_message_is_done(db: TestDatabase) {
     assert!(scene.db.scalar::<bool>(&settled).await);
 }
 
+#[suite::test(quick, each_era(E, EPlus))]
 async fn changing_a_recovering_dead_letter_breaks_the_link(db: TestDatabase) {
     let (mut scene, letter) = scene_with_recovered_message(db).await;
     scene
@@ -80,6 +67,7 @@ async fn changing_a_recovering_dead_letter_breaks_the_link(db: TestDatabase) {
     publish(&mut scene).await;
 }
 
+#[suite::test(quick, each_era(E, EPlus))]
 async fn the_sweep_breaks_the_link_and_the_message_runs_twice(db: TestDatabase) {
     let (mut scene, letter) = scene_with_recovered_message(db).await;
     scene
@@ -100,6 +88,7 @@ async fn the_sweep_breaks_the_link_and_the_message_runs_twice(db: TestDatabase) 
     publish(&mut scene).await;
 }
 
+#[suite::test(quick, each_era(E, EPlus))]
 async fn a_newer_dead_letter_reopens_the_recovered_one(db: TestDatabase) {
     let (mut scene, old) = scene_with_recovered_message(db).await;
     publish(&mut scene).await;
@@ -118,6 +107,7 @@ async fn a_newer_dead_letter_reopens_the_recovered_one(db: TestDatabase) {
     assert_eq!(scene.db.scalar::<i64>(open).await, 2);
 }
 
+#[suite::test(quick, each_era(E, EPlus))]
 async fn the_service_brings_an_inbox_message_back(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let hop = json!({"sc": {"v": {"Sc": {"t": "acme"}}}});
@@ -163,6 +153,7 @@ async fn the_service_brings_an_inbox_message_back(db: TestDatabase) {
     assert_eq!(scene.count_rows(WorkTable::Inbox).await, 0);
 }
 
+#[suite::test(quick, each_era(E, EPlus))]
 async fn a_dead_letter_holds_what_the_message_was(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let moved = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -175,6 +166,7 @@ async fn a_dead_letter_holds_what_the_message_was(db: TestDatabase) {
     assert_eq!(envelope(moved).await, envelope(made).await);
 }
 
+#[suite::test(quick, era(EPlus))]
 async fn an_old_dead_letter_takes_its_scope_from_its_event(db: TestDatabase) {
     let scene = Scene::new(db).await;
     let event = Row::stored_event(scene.stream, 1).scope(json!({"t": "stored"}));
@@ -202,6 +194,7 @@ async fn an_old_dead_letter_takes_its_scope_from_its_event(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, each_era(E, EPlus))]
 async fn an_item_comes_back_and_rewinds_its_projection(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let event = scene.db.insert(Row::stored_event(scene.stream, 4)).await;
@@ -234,6 +227,7 @@ async fn an_item_comes_back_and_rewinds_its_projection(db: TestDatabase) {
     assert_eq!(scene.fetch_status_and_disposition(letter).await, (3, 0));
 }
 
+#[suite::test(quick, each_era(E, EPlus))]
 async fn an_item_that_cannot_run_is_held(db: TestDatabase) {
     let scene = Scene::new(db).await;
     let event = scene.db.insert(Row::stored_event(scene.stream, 1)).await;
@@ -253,6 +247,7 @@ async fn an_item_that_cannot_run_is_held(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, each_era(E, EPlus))]
 async fn a_message_that_the_event_store_lacks_is_appended(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene.db.insert(Row::stored_event(scene.stream, 3)).await;

@@ -8,23 +8,6 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era, on_two_eras};
-
-on_two_eras!(
-    quick:
-    a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed,
-    an_expectation_that_is_not_met_changes_nothing,
-);
-on_two_eras!(
-    usage_comes_before_approval_and_approval_before_refusals,
-    one_unknown_id_among_good_ones_is_partial_and_totals_add_up,
-    a_row_outcome_fits_the_terminal_width,
-    a_dry_run_checks_the_expectation,
-    reason_and_ticket_of_the_incident_come_from_the_environment,
-    ids_of_a_list_feed_a_change,
-);
-on_every_era!(usage_errors_found_on_the_server_also_precede_approval);
-on_eras!([C] control_characters_and_nul_are_refused);
 
 async fn insert_waiting_row(db: &TestDatabase) -> String {
     db.insert(
@@ -50,6 +33,7 @@ async fn count_audit_records(db: &TestDatabase) -> i64 {
         .await
 }
 
+#[suite::test(any_era)]
 async fn usage_comes_before_approval_and_approval_before_refusals(db: TestDatabase) {
     let unknown = Uuid::from_u128(1).to_string();
     let before = db.checksum_wh_tables().await;
@@ -94,6 +78,7 @@ async fn usage_comes_before_approval_and_approval_before_refusals(db: TestDataba
 }
 
 /// A mistake that only the server's clock or rows reveal is still a usage error.
+#[suite::test(each_era)]
 async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase) {
     let id = insert_waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
@@ -120,6 +105,7 @@ async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase
     assert_eq!(count_audit_records(&db).await, 0);
 }
 
+#[suite::test(any_era)]
 async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDatabase) {
     let mut screens = Screens::new();
     let good = insert_waiting_row(&db).await;
@@ -157,6 +143,7 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
     );
 }
 
+#[suite::test(any_era)]
 async fn a_row_outcome_fits_the_terminal_width(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = insert_waiting_row(&db).await;
@@ -166,6 +153,7 @@ async fn a_row_outcome_fits_the_terminal_width(db: TestDatabase) {
     screens.add(&output);
 }
 
+#[suite::test(quick, any_era)]
 async fn a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed(db: TestDatabase) {
     let id = insert_waiting_row(&db).await;
     let before = db.checksum_wh_tables().await;
@@ -180,6 +168,7 @@ async fn a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed(db: TestD
     assert_eq!(count_audit_records(&db).await, 0);
 }
 
+#[suite::test(quick, any_era)]
 async fn an_expectation_that_is_not_met_changes_nothing(db: TestDatabase) {
     let id = insert_waiting_row(&db).await;
     let before = db.checksum_wh_tables().await;
@@ -197,6 +186,7 @@ async fn an_expectation_that_is_not_met_changes_nothing(db: TestDatabase) {
     park(&db, &[&id, "--reason", "r", "--yes", "--expect", "1"]).expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn a_dry_run_checks_the_expectation(db: TestDatabase) {
     let id = insert_waiting_row(&db).await;
     let words = |expected| {
@@ -221,6 +211,7 @@ async fn a_dry_run_checks_the_expectation(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn reason_and_ticket_of_the_incident_come_from_the_environment(db: TestDatabase) {
     let id = insert_waiting_row(&db).await;
 
@@ -238,6 +229,7 @@ async fn reason_and_ticket_of_the_incident_come_from_the_environment(db: TestDat
     assert_eq!(recorded, ("outage 12".to_owned(), "OPS-12".to_owned()));
 }
 
+#[suite::test(era(C))]
 async fn control_characters_and_nul_are_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = insert_waiting_row(&db).await;
@@ -267,6 +259,7 @@ async fn control_characters_and_nul_are_refused(db: TestDatabase) {
     screens.add(&output);
 }
 
+#[suite::test(any_era)]
 async fn ids_of_a_list_feed_a_change(db: TestDatabase) {
     let first = insert_waiting_row(&db).await;
     let second = insert_waiting_row(&db).await;

@@ -3,26 +3,13 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_two_eras!(
-    quick:
-    every_format_carries_the_same_rows,
-    pages_follow_each_other_without_gap_or_repetition,
-);
-on_two_eras!(
-    an_empty_list_succeeds_without_fail_if_empty,
-    the_error_for_a_too_small_number_names_the_minimum,
-    a_list_fits_the_terminal_and_is_whole_in_a_pipe,
-    an_unknown_id_exits_6_alone_and_3_among_known_ones,
-    utc_and_local_affect_only_tables,
-);
-
+#[suite::test(quick, any_era)]
 async fn every_format_carries_the_same_rows(db: TestDatabase) {
     for number in 0..3 {
         db.insert(
@@ -74,6 +61,7 @@ async fn every_format_carries_the_same_rows(db: TestDatabase) {
     assert!(csv.contains("\r\n"));
 }
 
+#[suite::test(any_era)]
 async fn an_empty_list_succeeds_without_fail_if_empty(db: TestDatabase) {
     let list = |extra_args: &[&str]| {
         Whizbang::new(&db)
@@ -90,6 +78,7 @@ async fn an_empty_list_succeeds_without_fail_if_empty(db: TestDatabase) {
     unknown.assert_stderr_contains("dead_letter_id");
 }
 
+#[suite::test(quick, any_era)]
 async fn pages_follow_each_other_without_gap_or_repetition(db: TestDatabase) {
     for number in 0..7 {
         db.insert(DeadLetter::outbox().id(Uuid::from_u128(number + 1)))
@@ -127,6 +116,7 @@ async fn pages_follow_each_other_without_gap_or_repetition(db: TestDatabase) {
     assert_eq!(seen, expected);
 }
 
+#[suite::test(any_era)]
 async fn the_error_for_a_too_small_number_names_the_minimum(db: TestDatabase) {
     let mut screens = Screens::new();
     for words in [
@@ -137,6 +127,7 @@ async fn the_error_for_a_too_small_number_names_the_minimum(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_list_fits_the_terminal_and_is_whole_in_a_pipe(db: TestDatabase) {
     let type_name =
         "Company.Shop.Orders.Contracts.Events.OrderPlaced, Company.Shop.Orders.Contracts";
@@ -183,6 +174,7 @@ async fn a_list_fits_the_terminal_and_is_whole_in_a_pipe(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn an_unknown_id_exits_6_alone_and_3_among_known_ones(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let unknown = Uuid::now_v7().to_string();
@@ -232,6 +224,7 @@ async fn an_unknown_id_exits_6_alone_and_3_among_known_ones(db: TestDatabase) {
     run(&["promote", &unknown, "--reason", "r", "--yes"]).expect_status(6);
 }
 
+#[suite::test(any_era)]
 async fn utc_and_local_affect_only_tables(db: TestDatabase) {
     let id = db
         .insert(Row::outbox().column("created_at", "2026-01-02T03:04:05.000006Z"))

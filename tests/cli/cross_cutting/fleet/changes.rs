@@ -9,7 +9,7 @@ use crate::support::data::DeadLetter;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_to_change() {
     let mut screens = Screens::new();
     let shop = Shop::new().await;
@@ -84,8 +84,7 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
     let mut shop = Shop::new().await;
     add_billing_service(&shop.orders).await;
@@ -132,8 +131,7 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
     shop.run("undo --yes --fleet shop").expect_status(6);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_change_of_an_operation_finds_the_service_that_has_it() {
     let shop = Shop::new().await;
     shop.payments
@@ -160,8 +158,7 @@ async fn a_change_of_an_operation_finds_the_service_that_has_it() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
     let shop = Shop::new().await;
     let letter = shop
@@ -190,8 +187,7 @@ async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repair_starts_no_program() {
     let mut shop = Shop::new().await;
     let dir = tempfile::tempdir().unwrap();
@@ -210,8 +206,7 @@ async fn a_repair_starts_no_program() {
     assert!(!trace.exists());
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn on_a_terminal_it_asks_nothing() {
     let shop = Shop::new().await;
     shop.orders
@@ -224,8 +219,7 @@ async fn on_a_terminal_it_asks_nothing() {
     terminal.finish().expect_status(5);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_command_for_a_large_change_runs_as_it_is_printed() {
     let shop = Shop::new().await;
     for _ in 0..101 {

@@ -3,8 +3,7 @@
 use crate::support::command::Whizbang;
 use crate::support::screens::Screens;
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn help_and_the_check_of_the_configuration_work_for_a_broken_fleet() {
     let config = "[fleet.shop]\nprofiles = []\n[fleet.bank]\nprofiles = []\n";
     let run = |line: &str| {
@@ -21,8 +20,7 @@ fn help_and_the_check_of_the_configuration_work_for_a_broken_fleet() {
     run("help dlq list --fleet shop").expect_status(0);
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn mistakes_are_found_before_any_database_is_queried() {
     let mut screens = Screens::new();
     for (profiles, line, status) in [

@@ -9,8 +9,7 @@ use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_list_has_one_order_and_one_cursor_even_if_rows_tie() {
     let shop = Shop::new().await;
     let id = Uuid::from_u128;
@@ -61,8 +60,7 @@ async fn a_list_has_one_order_and_one_cursor_even_if_rows_tie() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn every_read_names_the_database_that_fails_and_shows_the_others() {
     let shop = Shop::new().await;
     for (db, profile) in [(&shop.orders, "orders"), (&shop.payments, "payments")] {
@@ -138,8 +136,7 @@ async fn every_read_names_the_database_that_fails_and_shows_the_others() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn found_means_in_any_database_and_empty_means_in_all() {
     let shop = Shop::new().await;
     let stream = Uuid::now_v7();
@@ -158,8 +155,7 @@ async fn found_means_in_any_database_and_empty_means_in_all() {
     assert_eq!(lines.map(|line| shop.run(line).status), [0, 12, 0]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn sagas_are_listed_from_the_services_that_have_them() {
     let mut shop = Shop::new().await;
     shop.config += "[saga.checkout]\nterminal = ['DONE']\nsla = '30m'\n\
@@ -177,8 +173,7 @@ async fn sagas_are_listed_from_the_services_that_have_them() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn databases_are_queried_concurrently() {
     let shop = Shop::new().await;
     let mut holders = Vec::new();
@@ -205,8 +200,7 @@ async fn databases_are_queried_concurrently() {
     running.wait().expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_server_that_hangs_holds_back_no_other() {
     let mut shop = Shop::new().await;
     let letter = shop.payments.insert(DeadLetter::outbox()).await;
@@ -223,7 +217,7 @@ async fn a_server_that_hangs_holds_back_no_other() {
     output.assert_stderr_contains("error: orders: ");
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn check_and_metrics_tell_the_profiles_apart() {
     let shop = Shop::new().await;
     shop.run("check dead-letters --fleet shop").expect_status(0);
@@ -271,8 +265,7 @@ async fn check_and_metrics_tell_the_profiles_apart() {
     assert_eq!(metrics.matches("# TYPE whizbang_work_rows ").count(), 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in_none() {
     let shop = Shop::new().await;
     for (db, own) in [
@@ -323,8 +316,7 @@ async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in
     assert!(!suggests_replay("--cause transient"));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn each_verdict_of_a_report_names_its_profile() {
     let mut screens = Screens::new();
     let shop = Shop::new().await;

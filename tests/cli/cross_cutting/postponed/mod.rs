@@ -4,24 +4,12 @@ mod table;
 
 use serde_json::json;
 
-use crate::on_two_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::library::envelope;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_two_eras!(quick: a_note_is_only_a_note);
-on_two_eras!(
-    a_filter_says_what_it_leaves_out_and_an_id_what_it_overrides,
-    a_release_asks_separately_about_other_peoples,
-    a_scheduled_message_is_not_failing,
-    a_sweep_and_a_stored_plan_respect_a_retry_time,
-    unpark_ends_all_parks_of_one_person_and_no_other,
-    an_edited_original_is_refused_and_names_its_copy,
-    the_healing_job_leaves_a_promoted_message_alone,
-);
 
 const ME: &str = "oncall";
 const COLLEAGUE: &str = "maria";
@@ -40,6 +28,7 @@ async fn count_queued(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_outbox").await
 }
 
+#[suite::test(quick, any_era)]
 async fn a_note_is_only_a_note(db: TestDatabase) {
     let held = db.insert(DeadLetter::outbox_without_stream()).await;
     change(&db, COLLEAGUE, &format!("dlq hold {held}")).expect_status(0);
@@ -55,6 +44,7 @@ async fn a_note_is_only_a_note(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_filter_says_what_it_leaves_out_and_an_id_what_it_overrides(db: TestDatabase) {
     let mut screens = Screens::new();
     let failed = || Row::outbox().failed("timeout").scheduled_in("2m");
@@ -71,6 +61,7 @@ async fn a_filter_says_what_it_leaves_out_and_an_id_what_it_overrides(db: TestDa
     }
 }
 
+#[suite::test(any_era)]
 async fn a_release_asks_separately_about_other_peoples(db: TestDatabase) {
     for (postpone, release, still_postponed) in [
         (
@@ -108,6 +99,7 @@ async fn a_release_asks_separately_about_other_peoples(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_sweep_and_a_stored_plan_respect_a_retry_time(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let row = db.insert(Row::outbox().failed("timeout")).await;
@@ -136,6 +128,7 @@ async fn a_sweep_and_a_stored_plan_respect_a_retry_time(db: TestDatabase) {
     assert_ne!(db.checksum_wh_tables().await, before);
 }
 
+#[suite::test(any_era)]
 async fn unpark_ends_all_parks_of_one_person_and_no_other(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let hours_to_wait =
@@ -153,6 +146,7 @@ async fn unpark_ends_all_parks_of_one_person_and_no_other(db: TestDatabase) {
     assert_eq!(db.scalar::<i32>(hours_to_wait).await, 0);
 }
 
+#[suite::test(any_era)]
 async fn a_scheduled_message_is_not_failing(db: TestDatabase) {
     let stream = uuid::Uuid::now_v7();
     db.insert(Row::live_instance()).await;
@@ -166,6 +160,7 @@ async fn a_scheduled_message_is_not_failing(db: TestDatabase) {
     assert_eq!(blocked.next_steps(), [""; 0]);
 }
 
+#[suite::test(any_era)]
 async fn an_edited_original_is_refused_and_names_its_copy(db: TestDatabase) {
     let letter = DeadLetter::outbox_without_stream();
     let mut body = envelope(json!({"fixed": true}));
@@ -196,6 +191,7 @@ async fn an_edited_original_is_refused_and_names_its_copy(db: TestDatabase) {
     assert_eq!(change(&db, ME, purge).json()["summary"]["matched"], 1);
 }
 
+#[suite::test(any_era)]
 async fn the_healing_job_leaves_a_promoted_message_alone(db: TestDatabase) {
     let timeout = "System.TimeoutException: The operation has timed out.";
     let row = Row::outbox().stream(uuid::Uuid::nil()).failed(timeout);

@@ -9,12 +9,9 @@ use strum::VariantArray;
 use uuid::Uuid;
 
 use super::{COLLEAGUE, ME, change};
-use crate::on_two_eras;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
-
-on_two_eras!(of_queued_messages, of_dead_letters);
 
 /// Who has postponed a message, and how.
 trait Case: Copy + Ord + std::fmt::Debug + VariantArray {
@@ -309,10 +306,12 @@ async fn check_table<C: Case>(db: &TestDatabase) {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
+#[suite::test(any_era)]
 async fn of_queued_messages(db: TestDatabase) {
     check_table::<Queued>(&db).await;
 }
 
+#[suite::test(any_era)]
 async fn of_dead_letters(db: TestDatabase) {
     check_table::<Dead>(&db).await;
 }

@@ -61,8 +61,7 @@ async fn database() -> TestDatabase {
     db
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_operator_can_check_replay_and_repair() {
     let db = database().await;
     let operator = Role::new(&db, CONFIG, OPERATOR).await;
@@ -91,8 +90,7 @@ async fn an_operator_can_check_replay_and_repair() {
     assert_eq!(db.scalar::<String>(repaired_sql).await, "COMPENSATED 1");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_reader_gets_only_what_the_queries_read() {
     let db = database().await;
     let reader = Role::new(&db, CONFIG, READER).await;
@@ -115,8 +113,7 @@ async fn a_reader_gets_only_what_the_queries_read() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn doctor_prints_the_grants_that_a_new_saga_needs() {
     let db = database().await;
     let operator = Role {

@@ -118,8 +118,7 @@ fn warnings(output: &Output) -> Vec<&str> {
         .collect()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn doctor_accepts_the_printed_grants_of_every_kind_of_role() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;
@@ -134,8 +133,7 @@ async fn doctor_accepts_the_printed_grants_of_every_kind_of_role() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn doctor_prints_the_grants_that_a_role_lacks_and_no_others() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;
@@ -160,8 +158,7 @@ async fn doctor_prints_the_grants_that_a_role_lacks_and_no_others() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.execute(

@@ -3,15 +3,8 @@
 use serde_json::Value;
 
 use super::{APPROVER, OPERATOR, READER, Role};
-use crate::on_eras;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::screens::Screens;
-
-on_eras!([B] a_reader_that_can_delete_shared_dead_letters_gets_a_warning);
-on_eras!([C]
-    a_requester_that_can_write_gets_a_warning,
-    each_role_is_listed_for_what_it_can_do,
-);
 
 const REQUESTER: &[&str] = &["--requester"];
 
@@ -32,6 +25,7 @@ fn is_listed(findings: &[Value], check: &str, role: &Role<'_>) -> bool {
     texts(findings, check, "ok").concat().contains(&role.name)
 }
 
+#[suite::test(era(C))]
 async fn a_requester_that_can_write_gets_a_warning(db: TestDatabase) {
     let mut screens = Screens::new();
     let requester = Role::new(&db, "", REQUESTER).await;
@@ -86,6 +80,7 @@ async fn a_requester_that_can_write_gets_a_warning(db: TestDatabase) {
     assert!(warnings.contains("pg_write_all_data"), "{findings:#?}");
 }
 
+#[suite::test(era(B))]
 async fn a_reader_that_can_delete_shared_dead_letters_gets_a_warning(db: TestDatabase) {
     let reader = Role::new(&db, "", READER).await;
     db.execute(&format!(
@@ -100,6 +95,7 @@ async fn a_reader_that_can_delete_shared_dead_letters_gets_a_warning(db: TestDat
     assert!(is_listed(&findings, "writers", &reader));
 }
 
+#[suite::test(era(C))]
 async fn each_role_is_listed_for_what_it_can_do(db: TestDatabase) {
     const CHECKS: [&str; 4] = ["writers", "approvers", "requesters", "runners"];
 

@@ -8,11 +8,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(a_count_that_is_too_large_is_unknown);
-// This test is slow, so it runs on only two eras.
-on_eras!([C, EPlus] a_count_that_takes_over_half_a_second_is_unknown);
 
 /// Makes `now()`, which the counts call, outlast their timeout. Other statements keep their speed.
 const SLOW_COUNTS: &str = "
@@ -24,6 +19,8 @@ const SLOW_COUNTS: &str = "
     END $$;
     GRANT EXECUTE ON FUNCTION pg_catalog.now() TO PUBLIC";
 
+// This test is slow, so it runs on only two eras.
+#[suite::test(each_era(C, EPlus))]
 async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute(SLOW_COUNTS).await;
@@ -70,6 +67,7 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();

@@ -11,7 +11,6 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-use crate::{on_eras, on_every_era_and_e};
 
 /// Every verb, with flags that override all guards except the one under test.
 const VERBS: [&[&str]; 5] = [
@@ -22,27 +21,11 @@ const VERBS: [&[&str]; 5] = [
     &["release"],
 ];
 
-on_every_era_and_e!(quick: at_most_once_occurrences_need_their_own_flag);
-on_every_era_and_e!(
-    finished_rows_are_left_alone,
-    an_id_in_two_tables_needs_the_table,
-    a_refusal_that_no_flag_helps_names_none,
-    a_dead_letter_id_gets_the_right_command,
-    a_refusal_changes_nothing_and_is_recorded,
-    a_dry_run_changes_nothing_and_names_the_flags,
-    unknown_and_malformed_ids_do_not_stop_the_rest,
-    approval_and_usage_come_first_and_leave_no_record,
-    rows_of_a_live_instance_need_steal,
-);
-on_eras!([C]
-    a_reason_that_lost_its_quotes_is_refused,
-    an_operation_records_only_the_table_that_the_operator_named,
-);
-
 fn command_line<'a>(verb: &[&'a str], id: &'a str, flags: &[&'a str]) -> Vec<&'a str> {
     [verb, &[id], flags].concat()
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn finished_rows_are_left_alone(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = text(db.insert(table.row().parked().processed("-1m")).await);
@@ -65,6 +48,7 @@ async fn finished_rows_are_left_alone(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(long_lived_instance()).await;
@@ -109,6 +93,7 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
 async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
     let schedule = db.insert(Row::schedule(1)).await;
     let gone = db.insert(Row::gone_instance()).await;
@@ -177,6 +162,7 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
     run_change(&db, 0, &["retry", &at_least_once]);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox().processed("-1m")).await;
@@ -227,6 +213,7 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(long_lived_instance()).await;
@@ -259,6 +246,7 @@ async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
     assert!(!item["message"].as_str().unwrap().contains("--"), "{item}");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
@@ -288,6 +276,7 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
     screens.add_field(&output, "/data/0/message");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
     let id = db.insert(Row::outbox().processed("-1m")).await;
     let before = db.checksum_wh_tables().await;
@@ -309,6 +298,7 @@ async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
     assert_eq!(records, (5, 5));
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(long_lived_instance()).await;
@@ -345,6 +335,7 @@ async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn unknown_and_malformed_ids_do_not_stop_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
@@ -368,6 +359,7 @@ async fn unknown_and_malformed_ids_do_not_stop_the_rest(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn approval_and_usage_come_first_and_leave_no_record(db: TestDatabase) {
     let id = text(db.insert(Row::outbox().processed("-1m")).await);
     for verb in VERBS {
@@ -389,6 +381,7 @@ async fn approval_and_usage_come_first_and_leave_no_record(db: TestDatabase) {
     );
 }
 
+#[suite::test(era(C))]
 async fn a_reason_that_lost_its_quotes_is_refused(db: TestDatabase) {
     let id = text(db.insert(Row::outbox()).await);
     for verb in [
@@ -418,8 +411,7 @@ async fn a_reason_that_lost_its_quotes_is_refused(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
     let mut screens = Screens::new();
     for era in [Era::C, Era::D] {
@@ -467,6 +459,7 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
     }
 }
 
+#[suite::test(era(C))]
 async fn an_operation_records_only_the_table_that_the_operator_named(db: TestDatabase) {
     db.insert(Row::outbox()).await;
     db.insert(Row::perspective_event()).await;

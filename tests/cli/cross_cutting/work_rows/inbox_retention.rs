@@ -7,11 +7,8 @@ use super::{first_item, item_codes, run_change, text};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(no_verb_silently_lets_a_row_wait_past_its_deletion);
-on_every_era!(a_row_that_is_allowed_to_run_is_not_deleted);
-
+#[suite::test(each_era)]
 async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let inbox = if db.era() >= Era::D {
@@ -90,6 +87,7 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let row = || {

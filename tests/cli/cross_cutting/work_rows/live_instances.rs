@@ -4,18 +4,11 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{item_codes, run_change, text};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::operator::only_grants;
 use crate::support::row::{Row, time};
-
-on_two_eras!(
-    without_the_function_the_window_of_the_instance_counts,
-    liveness_is_not_guessed_if_the_function_fails,
-    a_row_of_an_instance_that_the_service_calls_alive_is_left_alone,
-);
 
 const VERBS: [&[&str]; 4] = [
     &["release"],
@@ -46,6 +39,7 @@ fn assert_refused_as_leased(db: &TestDatabase, held: &str) {
     }
 }
 
+#[suite::test(any_era)]
 async fn a_row_of_an_instance_that_the_service_calls_alive_is_left_alone(db: TestDatabase) {
     let instance = db.insert(pooled_instance()).await;
     for table in WorkTable::ALL {
@@ -67,6 +61,7 @@ async fn a_row_of_an_instance_that_the_service_calls_alive_is_left_alone(db: Tes
     }
 }
 
+#[suite::test(any_era)]
 async fn without_the_function_the_window_of_the_instance_counts(db: TestDatabase) {
     db.execute(
         "ALTER TABLE wh_service_instances ADD COLUMN IF NOT EXISTS liveness_window_seconds int",
@@ -87,6 +82,7 @@ async fn without_the_function_the_window_of_the_instance_counts(db: TestDatabase
     run_change(&db, 0, &["release", &text(abandoned)]);
 }
 
+#[suite::test(any_era)]
 async fn liveness_is_not_guessed_if_the_function_fails(db: TestDatabase) {
     let instance = db.insert(pooled_instance()).await;
     let held = text(db.insert(Row::outbox().leased_by(instance, "5m")).await);

@@ -4,19 +4,11 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{item_codes, long_lived_instance, run_change, text};
-use crate::on_every_era_and_e;
 use crate::support::command::Output;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_every_era_and_e!(
-    rows_that_are_promoted_together_free_their_common_followers,
-    a_row_that_is_refused_still_keeps_the_others_waiting,
-    rows_that_are_let_go_together_do_not_block_each_other,
-    a_row_that_goes_back_to_a_later_time_still_blocks,
-);
 
 /// Inserts two heads and two followers into one stream.
 async fn insert_stream(
@@ -54,6 +46,7 @@ fn warnings(output: &Output) -> Vec<String> {
         .collect()
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDatabase) {
     let mut screens = Screens::new();
     for row in [Row::outbox as fn() -> Row, Row::perspective_event] {
@@ -77,6 +70,7 @@ async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDat
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(long_lived_instance()).await;
@@ -94,6 +88,7 @@ async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) 
     screens.add_field(&output, "/data/0/message");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
@@ -115,6 +110,7 @@ async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase)
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_row_that_goes_back_to_a_later_time_still_blocks(db: TestDatabase) {
     let mut screens = Screens::new();
     let [first, second] = insert_stream(&db, Row::outbox, Row::outbox).await;

@@ -3,19 +3,12 @@
 use serde_json::{Value, json};
 
 use super::{fetch_column, first_item, run_change, text};
-use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-on_every_era_and_e!(
-    undo_changes_only_the_original_table_if_an_id_is_in_two,
-    the_undo_command_names_the_service,
-    the_result_has_the_previous_schedule_and_cap_and_can_be_undone,
-    the_undo_command_repeats_the_url_without_its_password,
-);
-
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabase) {
     for verb in [&["park"][..], &["unpark"], &["retry"]] {
         let id = db.insert(Row::outbox().scheduled_in("1h")).await;
@@ -57,6 +50,7 @@ async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabas
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_result_has_the_previous_schedule_and_cap_and_can_be_undone(db: TestDatabase) {
     let cases: [(&[&str], Row, Value, bool); 4] = [
         (&["park"], Row::outbox(), Value::Null, false),
@@ -93,6 +87,7 @@ async fn the_result_has_the_previous_schedule_and_cap_and_can_be_undone(db: Test
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_undo_command_names_the_service(db: TestDatabase) {
     let ids = [
         db.insert(Row::outbox().parked()).await,
@@ -112,6 +107,7 @@ async fn the_undo_command_names_the_service(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_undo_command_repeats_the_url_without_its_password(db: TestDatabase) {
     let id = text(db.insert(Row::outbox()).await);
     run_change(&db, 0, &["park", &id]);

@@ -4,20 +4,11 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{first_item, item_codes, run_change, text};
-use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-on_every_era_and_e!(
-    a_work_row_that_cannot_be_read_is_refused_alone,
-    a_dead_letter_that_cannot_be_read_is_refused_alone,
-    a_bulk_operation_continues_past_an_unreadable_row,
-    a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released,
-    a_row_with_an_extreme_timestamp_is_changed_normally,
-);
 
 /// Makes a row unreadable by storing NULL in a column that is NOT NULL in every schema.
 async fn set_to_null(db: &TestDatabase, table: &str, column: &str, key: &str, id: Uuid) {
@@ -28,6 +19,7 @@ async fn set_to_null(db: &TestDatabase, table: &str, column: &str, key: &str, id
     .await;
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     for table in WorkTable::ALL {
         let stream = Uuid::now_v7();
@@ -82,6 +74,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     let mut screens = Screens::new();
     let verbs: [&[&str]; 6] = [
@@ -161,6 +154,7 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     screens.add(&park);
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
     let mut letters = Vec::new();
     for _ in 0..5 {
@@ -190,6 +184,7 @@ async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
     assert_eq!(code, "unreadable");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(db: TestDatabase) {
     let source = Uuid::now_v7();
     let odd = db
@@ -225,6 +220,7 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
     assert!(held["warnings"].to_string().contains(&text(odd)), "{held}");
 }
 
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     for at in ["294276-12-31T23:59:59.999999Z", "-infinity", "infinity"] {

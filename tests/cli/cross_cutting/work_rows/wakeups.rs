@@ -12,13 +12,6 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
-
-on_two_eras!(
-    the_owner_of_the_stream_is_notified,
-    promoting_a_row_that_blocks_nothing_notifies_no_worker,
-);
-on_eras!([D, E, EPlus] what_the_service_queued_is_sent_after_the_commit);
 
 /// Listens for notifications to some instances.
 struct Wakeups {
@@ -75,6 +68,7 @@ async fn insert_quietly(db: &TestDatabase, row: Row, wakeups: &mut Wakeups) -> U
     id
 }
 
+#[suite::test(any_era)]
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let mut screens = Screens::new();
     let owner = db.insert(long_lived_instance()).await;
@@ -149,6 +143,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     screens.add_field(&output, "/data/0/message");
 }
 
+#[suite::test(any_era)]
 async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase) {
     let owner = db.insert(long_lived_instance()).await;
     let mut wakeups = Wakeups::listen(&db, &[owner]).await;
@@ -163,6 +158,7 @@ async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase
     }
 }
 
+#[suite::test(each_era(D, E, EPlus))]
 async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
     let owner = db.insert(long_lived_instance()).await;
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;

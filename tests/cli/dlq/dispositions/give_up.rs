@@ -7,12 +7,8 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
-use crate::{on_eras, on_two_eras};
 
-on_two_eras!(quick: the_row_before_can_be_restored_from_the_record);
-on_two_eras!(a_given_up_dead_letter_needs_override_disposition);
-on_eras!([B] shared_dead_letters_of_several_services_have_no_known_owner);
-
+#[suite::test(any_era)]
 async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     let mut screens = Screens::new();
     let by_operator = db.insert(DeadLetter::outbox()).await;
@@ -41,6 +37,7 @@ async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, any_era)]
 async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
     let id = db
         .insert(
@@ -67,6 +64,7 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
     assert_eq!(db.scalar::<Value>(row_sql).await, before);
 }
 
+#[suite::test(era(B))]
 async fn shared_dead_letters_of_several_services_have_no_known_owner(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await.to_string();

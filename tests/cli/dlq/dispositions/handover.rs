@@ -4,21 +4,13 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::run;
-use crate::on_two_eras;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::services::add_billing_service;
 
-on_two_eras!(
-    an_occurrence_that_runs_at_most_once_is_kept_from_the_service,
-    an_earlier_recovery_does_not_prevent_a_handover,
-    another_services_dead_letter_is_not_handed_to_this_one,
-    handing_over_a_dead_letter_of_unknown_owner_needs_assume_own,
-    what_the_service_would_run_twice_is_not_handed_over,
-);
-
+#[suite::test(any_era)]
 async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestDatabase) {
     let schedule = Uuid::now_v7();
     for place in ["envelope", "metadata"] {
@@ -66,8 +58,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
     let db = TestDatabase::new(Era::EPlus).await;
     let message = Uuid::now_v7();
@@ -92,8 +83,7 @@ async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
     assert_eq!(refused.json()["data"][0]["code"], "other-incarnation");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
     for verb in ["unhold", "retry-by-service"] {
         let db = TestDatabase::new(Era::EPlus).await;
@@ -126,6 +116,7 @@ const HANDOVERS: [&[&str]; 3] = [
     &["hold", "--until-deploy"],
 ];
 
+#[suite::test(any_era)]
 async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
     for table in WorkTable::ALL {
         let work = table.row();
@@ -180,6 +171,7 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
 async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
     let message = Uuid::now_v7();
     let dead = |at| DeadLetter::outbox().source(message).at(at);
@@ -192,6 +184,7 @@ async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
     run(&db, &["retry-by-service", &last]).expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase) {
     add_billing_service(&db).await;
     let mover = Uuid::now_v7();
@@ -242,6 +235,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
     }
 }
 
+#[suite::test(any_era)]
 async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDatabase) {
     let instance = db.insert(Row::gone_instance()).await;
     for verb in HANDOVERS {

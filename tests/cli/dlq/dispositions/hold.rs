@@ -10,18 +10,8 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(quick: a_hold_outlasts_deploys);
-on_two_eras!(
-    only_one_of_two_concurrent_holds_succeeds,
-    a_locked_dead_letter_is_a_conflict,
-);
-on_every_era!(
-    hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases,
-    another_dead_letter_that_brings_the_message_back_is_reported,
-);
-
+#[suite::test(quick, any_era)]
 async fn a_hold_outlasts_deploys(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(table.dead_letter()).await;
@@ -47,6 +37,7 @@ async fn a_hold_outlasts_deploys(db: TestDatabase) {
     }
 }
 
+#[suite::test(each_era)]
 async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D]);
     let id = db.insert(DeadLetter::outbox()).await;
@@ -72,6 +63,7 @@ async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: Test
     );
 }
 
+#[suite::test(any_era)]
 async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let mut worker = db.connect().await;
@@ -102,6 +94,7 @@ async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
     let first = db.insert(DeadLetter::outbox()).await;
     let second = db.insert(DeadLetter::outbox()).await;
@@ -142,6 +135,7 @@ async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era)]
 async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
     let message = Uuid::now_v7();

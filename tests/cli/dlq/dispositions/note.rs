@@ -1,13 +1,11 @@
 //! `dlq note`.
 
 use super::{fetch_status_and_disposition, run};
-use crate::on_two_eras;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
-on_two_eras!(quick: notes_are_appended_with_time_and_actor);
-
+#[suite::test(quick, any_era)]
 async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db

@@ -6,16 +6,8 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_two_eras};
 
-on_two_eras!(
-    a_dry_run_changes_and_records_nothing,
-    a_refusal_leaves_one_record_and_changes_nothing,
-    usage_and_missing_approval_leave_no_record,
-    a_broken_audit_stops_every_change,
-);
-on_every_era!(quick: a_change_that_cannot_be_recorded_is_not_made);
-
+#[suite::test(any_era)]
 async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
     let open = db.insert(DeadLetter::outbox()).await.to_string();
     let given_up = db.insert(DeadLetter::outbox().status(4)).await.to_string();
@@ -43,6 +35,7 @@ async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_refusal_leaves_one_record_and_changes_nothing(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox().status(4)).await;
     let before = db.checksum_wh_tables().await;
@@ -62,6 +55,7 @@ async fn a_refusal_leaves_one_record_and_changes_nothing(db: TestDatabase) {
     assert_eq!(recorded, "refused skipped given-up");
 }
 
+#[suite::test(any_era)]
 async fn usage_and_missing_approval_leave_no_record(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let before = db.checksum_wh_tables().await;
@@ -95,6 +89,7 @@ async fn usage_and_missing_approval_leave_no_record(db: TestDatabase) {
     );
 }
 
+#[suite::test(quick, each_era)]
 async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await.to_string();
@@ -132,6 +127,7 @@ async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
     assert_eq!(count_audit_records(&db).await, 1);
 }
 
+#[suite::test(any_era)]
 async fn a_broken_audit_stops_every_change(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await.to_string();

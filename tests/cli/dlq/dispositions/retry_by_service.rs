@@ -5,18 +5,12 @@ use std::time::Duration;
 use sqlx::postgres::PgListener;
 
 use super::{fetch_status_and_disposition, is_due, run};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-on_two_eras!(quick: retry_by_service_at_a_time_leaves_it_until_then);
-on_two_eras!(
-    retry_by_service_notifies_the_live_instances,
-    retry_by_service_uses_the_server_clock,
-);
-
+#[suite::test(any_era)]
 async fn retry_by_service_notifies_the_live_instances(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let id = db
@@ -44,6 +38,7 @@ async fn retry_by_service_notifies_the_live_instances(db: TestDatabase) {
     assert!(is_due(&db, id).await);
 }
 
+#[suite::test(quick, any_era)]
 async fn retry_by_service_at_a_time_leaves_it_until_then(db: TestDatabase) {
     let id = db.insert(DeadLetter::perspective()).await;
 
@@ -72,6 +67,7 @@ async fn retry_by_service_at_a_time_leaves_it_until_then(db: TestDatabase) {
     .expect_status(2);
 }
 
+#[suite::test(any_era)]
 async fn retry_by_service_uses_the_server_clock(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
 

@@ -6,16 +6,8 @@ use uuid::Uuid;
 use super::{dlq, fetch_status_and_disposition, run};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::{on_eras, on_newer_eras, on_two_eras};
 
-on_two_eras!(
-    a_recovered_dead_letter_is_refused,
-    the_same_dead_letter_by_two_ids_is_done_once,
-    unknown_and_malformed_ids_are_named_and_the_rest_is_done,
-);
-on_newer_eras!(a_message_id_names_its_only_unrecovered_dead_letter);
-on_eras!([A] without_dead_letters_the_missing_table_is_named);
-
+#[suite::test(any_era)]
 async fn a_recovered_dead_letter_is_refused(db: TestDatabase) {
     let id = db
         .insert(
@@ -36,6 +28,7 @@ async fn a_recovered_dead_letter_is_refused(db: TestDatabase) {
     run(&db, &["note", &id.to_string(), "it went through"]).expect_status(0);
 }
 
+#[suite::test(each_era(C, D, EPlus))]
 async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
     let message = Uuid::now_v7();
     let recovered = DeadLetter::outbox()
@@ -70,6 +63,7 @@ async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
+#[suite::test(any_era)]
 async fn the_same_dead_letter_by_two_ids_is_done_once(db: TestDatabase) {
     let message = Uuid::now_v7();
     let id = db.insert(DeadLetter::outbox().source(message)).await;
@@ -94,6 +88,7 @@ async fn the_same_dead_letter_by_two_ids_is_done_once(db: TestDatabase) {
     assert_eq!(output.json()["data"][1]["code"], "duplicate");
 }
 
+#[suite::test(any_era)]
 async fn unknown_and_malformed_ids_are_named_and_the_rest_is_done(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let unknown = Uuid::now_v7();
@@ -119,6 +114,7 @@ async fn unknown_and_malformed_ids_are_named_and_the_rest_is_done(db: TestDataba
     run(&db, &["hold", &unknown.to_string()]).expect_status(6);
 }
 
+#[suite::test(era(A))]
 async fn without_dead_letters_the_missing_table_is_named(db: TestDatabase) {
     let id = Uuid::now_v7().to_string();
     for args in [["hold", &id].as_slice(), &["note", &id, "text"]] {

@@ -6,19 +6,8 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
-use crate::{on_eras, on_every_era, on_two_eras};
 
-on_two_eras!(quick: unhold_brings_back_the_recovery_time_from_before_the_hold);
-on_two_eras!(a_recovery_time_from_before_another_hold_is_not_brought_back);
-on_every_era!(
-    unhold_warns_of_a_lossy_recovery_and_offers_replay,
-    a_hold_by_another_service_is_ignored,
-);
-on_eras!([C]
-    a_summary_says_that_the_service_retries_what_needed_a_decision,
-    without_retries_the_effect_is_the_end_that_the_policy_has,
-);
-
+#[suite::test(each_era)]
 async fn unhold_warns_of_a_lossy_recovery_and_offers_replay(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::EPlus]);
     let id = db.insert(DeadLetter::outbox().reason(2)).await;
@@ -33,6 +22,7 @@ async fn unhold_warns_of_a_lossy_recovery_and_offers_replay(db: TestDatabase) {
     output.assert_stderr_contains(&format!("whizbang replay {id}"));
 }
 
+#[suite::test(quick, any_era)]
 async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatabase) {
     let id = db
         .insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
@@ -49,6 +39,7 @@ async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatab
     assert!(same && !is_due(&db, id).await);
 }
 
+#[suite::test(any_era)]
 async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDatabase) {
     let later = "2126-01-01T00:00:00Z";
     // An operator held the dead letter, and the service held it again after a failed recovery or a
@@ -85,6 +76,7 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
 }
 
 /// A summary has no room for the effect on each dead letter, and shows only some of the warnings.
+#[suite::test(era(C))]
 async fn a_summary_says_that_the_service_retries_what_needed_a_decision(db: TestDatabase) {
     let mut screens = Screens::new();
     let held_by_service = || DeadLetter::outbox_without_stream().status(2);
@@ -103,6 +95,7 @@ async fn a_summary_says_that_the_service_retries_what_needed_a_decision(db: Test
     assert!(is_due(&db, id).await);
 }
 
+#[suite::test(era(C))]
 async fn without_retries_the_effect_is_the_end_that_the_policy_has(db: TestDatabase) {
     let mut screens = Screens::new();
 
@@ -117,6 +110,7 @@ async fn without_retries_the_effect_is_the_end_that_the_policy_has(db: TestDatab
     }
 }
 
+#[suite::test(each_era)]
 async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::EPlus]);
     let id = db

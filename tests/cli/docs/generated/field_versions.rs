@@ -67,7 +67,7 @@ pub fn find_incompatibilities(record: &Record, now: &Record) -> Vec<String> {
     broken
 }
 
-#[test]
+#[suite::test(quick)]
 fn no_field_is_removed_without_a_new_version() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/fields.json");
     let bless = std::env::var_os("WHIZBANG_BLESS").is_some();
@@ -97,7 +97,7 @@ fn no_field_is_removed_without_a_new_version() {
     }
 }
 
-#[test]
+#[suite::test(quick)]
 fn a_removed_field_is_noticed_until_the_version_is_raised() {
     let record = current_fields();
     let without = |version: u32| {
@@ -122,7 +122,7 @@ fn a_removed_field_is_noticed_until_the_version_is_raised() {
     );
 }
 
-#[test]
+#[suite::test(quick)]
 fn the_changelog_says_which_versions_were_raised() {
     let changelog = include_str!("../../../../CHANGELOG.md");
     for kind in all_report_kinds()

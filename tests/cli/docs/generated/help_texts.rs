@@ -8,8 +8,7 @@ use super::collect_paths;
 use crate::support::command::Whizbang;
 
 /// A help heading also captures later flags unless something resets it.
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn the_many_items_heading_has_only_the_shared_bulk_flags() {
     fn collect_flags(
         command: &clap::Command,
@@ -41,8 +40,7 @@ fn the_many_items_heading_has_only_the_shared_bulk_flags() {
 }
 
 /// Without possible values, a shell would complete file names.
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn a_flag_whose_values_are_known_offers_them() {
     let root = Cli::full_command();
     let mut commands = vec![&root];
@@ -69,8 +67,7 @@ fn a_flag_whose_values_are_known_offers_them() {
     assert!(seen > 10, "{seen}");
 }
 
-#[test]
-#[ignore = "full suite"]
+#[suite::test]
 fn every_command_has_help_of_at_most_100_columns() {
     let root = Cli::full_command();
     let mut paths = Vec::new();
@@ -94,7 +91,7 @@ fn every_command_has_help_of_at_most_100_columns() {
     }
 }
 
-#[test]
+#[suite::test(quick)]
 fn every_flag_and_argument_says_what_it_is_for() {
     let root = Cli::full_command();
     let mut commands = vec![&root];

@@ -8,7 +8,7 @@ use whizbang::testing::{Cli, VARIABLES, man, with_flag_headings};
 use super::collect_paths;
 use crate::support::command::Whizbang;
 
-#[test]
+#[suite::test(quick)]
 fn every_command_has_its_page() {
     let root = Cli::full_command();
     let mut paths = Vec::new();
@@ -42,7 +42,7 @@ fn every_command_has_its_page() {
     unknown.assert_stderr_contains("unknown command 'dlq explode'");
 }
 
-#[test]
+#[suite::test(quick)]
 fn the_manual_documents_exit_codes_and_environment() {
     let page = Whizbang::without_database()
         .args(["man"])

@@ -28,7 +28,7 @@ fn generate_files() -> BTreeMap<PathBuf, String> {
     scripts.into_iter().chain(pages).collect()
 }
 
-#[test]
+#[suite::test(quick)]
 fn generated_files_are_fresh() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let generated = generate_files();
@@ -49,7 +49,7 @@ fn generated_files_are_fresh() {
     );
 }
 
-#[test]
+#[suite::test(quick)]
 fn completions_and_pages_are_printed_as_committed() {
     let bash = Whizbang::without_database()
         .args(["completions", "bash"])

@@ -4,7 +4,7 @@ use super::GuardedDatabase;
 use crate::support::command::{Output, Whizbang};
 use crate::support::screens::Screens;
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_skipped_approval_is_recorded_permanently() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
@@ -69,8 +69,7 @@ async fn a_skipped_approval_is_recorded_permanently() {
     assert_eq!(broken().await, 3);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;

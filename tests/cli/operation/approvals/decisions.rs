@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::GuardedDatabase;
 use crate::support::command::Whizbang;
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_guarded_change_waits_for_a_second_persons_approval() {
     let guarded = GuardedDatabase::new(3).await;
 
@@ -64,8 +64,7 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
     guarded.verify_audit();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_approval_expires_and_can_be_given_again() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
@@ -94,7 +93,7 @@ async fn an_approval_expires_and_can_be_given_again() {
     guarded.verify_audit();
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn rejection_ends_an_operation() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
@@ -116,8 +115,7 @@ async fn rejection_ends_an_operation() {
     guarded.verify_audit();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
     let guarded = GuardedDatabase::new(3).await;
     for more in ["", "expires_at = now() - interval '1 second'"] {
@@ -160,8 +158,7 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
     guarded.verify_audit();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_planner_may_cancel_a_waiting_operation() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();

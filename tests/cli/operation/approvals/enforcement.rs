@@ -3,7 +3,7 @@
 use super::GuardedDatabase;
 use crate::support::screens::Screens;
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn nobody_approves_what_they_planned_not_even_through_psql() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
@@ -112,7 +112,7 @@ fn forbidden_changes(id: &str, other_role: &str) -> Vec<String> {
     ]
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn no_operator_grant_bypasses_approval() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
@@ -149,7 +149,7 @@ fn begin_operation_sql(column: &str, value: &str) -> String {
     )
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn an_approval_covers_only_the_reviewed_plan() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();

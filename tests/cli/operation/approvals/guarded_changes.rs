@@ -1,16 +1,12 @@
 //! Which changes wait for approval, and how they continue after it.
 
 use super::GuardedDatabase;
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
-on_two_eras!(a_reservation_starts_only_after_approval);
-
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_small_change_needs_no_approval() {
     let guarded = GuardedDatabase::new(2).await;
 
@@ -24,6 +20,7 @@ async fn a_small_change_needs_no_approval() {
     assert_eq!(guarded.count_held().await, 2);
 }
 
+#[suite::test(any_era)]
 async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::with_database(db, 3).await;
@@ -77,8 +74,7 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
     guarded.verify_audit();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_rejection_says_which_reservations_it_leaves() {
     let guarded = GuardedDatabase::new(3).await;
     let policy = "UPDATE whizbang_operator.policy SET over_items = 2 WHERE action = 'replay'";
@@ -99,8 +95,7 @@ async fn a_rejection_says_which_reservations_it_leaves() {
     rejected.assert_stderr_contains("2 reserved dead letters stay on hold");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
@@ -141,8 +136,7 @@ async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
     guarded.verify_audit();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(1).await;
@@ -202,8 +196,7 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn any_amount_but_zero_is_money_at_risk() {
     let guarded = GuardedDatabase::new(0).await;
 
@@ -234,8 +227,7 @@ async fn any_amount_but_zero_is_money_at_risk() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
     let guarded = GuardedDatabase::new(0).await;
     let ids: Vec<String> = sqlx::query_scalar(
@@ -301,8 +293,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
     guarded.verify_audit();
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_import_continues_only_from_the_approved_file() {
     let guarded = GuardedDatabase::new(3).await;
     let lines = Whizbang::new(&guarded.db)

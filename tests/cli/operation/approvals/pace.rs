@@ -11,8 +11,7 @@ fn plan_with_rate(guarded: &GuardedDatabase) -> String {
     id.to_owned()
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn flags_cannot_weaken_an_approved_pace() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
@@ -35,8 +34,7 @@ async fn flags_cannot_weaken_an_approved_pace() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn weakening_an_approved_pace_with_break_glass_is_recorded() {
     let guarded = GuardedDatabase::new(3).await;
     let id = plan_with_rate(&guarded);

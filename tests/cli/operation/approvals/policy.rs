@@ -1,12 +1,9 @@
 //! `policy show` and `policy set`.
 
 use super::GuardedDatabase;
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-
-on_eras!([C] rules_are_suggested_until_recovery_needs_approval_like_a_replay);
 
 /// The rules of the policy, as lines of CSV.
 fn policy_rules(db: &TestDatabase) -> Vec<String> {
@@ -17,7 +14,7 @@ fn policy_rules(db: &TestDatabase) -> Vec<String> {
     shown.stdout.lines().skip(1).map(str::to_owned).collect()
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn only_the_owner_sets_the_policy() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(2).await;
@@ -93,6 +90,7 @@ async fn only_the_owner_sets_the_policy() {
     guarded.verify_audit();
 }
 
+#[suite::test(era(C))]
 async fn rules_are_suggested_until_recovery_needs_approval_like_a_replay(db: TestDatabase) {
     let suggestion = || {
         let shown = Whizbang::new(&db).args(["policy", "show"]);

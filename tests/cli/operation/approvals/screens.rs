@@ -5,8 +5,7 @@ use crate::migrate::{migrate, psql};
 use crate::support::command::{Output, Whizbang};
 use crate::support::screens::Screens;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_approver_sees_the_selection_and_every_override() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
@@ -71,8 +70,7 @@ fn before_reason_prompt(output: &Output) -> &str {
     output.stdout.split_once("Reason:").unwrap().0
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_approver_sees_the_items_as_they_are_now_before_giving_a_reason() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(6).await;
@@ -86,8 +84,7 @@ async fn an_approver_sees_the_items_as_they_are_now_before_giving_a_reason() {
     screens.add_part(&approved, "plan", before_reason_prompt(&approved));
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_approver_sees_the_recorded_plan_if_its_items_cannot_be_read() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;

@@ -4,23 +4,12 @@ use super::{
     OVERRIDES, assert_audit_has_items, change_command, count_requeued, insert_dead_letters,
     lines_with, replay_command, run_with_worker, show_outcomes, summary, totals,
 };
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 use crate::support::worker::RowOutcome;
 
-on_two_eras!(quick: a_canary_that_fails_again_stops_the_rest);
-on_two_eras!(
-    a_canary_that_settles_lets_the_rest_go,
-    a_canary_that_nobody_runs_stops_the_rest,
-    a_canary_is_spread_over_streams_and_signatures,
-    a_skipped_item_does_not_count_as_a_canary,
-    a_canary_can_be_asked_for_when_a_plan_is_applied,
-    a_canary_also_applies_to_a_list_of_ids,
-    in_production_many_messages_begin_with_a_canary,
-);
-
+#[suite::test(quick, any_era)]
 async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
     insert_dead_letters(&db, 60).await;
     let args = [
@@ -82,6 +71,7 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
     assert_audit_has_items(&db, 60).await;
 }
 
+#[suite::test(any_era)]
 async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db, 60).await;
@@ -107,6 +97,7 @@ async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
     assert_audit_has_items(&db, 60).await;
 }
 
+#[suite::test(any_era)]
 async fn a_canary_that_nobody_runs_stops_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db, 30).await;
@@ -121,6 +112,7 @@ async fn a_canary_that_nobody_runs_stops_the_rest(db: TestDatabase) {
     screens.add_part(&output, "canary", lines_with(&output.stderr, "canary"));
 }
 
+#[suite::test(any_era)]
 async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
     insert_dead_letters(&db, 60).await;
     db.execute(
@@ -156,6 +148,7 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
     assert_eq!(overtaken, 0);
 }
 
+#[suite::test(any_era)]
 async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db, 60).await;
@@ -180,6 +173,7 @@ async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db, 30).await;
@@ -241,6 +235,7 @@ async fn all_ids(db: &TestDatabase) -> String {
         .await
 }
 
+#[suite::test(any_era)]
 async fn a_canary_also_applies_to_a_list_of_ids(db: TestDatabase) {
     insert_dead_letters(&db, 30).await;
     let replay = change_command(
@@ -267,6 +262,7 @@ async fn a_canary_also_applies_to_a_list_of_ids(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
     insert_dead_letters(&db, 1_001).await;
     let config = format!(

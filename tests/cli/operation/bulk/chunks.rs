@@ -13,19 +13,8 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_newer_eras, on_two_eras};
 
-on_two_eras!(
-    chunks_are_larger_when_each_scans_the_whole_outbox,
-    an_item_that_cannot_be_replayed_stops_no_other,
-    what_a_chunk_recorded_cannot_be_changed_unnoticed,
-    ids_beyond_a_chunk_are_one_operation,
-    a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it,
-    every_decision_about_dead_letters_takes_a_selection,
-);
-on_newer_eras!(quick: a_selection_is_replayed_chunk_by_chunk);
-on_newer_eras!(the_printed_command_undoes_a_selection);
-
+#[suite::test(quick, each_era(C, D, EPlus))]
 async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     insert_dead_letters(&db, 130).await;
     db.insert(DeadLetter::outbox().message_type("Other.Placed"))
@@ -88,6 +77,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     assert_eq!(unordered, 0);
 }
 
+#[suite::test(any_era)]
 async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
     insert_dead_letters(&db, 510).await;
     let chunks = async |operation: &Output| -> i32 {
@@ -141,6 +131,7 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
     assert_eq!(chunks(&paused).await, 2);
 }
 
+#[suite::test(any_era)]
 async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
     insert_dead_letters(&db, 20).await;
 
@@ -175,6 +166,7 @@ async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
     assert_audit_has_items(&db, 20).await;
 }
 
+#[suite::test(any_era)]
 async fn what_a_chunk_recorded_cannot_be_changed_unnoticed(db: TestDatabase) {
     insert_dead_letters(&db, 30).await;
     replay_command(&db, &["--yes", "--chunk", "10"])
@@ -209,6 +201,7 @@ async fn what_a_chunk_recorded_cannot_be_changed_unnoticed(db: TestDatabase) {
         .expect_status(1);
 }
 
+#[suite::test(any_era)]
 async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
     insert_dead_letters(&db, 25).await;
     let ids: String = db
@@ -250,6 +243,7 @@ async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(each_era(C, D, EPlus))]
 async fn the_printed_command_undoes_a_selection(db: TestDatabase) {
     insert_dead_letters(&db, 101).await;
     let done = replay_command(&db, &["--yes", "--expect", "101", "--chunk", "40"])
@@ -269,6 +263,7 @@ async fn the_printed_command_undoes_a_selection(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
     insert_dead_letters(&db, 12).await;
     let decided = async |status: &str| -> i64 {
@@ -350,6 +345,7 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db, 4).await;

@@ -13,19 +13,8 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_every_era, on_two_eras};
 
-on_two_eras!(quick: an_unattended_selection_needs_an_expected_count);
-on_two_eras!(
-    a_selection_that_finds_nothing_leaves_no_record,
-    a_person_sees_the_plan_and_may_decline,
-);
-on_every_era!(a_plan_has_warnings_about_the_selection_as_a_whole);
-on_eras!([D]
-    the_preview_of_a_very_large_change_is_estimated_from_all_its_streams,
-    an_estimate_makes_no_promise_about_the_end_of_a_long_stream,
-);
-
+#[suite::test(quick, any_era)]
 async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db, 101).await;
@@ -72,6 +61,7 @@ async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_selection_that_finds_nothing_leaves_no_record(db: TestDatabase) {
     for mode in [&["--yes"][..], &["--plan-only"], &["--dry-run"]] {
         let nothing = replay_command(&db, mode).run().expect_status(0);
@@ -93,6 +83,7 @@ async fn a_selection_that_finds_nothing_leaves_no_record(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
     insert_dead_letters(&db, 3).await;
     let args = [
@@ -125,6 +116,7 @@ async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
     assert_eq!(states, "settled", "what was declined was never begun");
 }
 
+#[suite::test(each_era)]
 async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
     insert_dead_letters(&db, 5).await;
@@ -193,6 +185,7 @@ fn add_warnings_and_objections(screens: &mut Screens, plan: &Output) {
     screens.add_part(plan, "warnings and objections", lines.join("\n"));
 }
 
+#[suite::test(era(D))]
 async fn the_preview_of_a_very_large_change_is_estimated_from_all_its_streams(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("System.TimeoutException: timed out"))
         .await;
@@ -236,6 +229,7 @@ async fn the_preview_of_a_very_large_change_is_estimated_from_all_its_streams(db
     );
 }
 
+#[suite::test(era(D))]
 async fn an_estimate_makes_no_promise_about_the_end_of_a_long_stream(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
 

@@ -6,18 +6,11 @@ use super::{
     assert_audit_has_items, change_command, count_requeued, insert_dead_letters, plan_replay,
     resume_command, totals,
 };
-use crate::on_eras;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::operator;
 use crate::support::template::upgrade_sql;
-
-on_eras!([C]
-    the_next_era_arrives_in_the_middle_of_a_replay,
-    an_unmappable_schema_stops_the_run_between_chunks,
-);
-on_eras!([D] a_service_with_another_recovery_arrives_in_the_middle_of_a_replay);
 
 /// The script that upgrades the service, and gives the operator the grants for the new era.
 async fn deploy_script(from: Era, to: Era) -> String {
@@ -46,6 +39,7 @@ async fn assert_bodies_match_dead_letters(db: &TestDatabase) {
     }
 }
 
+#[suite::test(era(C))]
 async fn the_next_era_arrives_in_the_middle_of_a_replay(db: TestDatabase) {
     let deploy = deploy_script(Era::C, Era::D).await;
     insert_dead_letters(&db, 50).await;
@@ -81,6 +75,7 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay(db: TestDatabase) {
     assert_audit_has_items(&db, 80).await;
 }
 
+#[suite::test(era(D))]
 async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay(db: TestDatabase) {
     let deploy = deploy_script(Era::D, Era::EPlus).await;
     insert_dead_letters(&db, 50).await;
@@ -116,6 +111,7 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay(db: T
     assert_eq!(count_requeued(&db).await, (0, 0));
 }
 
+#[suite::test(era(C))]
 async fn an_unmappable_schema_stops_the_run_between_chunks(db: TestDatabase) {
     insert_dead_letters(&db, 40).await;
     let operation = plan_replay(&db);

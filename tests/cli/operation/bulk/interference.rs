@@ -10,21 +10,9 @@ use super::{
     resume_command, show_operation, totals,
 };
 use crate::cross_cutting::failures::{hold_lock, wait_for_sessions, wait_until_blocked};
-use crate::on_two_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-
-on_two_eras!(
-    a_cancel_waits_for_the_chunk_in_flight_and_for_no_other,
-    ctrl_c_says_how_to_resume,
-    ctrl_c_stops_both_connections_on_the_server,
-    ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk,
-    a_briefly_locked_item_delays_its_stream,
-    a_stream_is_never_in_two_transactions_at_once,
-    a_large_replay_takes_two_connections_and_a_paced_one_takes_one,
-    an_operator_is_not_held_up_by_a_large_operation,
-);
 
 /// Stops every replay in the middle of its chunk.
 const LOCK_ALL_STREAMS_SQL: &str =
@@ -34,6 +22,7 @@ const LOCK_ALL_STREAMS_SQL: &str =
 /// A large replay is split over two connections.
 const BOTH_CONNECTIONS_WAIT: &str = "count(*) FILTER (WHERE wait_event_type = 'Lock') = 2";
 
+#[suite::test(any_era)]
 async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);
@@ -71,6 +60,7 @@ async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabas
     assert_audit_has_items(&db, 200).await;
 }
 
+#[suite::test(any_era)]
 async fn ctrl_c_says_how_to_resume(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db, 30).await;
@@ -98,6 +88,7 @@ async fn ctrl_c_says_how_to_resume(db: TestDatabase) {
     assert_audit_has_items(&db, 30).await;
 }
 
+#[suite::test(any_era)]
 async fn ctrl_c_stops_both_connections_on_the_server(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);
@@ -113,6 +104,7 @@ async fn ctrl_c_stops_both_connections_on_the_server(db: TestDatabase) {
     wait_for_sessions(&db, "count(xact_start) = 0").await;
 }
 
+#[suite::test(any_era)]
 async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     db.execute(
@@ -143,6 +135,7 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
     );
 }
 
+#[suite::test(any_era)]
 async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
     insert_dead_letters(&db, 60).await;
     let operation = plan_replay(&db);
@@ -169,6 +162,7 @@ async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
     assert_audit_has_items(&db, 60).await;
 }
 
+#[suite::test(any_era)]
 async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db, 20).await;
@@ -206,6 +200,7 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     assert_audit_has_items(&db, 20).await;
 }
 
+#[suite::test(any_era)]
 async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);
@@ -252,6 +247,7 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
     assert_audit_has_items(&db, 200).await;
 }
 
+#[suite::test(any_era)]
 async fn an_operator_is_not_held_up_by_a_large_operation(db: TestDatabase) {
     insert_dead_letters(&db, 30).await;
     let operation = plan_replay(&db);

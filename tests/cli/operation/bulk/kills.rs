@@ -8,15 +8,13 @@ use super::{
     assert_audit_has_items, change_command, count_requeued, insert_dead_letters, plan_replay,
     show_operation, totals,
 };
-use crate::on_eras;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
-
-on_eras!([D] ten_thousand_are_each_put_back_once_over_twenty_crashes);
 
 const MESSAGES: i64 = 10_000;
 
 /// Kills whizbang at arbitrary moments, and resumes immediately each time.
+#[suite::test(era(D))]
 async fn ten_thousand_are_each_put_back_once_over_twenty_crashes(db: TestDatabase) {
     insert_dead_letters(&db, usize::try_from(MESSAGES).unwrap()).await;
     db.execute("UPDATE wh_dead_letters SET source_table = 'wh_inbox' WHERE source_id::text < '4'")

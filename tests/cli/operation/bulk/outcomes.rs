@@ -14,13 +14,6 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
-use crate::{on_newer_eras, on_two_eras};
-
-on_two_eras!(
-    what_failed_again_is_reported_with_its_error_and_the_next_command,
-    operation_watch_waits_until_the_messages_are_processed,
-);
-on_newer_eras!(quick: message_outcomes_are_reported_with_evidence);
 
 /// Gives each replayed outbox message another outcome; the sixth keeps waiting. Returns the ids of
 /// the messages.
@@ -78,6 +71,7 @@ async fn give_each_message_an_outcome(db: &TestDatabase, linked: bool) -> Vec<Uu
     ids
 }
 
+#[suite::test(quick, each_era(C, D, EPlus))]
 async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     insert_dead_letters(&db, 6).await;
 
@@ -151,6 +145,7 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: TestDatabase) {
     // Only a newer service records that a replayed message has run.
     let mut screens = Screens::changing_in(&[Era::E]);
@@ -196,6 +191,7 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
     }
 }
 
+#[suite::test(any_era)]
 async fn operation_watch_waits_until_the_messages_are_processed(db: TestDatabase) {
     insert_dead_letters(&db, 9).await;
     let operation = plan_replay(&db);

@@ -5,16 +5,9 @@ use std::time::{Duration, Instant};
 use super::{
     change_command, count_requeued, insert_dead_letters, plan_replay, replay_command, totals,
 };
-use crate::on_two_eras;
 use crate::support::database::TestDatabase;
 
-on_two_eras!(
-    the_rate_is_not_exceeded,
-    the_next_chunk_waits_while_the_backlog_is_too_large,
-    max_drift_stops_a_plan_whose_items_changed_since,
-    max_drift_is_checked_before_the_first_chunk,
-);
-
+#[suite::test(any_era)]
 async fn the_rate_is_not_exceeded(db: TestDatabase) {
     insert_dead_letters(&db, 30).await;
 
@@ -31,6 +24,7 @@ async fn the_rate_is_not_exceeded(db: TestDatabase) {
     assert_eq!(count_requeued(&db).await, (30, 30));
 }
 
+#[suite::test(any_era)]
 async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
     insert_dead_letters(&db, 30).await;
     let mut run = replay_command(&db, &["--yes", "--chunk", "6", "--max-waiting", "10"]).spawn();
@@ -52,6 +46,7 @@ async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
     output.assert_stderr_contains("paused");
 }
 
+#[suite::test(any_era)]
 async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
     insert_dead_letters(&db, 40).await;
 
@@ -112,6 +107,7 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn max_drift_is_checked_before_the_first_chunk(db: TestDatabase) {
     insert_dead_letters(&db, 6).await;
     let operation = plan_replay(&db);

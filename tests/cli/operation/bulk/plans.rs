@@ -12,19 +12,8 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
-use crate::{on_newer_eras, on_two_eras};
 
-on_two_eras!(
-    quick:
-    a_plan_is_applied_later_and_by_another_person,
-    cancelled_items_are_not_applied,
-);
-on_two_eras!(
-    resuming_reuses_the_reason_of_the_operation,
-    two_processes_that_apply_the_same_operation_share_the_work,
-);
-on_newer_eras!(a_killed_replay_resumes_where_it_stopped);
-
+#[suite::test(quick, any_era)]
 async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     insert_dead_letters(&db, 30).await;
     let operation = plan_replay(&db);
@@ -56,6 +45,7 @@ async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     change_command(&db, &apply).run().expect_status(6);
 }
 
+#[suite::test(any_era)]
 async fn resuming_reuses_the_reason_of_the_operation(db: TestDatabase) {
     insert_dead_letters(&db, 2).await;
     for (verb, done) in [("cancel", 0), ("apply", 2)] {
@@ -74,6 +64,7 @@ async fn resuming_reuses_the_reason_of_the_operation(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, any_era)]
 async fn cancelled_items_are_not_applied(db: TestDatabase) {
     insert_dead_letters(&db, 12).await;
     let operation = plan_replay(&db);
@@ -109,6 +100,7 @@ async fn cancelled_items_are_not_applied(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(C, D, EPlus))]
 async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);
@@ -145,6 +137,7 @@ async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
     assert_audit_has_items(&db, 200).await;
 }
 
+#[suite::test(any_era)]
 async fn two_processes_that_apply_the_same_operation_share_the_work(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);

@@ -9,15 +9,6 @@ use super::{
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::worker::Worker;
-use crate::{on_newer_eras, on_two_eras};
-
-on_newer_eras!(quick: neither_the_service_nor_a_deploy_takes_what_is_reserved);
-on_two_eras!(
-    a_cancel_releases_what_was_reserved,
-    a_later_decision_is_kept,
-    permanent_holds_and_notes_are_kept,
-    a_skipped_item_loses_its_reservation,
-);
 
 async fn plan_reserved_replay(db: &TestDatabase) -> String {
     let planned = replay_command(db, &["--plan-only", "--reserve"])
@@ -40,6 +31,7 @@ async fn dead_letter_checksum(db: &TestDatabase) -> String {
     .await
 }
 
+#[suite::test(quick, each_era(C, D, EPlus))]
 async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabase) {
     insert_dead_letters(&db, 40).await;
     let operation = plan_reserved_replay(&db).await;
@@ -68,6 +60,7 @@ async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabas
     assert_eq!(before, 40);
 }
 
+#[suite::test(any_era)]
 async fn a_cancel_releases_what_was_reserved(db: TestDatabase) {
     insert_dead_letters(&db, 40).await;
     db.execute(
@@ -88,6 +81,7 @@ async fn a_cancel_releases_what_was_reserved(db: TestDatabase) {
     assert_audit_has_items(&db, 40).await;
 }
 
+#[suite::test(any_era)]
 async fn a_later_decision_is_kept(db: TestDatabase) {
     insert_dead_letters(&db, 4).await;
     let operation = plan_reserved_replay(&db).await;
@@ -114,6 +108,7 @@ async fn a_later_decision_is_kept(db: TestDatabase) {
         .expect_status(2);
 }
 
+#[suite::test(any_era)]
 async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
     insert_dead_letters(&db, 3).await;
     db.execute("UPDATE wh_dead_letters SET operator_notes = 'mine'")
@@ -158,6 +153,7 @@ async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_skipped_item_loses_its_reservation(db: TestDatabase) {
     insert_dead_letters(&db, 4).await;
     let before = dead_letter_checksum(&db).await;

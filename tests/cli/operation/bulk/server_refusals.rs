@@ -9,13 +9,6 @@ use super::{
 };
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
-use crate::{on_newer_eras, on_two_eras};
-
-on_newer_eras!(quick: an_item_that_the_server_refuses_halfway_is_rolled_back_completely);
-on_two_eras!(
-    a_decision_that_the_server_refuses_stops_no_other_of_its_chunk,
-    a_replay_that_the_server_refuses_stops_no_other_of_its_chunk,
-);
 
 /// Makes the server reject `event` on the rows of `table` that meet `condition`.
 async fn make_server_refuse(db: &TestDatabase, event: &str, table: &str, condition: &str) {
@@ -57,6 +50,7 @@ fn server_refused(output: &Output) -> u64 {
     refused[0]["count"].as_u64().unwrap()
 }
 
+#[suite::test(any_era)]
 async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDatabase) {
     insert_dead_letters(&db, 12).await;
     let (letter, _) = middle_item(&db).await;
@@ -105,6 +99,7 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
         .expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDatabase) {
     insert_dead_letters(&db, 15).await;
     let (_, message) = middle_item(&db).await;
@@ -158,6 +153,7 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
     assert_eq!(totals(&rest.run().expect_status(0)), [1, 1, 0, 0, 0]);
 }
 
+#[suite::test(quick, each_era(C, D, EPlus))]
 async fn an_item_that_the_server_refuses_halfway_is_rolled_back_completely(db: TestDatabase) {
     insert_dead_letters(&db, 15).await;
     let (letter, _) = middle_item(&db).await;

@@ -12,24 +12,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::worker::{RowOutcome, Worker};
-use crate::{on_newer_eras, on_two_eras};
-
-on_newer_eras!(quick: messages_keep_their_order_however_they_are_selected);
-on_newer_eras!(
-    nothing_behind_a_head_runs_while_its_promote_is_undone,
-    work_of_projections_goes_back_in_the_order_of_its_events,
-);
-on_two_eras!(
-    quick:
-    nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way,
-    a_stream_is_parked_and_freed_as_one_operation,
-);
-on_two_eras!(
-    a_head_is_promoted_with_all_that_is_behind_it,
-    nothing_behind_a_head_runs_while_its_tail_is_promoted,
-    a_second_release_frees_what_the_first_skipped,
-    a_separately_parked_row_stays_parked,
-);
 
 /// Inserts a stream with six outbox rows (the third is stuck), six projection rows and two inbox
 /// rows, and an unrelated second stream.
@@ -74,6 +56,7 @@ async fn count_parked(db: &TestDatabase) -> i64 {
     db.scalar(&format!("SELECT {}", counts.join(" + "))).await
 }
 
+#[suite::test(any_era)]
 async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
     let (_, outbox, perspective) = insert_streams(&db).await;
     let head = outbox[2].to_string();
@@ -133,6 +116,7 @@ async fn claimed_during(db: &TestDatabase, args: &[&str], stdin: &str) -> (Outpu
     (run.wait().expect_status(0), claimed)
 }
 
+#[suite::test(any_era)]
 async fn nothing_behind_a_head_runs_while_its_tail_is_promoted(db: TestDatabase) {
     let (_, outbox, _) = insert_streams(&db).await;
     let head = outbox[2].to_string();
@@ -147,6 +131,7 @@ async fn nothing_behind_a_head_runs_while_its_tail_is_promoted(db: TestDatabase)
     );
 }
 
+#[suite::test(quick, any_era)]
 async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: TestDatabase) {
     let (stream, outbox, _) = insert_streams(&db).await;
     db.execute("DELETE FROM wh_inbox; DELETE FROM wh_perspective_events")
@@ -181,6 +166,7 @@ async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: Tes
     }
 }
 
+#[suite::test(each_era(C, D, EPlus))]
 async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase) {
     let (_, outbox, _) = insert_streams(&db).await;
     let args = [
@@ -209,6 +195,7 @@ async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase
     again.assert_stdout_contains("already-undone");
 }
 
+#[suite::test(quick, each_era(C, D, EPlus))]
 async fn messages_keep_their_order_however_they_are_selected(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let mut messages = Vec::new();
@@ -231,6 +218,7 @@ async fn messages_keep_their_order_however_they_are_selected(db: TestDatabase) {
     );
 }
 
+#[suite::test(each_era(C, D, EPlus))]
 async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for version in 1..=8_i32 {
@@ -283,6 +271,7 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
     }
 }
 
+#[suite::test(quick, any_era)]
 async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
     let (stream, outbox, _) = insert_streams(&db).await;
     let before: String = db
@@ -345,6 +334,7 @@ async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
         .expect_status(0);
 }
 
+#[suite::test(any_era)]
 async fn a_second_release_frees_what_the_first_skipped(db: TestDatabase) {
     let (stream, outbox, _) = insert_streams(&db).await;
     db.execute(&format!(
@@ -391,6 +381,7 @@ async fn a_second_release_frees_what_the_first_skipped(db: TestDatabase) {
     );
 }
 
+#[suite::test(any_era)]
 async fn a_separately_parked_row_stays_parked(db: TestDatabase) {
     let (stream, outbox, _) = insert_streams(&db).await;
     let id = stream.to_string();

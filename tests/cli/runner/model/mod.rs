@@ -138,14 +138,12 @@ async fn run_scenario(seed: u64) {
     checks::assert_safety(&world).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_lifecycle_holds_in_one_scenario() {
     run_scenario(0).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_lifecycle_holds_in_any_order() {
     for seed in seeds(8).filter(|seed| *seed > 0) {
         run_scenario(seed).await;

@@ -13,8 +13,7 @@ use crate::support::command::Whizbang;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -68,8 +67,7 @@ async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_command_that_cannot_start_is_not_a_failed_compensation() {
     let (db, id) = database_with_checkout("PAID").await;
     let row = db.insert(Row::outbox().stream(id.parse().unwrap())).await;
@@ -91,8 +89,7 @@ async fn a_command_that_cannot_start_is_not_a_failed_compensation() {
     compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -123,8 +120,7 @@ async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
     compensate(&db, &sql_compensation_config(), &id, &["--again"]).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_interrupted_statement_has_no_effect_and_the_next_run_repeats_it() {
     let (db, id) = database_with_checkout("PAID").await;
     let program = Whizbang::new(&db).config(&slow_config(1.0));
@@ -150,8 +146,7 @@ async fn an_interrupted_statement_has_no_effect_and_the_next_run_repeats_it() {
         .expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_interrupted_command_is_unknown_and_never_repeated_automatically() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -177,8 +172,7 @@ async fn an_interrupted_command_is_unknown_and_never_repeated_automatically() {
     assert_eq!(logged_keys(dir.path()).len(), 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_interrupted_repair_does_not_claim_that_nothing_changed() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;

@@ -12,11 +12,8 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_eras, on_two_eras};
 
-on_two_eras!(quick: the_pending_messages_of_a_saga_are_held_before_it_is_compensated);
-on_eras!([A] without_dead_letters_pending_messages_are_parked);
-
+#[suite::test(era(A))]
 async fn without_dead_letters_pending_messages_are_parked(db: TestDatabase) {
     create_tables(&db).await;
     create_refunds_table(&db).await;
@@ -36,8 +33,7 @@ async fn without_dead_letters_pending_messages_are_parked(db: TestDatabase) {
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_leased_message_stops_the_repair() {
     let (db, id) = database_with_checkout("PAID").await;
     let stream: Uuid = id.parse().unwrap();
@@ -55,8 +51,7 @@ async fn a_leased_message_stops_the_repair() {
     assert_eq!(count_rows(&db, "refunds").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn held_messages_are_released_if_the_repair_is_not_made() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -108,6 +103,7 @@ async fn held_messages_are_released_if_the_repair_is_not_made() {
     );
 }
 
+#[suite::test(quick, any_era)]
 async fn the_pending_messages_of_a_saga_are_held_before_it_is_compensated(db: TestDatabase) {
     create_tables(&db).await;
     create_refunds_table(&db).await;
@@ -132,8 +128,7 @@ async fn the_pending_messages_of_a_saga_are_held_before_it_is_compensated(db: Te
     );
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repair_interrupted_while_holding_messages_is_resumed() {
     let (db, id) = database_with_checkout("PAID").await;
     kill_while_holding_messages(&db, &id, &[]).await;
@@ -149,8 +144,7 @@ async fn a_repair_interrupted_while_holding_messages_is_resumed() {
     assert_eq!(count_rows(&db, "wh_outbox").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_abandoned_repair_releases_its_held_messages() {
     let (db, id) = database_with_checkout("PAID").await;
     let row = kill_while_holding_messages(&db, &id, &[]).await;

@@ -50,8 +50,7 @@ impl LateRefund {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn reconcile_suggests_the_command_that_confirms_it() {
     let refund = LateRefund::new().await;
 
@@ -62,8 +61,7 @@ async fn reconcile_suggests_the_command_that_confirms_it() {
     refund.assert_is_confirmed().await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repetition_only_confirms_it() {
     let refund = LateRefund::new().await;
 
@@ -72,8 +70,7 @@ async fn a_repetition_only_confirms_it() {
     refund.assert_is_confirmed().await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_dry_run_of_reconcile_changes_no_finding() {
     let (db, _) = database_with_checkout("PAID").await;
     let config = super::sql_compensation_config();
@@ -97,8 +94,7 @@ async fn a_dry_run_of_reconcile_changes_no_finding() {
     }
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repetition_warns_if_only_the_saga_has_yet_to_end() {
     let refund = LateRefund::new().await;
     refund

@@ -37,8 +37,7 @@ async fn kill_during_script(db: &TestDatabase, dir: &Path, id: &str, extra_args:
     db.wait_until(&format!("SELECT NOT ({})", LOCKED_SQL)).await;
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_script_that_has_begun_finishes_despite_sigterm() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -57,8 +56,7 @@ async fn a_script_that_has_begun_finishes_despite_sigterm() {
     assert_eq!(repair_operations(&db).await, ["compensate settled 1"]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_second_ctrl_c_kills_the_script() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -75,8 +73,7 @@ async fn a_second_ctrl_c_kills_the_script() {
     assert_eq!(repair_operations(&db).await, ["compensate running 0"]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn reconcile_finishes_its_repair_after_sigterm_and_starts_no_other() {
     let (db, _) = database_with_checkout("PAID").await;
     insert_captured_checkout(&db, 2, "PAID").await;
@@ -95,8 +92,7 @@ async fn reconcile_finishes_its_repair_after_sigterm_and_starts_no_other() {
     assert_eq!(logged_keys(dir.path()).len(), 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_operation_that_made_a_repair_gets_its_result_whoever_confirms_it() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -124,8 +120,7 @@ async fn the_operation_that_made_a_repair_gets_its_result_whoever_confirms_it() 
     read(&["audit", "verify"]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn resuming_never_repeats_a_script_even_if_the_operation_was_a_repetition() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -136,8 +131,7 @@ async fn resuming_never_repeats_a_script_even_if_the_operation_was_a_repetition(
     assert_eq!(logged_keys(dir.path()).len(), 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_interrupted_script_is_neither_failed_nor_repeated_within_its_timeout() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -162,8 +156,7 @@ async fn an_interrupted_script_is_neither_failed_nor_repeated_within_its_timeout
     preview.assert_stdout_contains("This repeats an attempt by maria that failed");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repetition_is_refused_after_an_attempt_that_its_preview_did_not_show() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -185,8 +178,7 @@ async fn a_repetition_is_refused_after_an_attempt_that_its_preview_did_not_show(
     assert_eq!(logged_keys(dir.path()).len(), 2);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_compensation_warns_about_a_parked_message_and_leaves_it() {
     let (db, id) = database_with_checkout("PAID").await;
     let parked = Row::outbox().stream(id.parse().unwrap()).parked();
@@ -201,8 +193,7 @@ async fn a_compensation_warns_about_a_parked_message_and_leaves_it() {
     assert_eq!(count_rows(&db, "wh_outbox").await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repetition_ends_the_unconfirmed_operation_without_claiming_its_result() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -218,8 +209,7 @@ async fn a_repetition_ends_the_unconfirmed_operation_without_claiming_its_result
     assert_eq!(count_rows(&db, pending).await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repair_that_was_interrupted_before_its_effect_is_continued_by_its_operation() {
     let (db, id) = database_with_checkout("PAID").await;
     kill_while_holding_messages(&db, &id, &[]).await;
@@ -231,8 +221,7 @@ async fn a_repair_that_was_interrupted_before_its_effect_is_continued_by_its_ope
     assert_eq!(count_rows(&db, "refunds").await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn cancelling_an_interrupted_repair_says_how_to_release_its_messages() {
     let (db, id) = database_with_checkout("PAID").await;
     let config = sql_compensation_config();
@@ -248,8 +237,7 @@ async fn cancelling_an_interrupted_repair_says_how_to_release_its_messages() {
     assert_eq!(count_rows(&db, "refunds").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repair_gets_its_result_after_the_service_has_deleted_the_saga() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -261,8 +249,7 @@ async fn a_repair_gets_its_result_after_the_service_has_deleted_the_saga() {
     on_operation(&db, &gated_config(dir.path()), "resume", &operation).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_secret_in_the_error_of_a_script_is_not_recorded() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -277,8 +264,7 @@ async fn a_secret_in_the_error_of_a_script_is_not_recorded() {
     assert_eq!(count_rows(&db, leaks).await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_new_rule_reaches_a_repair_that_was_interrupted_before_its_effect() {
     let (db, id) = database_with_checkout("PAID").await;
     let config = sql_compensation_config();
@@ -296,8 +282,7 @@ async fn a_new_rule_reaches_a_repair_that_was_interrupted_before_its_effect() {
     assert_eq!(count_rows(&db, "refunds").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_job_takes_over_the_holds_of_an_interrupted_repair_without_releasing_them() {
     let (db, id) = database_with_checkout("PAID").await;
     kill_while_holding_messages(&db, &id, &[]).await;
@@ -314,8 +299,7 @@ async fn a_job_takes_over_the_holds_of_an_interrupted_repair_without_releasing_t
     assert_eq!(count_rows(&db, releases).await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn an_operation_ends_unconfirmed_if_a_participant_never_answers_again() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -331,8 +315,7 @@ async fn an_operation_ends_unconfirmed_if_a_participant_never_answers_again() {
     assert_eq!(repair_operations(&db).await, ["compensate settled 0"]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_schema_keeps_an_earlier_version_from_repeating_or_moving_a_repair() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();

@@ -11,7 +11,7 @@ use crate::support::command::Whizbang;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes() {
     let (db, id) = database_with_checkout("PAID").await;
     let config = sql_compensation_config();
@@ -52,8 +52,7 @@ async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes
         .expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_stale_writer_is_rejected_by_the_version_of_the_saga() {
     let (db, id) = database_with_checkout("PAID").await;
     let config = slow_config(1.5);
@@ -78,7 +77,7 @@ async fn a_stale_writer_is_rejected_by_the_version_of_the_saga() {
     assert_eq!(count_rows(&db, "refunds").await, 1);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn concurrent_repairs_run_once() {
     let (db, id) = database_with_checkout("PAID").await;
     let config = slow_config(1.0);
@@ -102,8 +101,7 @@ async fn concurrent_repairs_run_once() {
     assert_eq!(count_rows(&db, "refunds").await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repeated_repair_uses_the_same_key() {
     let (db, id) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -117,8 +115,7 @@ async fn a_repeated_repair_uses_the_same_key() {
     assert_eq!(keys[0], keys[1]);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn unknown_or_unconfirmable_sagas_are_not_repaired() {
     let (db, id) = database_with_checkout("PAID").await;
     let silent =
@@ -149,7 +146,7 @@ async fn unknown_or_unconfirmable_sagas_are_not_repaired() {
     assert_eq!(count_rows(&db, "refunds").await, 0);
 }
 
-#[tokio::test]
+#[suite::test(quick)]
 async fn a_dry_run_probes_and_changes_nothing() {
     let mut screens = Screens::new();
     let (db, id) = database_with_checkout("PAID").await;
@@ -171,8 +168,7 @@ async fn a_dry_run_probes_and_changes_nothing() {
     assert_eq!(count_rows(&db, "whizbang_operator.operations").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_compensation_undoes_no_step_that_took_effect_after_its_preview() {
     for is_first_capture in [true, false] {
         let (db, id) = database_with_checkout("WAITING").await;

@@ -35,8 +35,7 @@ async fn last_step(db: &TestDatabase, action: &str) -> String {
     .await
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_colleague_without_the_sagas_configuration_can_release_none_of_its_messages() {
     let (db, id) = database_with_checkout("PAID").await;
     let insert = async |row| db.insert(refund(row, &id)).await.to_string();
@@ -76,8 +75,7 @@ async fn a_colleague_without_the_sagas_configuration_can_release_none_of_its_mes
     run_change(&db, &["unpark", &unrelated]).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_parked_message_is_connected_with_an_ended_saga_by_its_payload() {
     let (db, id) = database_with_checkout("COMPENSATED").await;
     let parked = db.insert(refund(Row::outbox(), &id).parked()).await;
@@ -95,8 +93,7 @@ async fn a_parked_message_is_connected_with_an_ended_saga_by_its_payload() {
     retry(retrying).expect_status(0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn cancelling_a_plan_does_not_release_what_it_had_reserved_of_a_compensated_saga() {
     let (db, id) = database_with_checkout("PAID").await;
     db.insert(DeadLetter::outbox_in_era_e().stream(id.parse().unwrap()))
@@ -117,8 +114,7 @@ async fn cancelling_a_plan_does_not_release_what_it_had_reserved_of_a_compensate
     assert_eq!(count_rows(&db, held).await, 1);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_message_that_becomes_ready_during_the_repair_stops_it() {
     let (db, id) = database_with_checkout("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap()).parked())
@@ -137,8 +133,7 @@ async fn a_message_that_becomes_ready_during_the_repair_stops_it() {
     assert_eq!(count_rows(&db, "refunds").await, 0);
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn the_migration_records_what_earlier_compensations_have_held() {
     let (db, id) = database_with_checkout("PAID").await;
     db.execute(
@@ -160,8 +155,7 @@ async fn the_migration_records_what_earlier_compensations_have_held() {
     assert_eq!(item_code(&refused), "saga-closed");
 }
 
-#[tokio::test]
-#[ignore = "full suite"]
+#[suite::test]
 async fn a_repair_names_the_messages_that_it_does_not_hold() {
     let (db, id) = database_with_checkout("PAID").await;
     let without_id = Row::outbox().stream(id.parse().unwrap());
