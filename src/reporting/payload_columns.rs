@@ -63,16 +63,17 @@ impl PayloadColumns {
         let mut viewed = ViewedMessages::default();
         let mut missing_count = 0_u64;
 
-        let by_service = |a: &Vec<Cell>, b: &Vec<Cell>| service(columns, a) == service(columns, b);
-        for rows in report.rows.chunk_by_mut(by_service) {
+        let by_schema = |a: &Vec<Cell>, b: &Vec<Cell>| schema(columns, a) == schema(columns, b);
+        for rows in report.rows.chunk_by_mut(by_schema) {
+            let service = service_for_schema(context, schema(columns, &rows[0])).await;
             for rows in rows.chunks_mut(CHUNK_SIZE) {
-                let payloads = fetch_payloads(context, columns, rows).await?;
+                let payloads = fetch_payloads(context, &service, columns, rows).await?;
                 for row in rows {
                     let ids = payload_ids(columns, row);
                     let text = ids.iter().find_map(|id| payloads.get(id));
                     match text.and_then(|text| serde_json::from_str(text).ok()) {
                         Some(payload) => {
-                            viewed.add(service(columns, row), ids);
+                            viewed.add(&service, ids);
                             self.fill(columns, row, payload);
                         }
                         None => missing_count += 1,
@@ -137,11 +138,32 @@ impl PayloadColumns {
     }
 }
 
-fn service<'r>(columns: &[Column], row: &'r [Cell]) -> &'r str {
+fn schema<'r>(columns: &[Column], row: &'r [Cell]) -> &'r str {
     match columns.iter().zip(row).find(|(it, _)| it.is_per_service) {
-        Some((_, Cell::Text(service))) => service,
+        Some((_, Cell::Text(schema))) => schema,
         _ => "",
     }
+}
+
+/// The service through which rows of `schema` are read. In era B, dead letters are listed under
+/// `public`, which the services share (facts §0).
+async fn service_for_schema(context: &mut Context<'_>, schema: &str) -> String {
+    if schema != "public" {
+        return schema.to_owned();
+    }
+
+    let if_sharing = async |tx: &mut ReadTx<'_>| {
+        let found = tx.capabilities();
+        Ok(found.dead_letters_in_public.then(|| found.service.clone()))
+    };
+    // An error that matters happens again when the payloads are read.
+    let services = context
+        .store
+        .read_each(if_sharing)
+        .await
+        .unwrap_or_default();
+    let sharing = services.into_iter().flatten().next();
+    sharing.unwrap_or_else(|| schema.to_owned())
 }
 
 /// The ids under which the payload of a row may be stored.
@@ -156,6 +178,7 @@ fn payload_ids(columns: &[Column], row: &[Cell]) -> Vec<Uuid> {
 /// Reads the payloads of rows that belong to one service.
 async fn fetch_payloads(
     context: &mut Context<'_>,
+    service: &str,
     columns: &[Column],
     rows: &[Vec<Cell>],
 ) -> Result<BTreeMap<Uuid, String>> {
@@ -175,7 +198,6 @@ async fn fetch_payloads(
         payloads.extend(stored.filter_map(|found| Some((found.id, found.payload?))));
         Ok(payloads)
     };
-    let service = service(columns, &rows[0]);
     context.store.read_service(service, read).await
 }
 
