@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
+use regex_lite::Regex;
 
 use super::Demo;
+use crate::support::command::Output;
 use crate::support::database::TestDatabase;
 use crate::support::terminal::Terminal;
 
@@ -27,6 +29,13 @@ fn tour_until(demo: &Demo, db: &TestDatabase, step: usize) -> Terminal {
         tour.expect(PAUSE);
     }
     tour
+}
+
+/// The numbers of the steps whose headings, such as `[2/7]`, the tour has printed.
+fn steps_shown(output: &Output) -> Vec<usize> {
+    let heading = Regex::new(r"\[(\d+)/\d+\]").unwrap();
+    let headings = heading.captures_iter(&output.stdout);
+    headings.map(|found| found[1].parse().unwrap()).collect()
 }
 
 #[suite::test(quick)]
@@ -120,11 +129,8 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
     tour.send("q");
 
     let ended = tour.finish().expect_status(0);
-    assert!(
-        ended.stdout.contains("demo stop") && !ended.stdout.contains("[3/"),
-        "{}",
-        ended.stdout
-    );
+    ended.assert_stdout_contains("demo stop");
+    assert_eq!(steps_shown(&ended), [1, 2]);
 }
 
 #[suite::test]
@@ -182,7 +188,7 @@ async fn the_tour_ends_at_the_first_step_that_fails() {
 
     let ended = tour.finish().expect_status(1);
     assert!(ended.stdout.contains("step 5 failed"), "{ended:#?}");
-    assert!(!ended.stdout.contains("[6/"), "{ended:#?}");
+    assert_eq!(steps_shown(&ended), [1, 2, 3, 4, 5]);
 }
 
 #[suite::test]
@@ -196,5 +202,5 @@ async fn the_tour_does_not_follow_the_demo_to_another_database() {
     tour.send("\r");
 
     let ended = tour.finish().expect_status(6);
-    assert!(!ended.stdout.contains("[2/"), "{ended:#?}");
+    assert_eq!(steps_shown(&ended), [1]);
 }

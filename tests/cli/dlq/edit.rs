@@ -495,7 +495,17 @@ async fn a_dry_run_sends_nothing(db: TestDatabase) {
 #[suite::test(each_era(C, D))]
 async fn a_brokers_message_can_be_edited(db: TestDatabase) {
     let broker = db.insert(DeadLetter::broker()).await;
-    edit_from_stdin(&db, broker, r#"{"sku": "B-2"}"#, &["--allow-lossy"]).expect_status(0);
+
+    let output = edit_from_stdin(&db, broker, r#"{"sku": "B-2"}"#, &["--allow-lossy"]);
+
+    let message = new_message(&output.expect_status(0));
+    let row = fetch_row(&db, "wh_inbox", message).await;
+    assert_eq!(row["event_data"]["p"], json!({"sku": "B-2"}));
+    assert_eq!(row["event_data"]["id"], json!(message));
+
+    let original = fetch_dead_letter(&db, broker).await;
+    assert_ne!(original["source_id"], json!(message));
+    assert_eq!(original["recovery_status"], 4, "it is given up");
 }
 
 /// Creates a fake editor that runs `script`, with the file to edit in `$1`.

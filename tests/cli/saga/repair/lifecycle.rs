@@ -246,7 +246,11 @@ async fn a_repair_gets_its_result_after_the_service_has_deleted_the_saga() {
         .await;
 
     let operation = first_operation(&db).await;
-    on_operation(&db, &gated_config(dir.path()), "resume", &operation).expect_status(0);
+    let output = on_operation(&db, &gated_config(dir.path()), "resume", &operation);
+
+    Screens::new().add(&output.expect_status(0));
+    assert_eq!(repair_operations(&db).await, ["compensate settled 1"]);
+    assert_eq!(logged_keys(dir.path()).len(), 1, "the script ran once");
 }
 
 #[suite::test]
