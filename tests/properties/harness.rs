@@ -1,10 +1,14 @@
-//! Checks what the model assumes of the simulated worker: after any step, a message is in a work
-//! table, is a dead letter, or is done.
+//! Checks what the models assume of the simulated workers.
+
+use uuid::Uuid;
 
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::living_service::LivingService;
 use crate::support::worker::{RowOutcome, Worker};
 
+/// After any step, a message is in a work table, is a dead letter, or is done.
 #[suite::test(quick, each_era)]
 async fn a_worker_loses_no_message(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
@@ -45,5 +49,31 @@ async fn a_worker_loses_no_message(db: TestDatabase) {
             6,
             "{table:?}: {waiting_count} {dead_letter_count} {done_count}"
         );
+    }
+}
+
+/// Each row is older than those before it, so neither order is that of the times.
+#[suite::test(each_era)]
+async fn the_living_service_runs_a_stream_by_message_id_or_by_position(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+
+    for table in [WorkTable::Outbox, WorkTable::Inbox] {
+        let stream = Uuid::now_v7();
+        let ids = [Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7()];
+        let inserted = [ids[1], ids[0], ids[2]];
+        for (id, age) in inserted.into_iter().zip(["-1m", "-2m", "-3m"]) {
+            let row = table.row().stream(stream).id(id).at(age);
+            db.insert(row.column("is_event", false)).await;
+        }
+
+        service.ran.clear();
+        service.work().await;
+
+        let expected = if db.era() == Era::EPlus {
+            inserted
+        } else {
+            ids
+        };
+        assert_eq!(service.ran, expected, "{table:?}");
     }
 }

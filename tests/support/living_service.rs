@@ -30,6 +30,9 @@ const MAX_ATTEMPTS: i32 = 10;
 /// How many streams an instance asks for, unless it holds as many inbox rows as its budget allows.
 const STREAM_WINDOW: i32 = 25;
 const INBOX_BUDGET: i64 = 100;
+/// How many outbox rows one claim may lease, in all and of one stream.
+const MAX_OUTBOX_ROWS: i32 = 1000;
+const OUTBOX_RUN_LENGTH: i32 = 100;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Broker {
@@ -117,23 +120,24 @@ impl<'d> LivingService<'d> {
         }
     }
 
-    /// Lets the instances poll until none finishes anything more. No time passes.
+    /// Lets the instances poll until none makes progress. No time passes.
     pub async fn work(&mut self) {
         self.send_heartbeats().await;
         let mut instances = std::mem::take(&mut self.instances);
 
-        // A poll that finishes nothing may still have claimed only a part of what is due.
+        // A poll without progress may still have claimed only a part of what is due.
         let mut idle_polls = 0;
         while idle_polls < 2 {
-            let mut finished_count = 0;
+            idle_polls += 1;
             for worker in &mut instances {
-                finished_count += self.poll(worker).await;
+                let held_before = self.count_held_inbox_rows(worker).await;
+                let finished_count = self.poll(worker).await;
+
+                // Beyond its budget, an instance leases one more inbox row with each poll.
+                if finished_count > 0 || self.count_held_inbox_rows(worker).await > held_before {
+                    idle_polls = 0;
+                }
             }
-            idle_polls = if finished_count == 0 {
-                idle_polls + 1
-            } else {
-                0
-            };
         }
         self.instances = instances;
     }
@@ -151,17 +155,27 @@ impl<'d> LivingService<'d> {
             + self.project(worker, &in_queue("perspective_stream")).await
     }
 
+    /// Passes the bounds that a worker has by default. Without them, a real schema leases only one
+    /// row for each stream of the window.
     async fn claim_work(&self, worker: &mut Worker) -> Vec<(String, Option<Uuid>)> {
+        let headroom = INBOX_BUDGET - self.count_held_inbox_rows(worker).await;
         let sql = format!(
             "SELECT source::text, coalesce(work_stream_id, work_id)
-             FROM {}.claim_work($1, 'Shop.Orders', 'orders-1', 1, (
-                 SELECT CASE WHEN count(*) < {INBOX_BUDGET} THEN {STREAM_WINDOW} ELSE 1 END
-                 FROM {} WHERE instance_id = $1))",
+             FROM {}.claim_work($1, 'Shop.Orders', 'orders-1', 1, {}, p_max_rows => {},
+                 p_max_outbox_rows => {MAX_OUTBOX_ROWS}, p_outbox_run_length => {OUTBOX_RUN_LENGTH})",
             self.functions,
-            self.db.era().inbox_states()
+            if headroom > 0 { STREAM_WINDOW } else { 1 },
+            headroom.max(1),
         );
         let claim = sqlx::query_as(AssertSqlSafe(sql)).bind(worker.instance());
         claim.fetch_all(worker.connection()).await.unwrap()
+    }
+
+    async fn count_held_inbox_rows(&self, worker: &mut Worker) -> i64 {
+        let table = self.db.era().inbox_states();
+        let sql = format!("SELECT count(*) FROM {table} WHERE instance_id = $1");
+        let count = sqlx::query_scalar(AssertSqlSafe(sql)).bind(worker.instance());
+        count.fetch_one(worker.connection()).await.unwrap()
     }
 
     /// Calls a fetch function. In `call`, `$1` stands for the streams and `$2` for the instance.
@@ -287,7 +301,7 @@ impl<'d> LivingService<'d> {
 
 fn stand_ins(era: Era) -> String {
     let run_arguments = if era >= Era::D {
-        ", 100, p_max_streams"
+        ", p_outbox_run_length, p_max_streams"
     } else {
         ""
     };
@@ -297,8 +311,18 @@ fn stand_ins(era: Era) -> String {
         "true"
     };
 
+    // Before era E+, the workers sort by message id alone.
+    let (outbox_position, inbox_position, event_version) = if era == Era::EPlus {
+        ("emission_position", "i.arrival_position", "e.version")
+    } else {
+        ("message_id", "r.message_id", "NULL::integer")
+    };
+
     include_str!("../fixtures/worker_functions.sql")
         .replace("{inbox_states}", era.inbox_states())
         .replace("{run_arguments}", run_arguments)
         .replace("{is_runnable}", is_runnable)
+        .replace("{outbox_position}", outbox_position)
+        .replace("{inbox_position}", inbox_position)
+        .replace("{event_version}", event_version)
 }

@@ -280,6 +280,10 @@ async fn an_inbox_message_without_a_stream_may_never_run(db: TestDatabase) {
     service.run_for(40).await;
 
     assert!(service.ran.is_empty());
+
+    // Only the beginning of the error is the same on a real schema (facts §15).
+    db.execute("UPDATE wh_inbox_state SET error = substring(error FROM '^.*? reported outcome')")
+        .await;
     let mut screens = Screens::new();
     for line in [
         "overview",
