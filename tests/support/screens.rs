@@ -11,6 +11,7 @@ use insta::{Comparator, Snapshot};
 use serde_json::Value;
 
 use super::command::Output;
+use super::durations::durations_agree;
 use super::era::Era;
 use super::redact::{for_comparison, redact};
 use super::test_run::TestRun;
@@ -123,12 +124,14 @@ struct IgnoringTiming;
 
 impl Comparator for IgnoringTiming {
     fn matches(&self, reference: &Snapshot, test: &Snapshot) -> bool {
-        let compared = |snapshot: &Snapshot| {
-            snapshot
-                .as_text()
-                .map(|text| for_comparison(&text.to_string()))
+        let (Some(recorded), Some(current)) = (reference.as_text(), test.as_text()) else {
+            return false;
         };
-        compared(reference) == compared(test)
+        let (recorded, current) = (recorded.to_string(), current.to_string());
+        let test_time = TestRun::current().started_at.elapsed();
+
+        for_comparison(&recorded) == for_comparison(&current)
+            && durations_agree(&recorded, &current, test_time)
     }
 
     fn dyn_clone(&self) -> Box<dyn Comparator> {
