@@ -90,7 +90,7 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     late.assert_stderr_contains("find so-77 --in dead-letters --within 1m");
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn every_kind_of_id_is_found(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();

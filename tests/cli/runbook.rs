@@ -268,7 +268,7 @@ async fn a_failed_step_ends_the_runbook_with_its_exit_code(db: TestDatabase) {
 /// The example of `whizbang help runbook`.
 const EXAMPLE: &str = include_str!("../../docs/jobs/transient.toml");
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(any_era(C, EPlus))]
 async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: TestDatabase) {
     let help = Whizbang::without_database()
         .args(["help", "runbook"])

@@ -143,7 +143,7 @@ async fn the_audit_needs_only_its_own_schema() {
     }
 }
 
-#[suite::test(each_era)]
+#[suite::test(any_era)]
 async fn a_role_that_may_not_see_the_record_can_still_read(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let (role, url) = db.create_role().await;

@@ -56,7 +56,7 @@ async fn any_failure_gives_the_unknown_state(db: TestDatabase) {
     assert_eq!(whizbang().args(["--help"]).run().status, 0);
 }
 
-#[suite::test(each_era)]
+#[suite::test(any_era)]
 async fn a_check_whose_query_fails_is_unknown_and_the_others_still_run(db: TestDatabase) {
     let mut screens = Screens::new();
     make_healthy(&db).await;

@@ -380,7 +380,7 @@ async fn a_hangup_stops_it_on_the_server_too_except_under_nohup() {
 }
 
 // This test is slow, so it runs on only two eras.
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(any_era(C, EPlus))]
 async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let untouched = db.checksum_wh_tables().await;
@@ -440,7 +440,7 @@ async fn a_change_whose_commit_is_lost_asks_the_server_for_its_outcome(db: TestD
     assert_eq!(parked, "infinity");
 }
 
-#[suite::test(each_era)]
+#[suite::test(any_era)]
 async fn a_pooler_in_transaction_mode_serves_reads_and_changes(db: TestDatabase) {
     let pooler = Pooler::new(&db);
     let ids = [

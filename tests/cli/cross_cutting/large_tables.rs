@@ -49,7 +49,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
         .run()
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
     insert_stuck_work(&db).await;
 
@@ -94,7 +94,7 @@ async fn backlog_counts_only_a_part_of_the_messages_that_are_ready() {
     screens.add(&run(&db, "backlog --thorough").expect_status(0));
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
     insert_stuck_work(&db).await;
     db.execute("UPDATE wh_dead_letters SET error_text = 'no broker'")

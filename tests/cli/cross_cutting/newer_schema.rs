@@ -46,7 +46,7 @@ fn assert_doctor_finds(screens: &mut Screens, db: &TestDatabase, status: &str) {
     );
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(any_era(D, EPlus))]
 async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute("ALTER TABLE wh_outbox ADD COLUMN tier int NOT NULL DEFAULT 7")

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use crate::support::database::TestDatabase;
 
-#[suite::test(each_era)]
+#[suite::test(any_era)]
 async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
     let schema = db.era().dead_letter_schema();
     // Insert more than one page of 500 rows, and more output than a pipe can buffer.

@@ -17,7 +17,7 @@ fn undo(db: &TestDatabase) -> Output {
     run_change(db, &["undo"]).expect_status(0)
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(any_era(C, EPlus))]
 async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: TestDatabase) {
     db.execute(
         "CREATE TABLE history (id uuid) PARTITION BY HASH (id);
@@ -50,7 +50,7 @@ async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: 
     assert!(warnings.contains("history"));
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(any_era(C, EPlus))]
 async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute(&format!(

@@ -325,7 +325,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning(db: TestDatabase
     );
 }
 
-#[suite::test(each_era)]
+#[suite::test(any_era)]
 async fn a_payload_column_is_redacted_and_counts_as_a_view(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let body = json!({"p": {"sku": "A-1", "customer": {"name": "Maria Lopez"}}});

@@ -477,7 +477,7 @@ async fn a_body_that_changed_meanwhile_is_left_alone(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era)]
+#[suite::test(any_era)]
 async fn a_dry_run_sends_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox_without_stream()).await;

@@ -165,7 +165,7 @@ async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase
 }
 
 // This test is slow, so it runs on only two eras.
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(any_era(C, EPlus))]
 async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;

@@ -279,7 +279,7 @@ async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
         .expect_status(2);
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn a_value_that_does_not_fit_its_column_stops_the_whole_import(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);

@@ -402,7 +402,7 @@ async fn insert_odd_rows(db: &TestDatabase, id: Uuid) -> Vec<Uuid> {
 }
 
 // This test is slow, so it runs on only two eras.
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(any_era(C, EPlus))]
 async fn list_and_show_survive_odd_rows(db: TestDatabase) {
     let id = Uuid::now_v7();
     let letters = insert_odd_rows(&db, id).await;

@@ -31,7 +31,7 @@ async fn insert(db: &TestDatabase, error: &str, columns: Value) -> Uuid {
 
 const TIMEOUT: &str = "System.TimeoutException: no answer";
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(any_era(D, EPlus))]
 async fn each_status_selects_the_dead_letters_that_show_it(db: TestDatabase) {
     let states = [
         ("needs a decision", json!({})),

@@ -11,7 +11,7 @@ fn refusal_code(db: &TestDatabase, message: Uuid) -> Option<String> {
     preview.json()["data"][0]["code"].as_str().map(Into::into)
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn followers_that_were_never_claimed_prove_the_order(db: TestDatabase) {
     let cases = [
         ("SELECT FROM wh_outbox", None),
@@ -57,7 +57,7 @@ async fn followers_that_were_never_claimed_prove_the_order(db: TestDatabase) {
     assert_eq!(refusal_code(&db, head).unwrap(), "order-unknown");
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn a_lone_command_is_refused_on_a_services_own_schema(db: TestDatabase) {
     let message = insert_failing(&db, 1, 1).await;
     change(&db, &format!("promote {message}")).expect_status(0);

@@ -151,7 +151,7 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
     assert!(violating_keys(&db, name).is_empty(), "it died again");
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDatabase) {
     let message = Uuid::now_v7();
     let recovered = |source: Uuid| {

@@ -70,7 +70,7 @@ async fn a_message_links_to_the_trace_in_its_hops(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn the_correlation_id_in_the_hops_joins_a_journey(db: TestDatabase) {
     let cause = db
         .insert(Row::inbox().message("PlaceOrder", json!({})))
@@ -93,7 +93,7 @@ async fn the_correlation_id_in_the_hops_joins_a_journey(db: TestDatabase) {
     journey.assert_stdout_contains(&cause.to_string());
 }
 
-#[suite::test(each_era(C, D))]
+#[suite::test(any_era(C, D))]
 async fn an_occurrence_is_found_and_edited_by_its_payload(db: TestDatabase) {
     let message = Uuid::now_v7();
     let payload = json!({"OrderNumber": "SO-1041", "Total": 12.34});

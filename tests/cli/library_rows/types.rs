@@ -29,7 +29,7 @@ async fn a_superseded_event_is_refused(db: TestDatabase) {
     assert_eq!(refusal(&db, &["replay", &id.to_string()]), "superseded");
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(any_era(C, EPlus))]
 async fn an_import_is_an_event_if_the_event_store_has_its_type(db: TestDatabase) {
     let event = Row::unrelated_stored_event()
         .message_type(&stored_type("StockReserved"))

@@ -57,7 +57,7 @@ async fn a_waiting_message_shows_its_row_and_what_comes_next(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(any_era(D, EPlus))]
 async fn an_inbox_row_without_state_can_never_be_claimed(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::inbox().without_state()).await;

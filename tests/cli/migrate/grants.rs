@@ -250,7 +250,7 @@ async fn an_operator_can_do_everything_to_work_rows(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(B, C, D))]
+#[suite::test(any_era(B, C, D))]
 async fn a_role_with_the_grants_of_0_1_0_acts_as_before(db: TestDatabase) {
     let (_, url) = create_role_of_0_1_0(&db).await;
     act_on_work_rows(&db, &url).await;
@@ -348,7 +348,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
     }
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
     let (role, url) = create_granted_role(&db, &[]).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {

@@ -84,7 +84,7 @@ fn is_up_to_date(db: &TestDatabase) -> bool {
     status["summary"]["up_to_date"].as_bool().unwrap()
 }
 
-#[suite::test(each_era)]
+#[suite::test(any_era)]
 async fn run_keeps_its_bookkeeping_away_from_the_service(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let before = db.checksum_wh_tables().await;

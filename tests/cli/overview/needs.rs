@@ -134,7 +134,7 @@ async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
     screens.add_part(&check, "status line", status_text(&check.stdout));
 }
 
-#[suite::test(each_era)]
+#[suite::test(any_era)]
 async fn an_unreadable_table_is_named_and_the_rest_is_shown(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;

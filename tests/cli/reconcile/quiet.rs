@@ -83,7 +83,7 @@ async fn run_job(db: &TestDatabase, config: &str) -> Vec<Uuid> {
         .await
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn an_unfinished_message_protects_its_saga(db: TestDatabase) {
     let [
         lost,

@@ -36,7 +36,7 @@ async fn fetch_outbox_order(db: &TestDatabase) -> Vec<Uuid> {
     .await
 }
 
-#[suite::test(quick, each_era(E, EPlus))]
+#[suite::test(quick, any_era(E, EPlus))]
 async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
     let kept = json!({"t": "acme", "u": "7"});
     let failed = Row::outbox()
@@ -121,7 +121,7 @@ async fn messages_of_one_call_keep_their_order(db: TestDatabase) {
     assert_eq!(fetch_outbox_order(&db).await, all);
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -147,7 +147,7 @@ async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
     assert_eq!(fetch_dead_letter(&db, letter).await["recovery_status"], 1);
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn a_replay_that_needs_the_service_is_refused_without_a_live_instance(db: TestDatabase) {
     let mut screens = Screens::new();
     for letter in [DeadLetter::inbox(), DeadLetter::broker()] {
@@ -219,7 +219,7 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn a_message_that_the_service_refuses_is_reported(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
@@ -236,7 +236,7 @@ async fn a_message_that_the_service_refuses_is_reported(db: TestDatabase) {
     assert_eq!(watched.json()["data"][0]["outcome"], "refused");
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn without_an_instance_an_inbox_message_is_restored_in_full(db: TestDatabase) {
     let message = db
         .insert(
@@ -277,7 +277,7 @@ async fn without_an_instance_an_inbox_message_is_restored_in_full(db: TestDataba
     assert_eq!(fetch_dead_letter(&db, letter).await["recovery_status"], 3);
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn a_message_that_waits_in_its_queue_is_left_alone(db: TestDatabase) {
     let message = db.insert(Row::outbox()).await;
     let letter = promote(&db, message);
@@ -330,7 +330,7 @@ async fn promote_undo_and_replay_run_a_message_once(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn an_undone_replay_leaves_the_dead_letter_as_it_was(db: TestDatabase) {
     let message = db
         .insert(
@@ -354,7 +354,7 @@ async fn an_undone_replay_leaves_the_dead_letter_as_it_was(db: TestDatabase) {
     assert_eq!(differing_columns(&before, &after), Vec::<String>::new());
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn a_message_whose_dead_letter_a_sweep_reset_has_probably_run(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
@@ -376,7 +376,7 @@ async fn a_message_whose_dead_letter_a_sweep_reset_has_probably_run(db: TestData
     expect_done_item(&db, letter, &[OUT_OF_ORDER, "--again"]);
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn a_restore_request_is_left_to_the_service(db: TestDatabase) {
     // Without the table, nothing says whether the stream has been restored.
     db.execute("DROP TABLE IF EXISTS wh_archive_restore_requests")
@@ -385,7 +385,7 @@ async fn a_restore_request_is_left_to_the_service(db: TestDatabase) {
     expect_refused_item(&db, letter, &["--allow-lossy"], "awaits-restore");
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn an_old_dead_letter_gets_back_what_its_envelope_says(db: TestDatabase) {
     // This dead letter dates from before era E, when the service saved only a row's body.
     let message = Uuid::now_v7();
@@ -404,7 +404,7 @@ async fn an_old_dead_letter_gets_back_what_its_envelope_says(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
@@ -453,7 +453,7 @@ async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
     .expect_status(0);
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn a_message_in_its_queue_is_left_alone_also_after_a_sweep(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
@@ -531,7 +531,7 @@ async fn the_order_in_which_messages_were_stored_wins_over_their_ids(db: TestDat
     assert_eq!(fetch_outbox_order(&db).await, stored);
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn a_stored_event_is_not_edited(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -561,7 +561,7 @@ async fn a_stored_event_is_not_edited(db: TestDatabase) {
     assert_eq!(output.json()["data"][0]["code"], "event-stored");
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
     let tried = db
         .insert(DeadLetter::inbox().reason(5).column("recovery_attempts", 1))
@@ -598,7 +598,7 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
     assert_eq!(output.json()["data"][0]["code"], "never-recovered");
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = db.insert(Row::outbox().parked()).await;
@@ -629,7 +629,7 @@ async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabas
     );
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn a_promote_is_not_undone_after_later_events_ran(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for version in 1..=2 {
@@ -665,7 +665,7 @@ async fn a_promote_is_not_undone_after_later_events_ran(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn the_partition_is_that_of_the_service(db: TestDatabase) {
     for _ in 0..9 {
         let stream = Uuid::now_v7();

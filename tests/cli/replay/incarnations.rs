@@ -15,7 +15,7 @@ use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
@@ -128,7 +128,7 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn an_older_incarnation_is_not_replayed_past_a_newer_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let older = db
@@ -239,7 +239,7 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();

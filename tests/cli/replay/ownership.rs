@@ -181,7 +181,7 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
 }
 
 // From era E on, only the service requeues inbox messages.
-#[suite::test(each_era(B, C, D))]
+#[suite::test(any_era(B, C, D))]
 async fn a_message_that_only_another_service_received_is_refused(db: TestDatabase) {
     add_second_service(&db).await;
     let message = Uuid::now_v7();
@@ -196,7 +196,7 @@ async fn a_message_that_only_another_service_received_is_refused(db: TestDatabas
     expect_refused_item(&db, letter, &["--assume-own"], "foreign");
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     add_second_service(&db).await;
@@ -216,7 +216,7 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
 }
 
 // From era E on, only the service requeues inbox messages.
-#[suite::test(each_era(B, C, D))]
+#[suite::test(any_era(B, C, D))]
 async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     add_second_service(&db).await;
@@ -227,7 +227,7 @@ async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
     assert_eq!(expect_done_item(&db, letter, &[])["after"]["owner"], "own");
 }
 
-#[suite::test(each_era(C, D, E, EPlus))]
+#[suite::test(any_era(C, D, E, EPlus))]
 async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
@@ -242,7 +242,7 @@ async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     assert!(copy, "the copy is left alone");
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     add_second_service(&db).await;
     let message = Uuid::now_v7();

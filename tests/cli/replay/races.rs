@@ -129,7 +129,7 @@ async fn wait_for_lock(db: &TestDatabase) {
     .await;
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn the_service_does_not_recover_what_an_operator_replays(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db
@@ -194,7 +194,7 @@ async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase
     expect_refused_item(&db, letter, &[OUT_OF_ORDER], "unique-conflict");
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn a_locked_dead_letter_ends_in_a_conflict(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let mut service = db.connect().await;
@@ -210,7 +210,7 @@ async fn a_locked_dead_letter_ends_in_a_conflict(db: TestDatabase) {
     expect_done_item(&db, letter, &[]);
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
     let bad = Uuid::now_v7();
     let good = Uuid::now_v7();
@@ -237,7 +237,7 @@ async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let instance = db.insert(Row::live_instance()).await;

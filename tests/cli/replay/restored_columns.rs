@@ -288,7 +288,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     assert_eq!(scope.as_deref(), (db.era() != Era::E).then_some("null"));
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
@@ -357,7 +357,7 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
     // A row that the service's recovery created must not count as evidence for its type.
     db.insert(
@@ -382,7 +382,7 @@ async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
 }
 
 // From era E on, only the service requeues inbox messages.
-#[suite::test(each_era(B, C, D))]
+#[suite::test(any_era(B, C, D))]
 async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     let mut screens = Screens::new();

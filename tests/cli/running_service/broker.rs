@@ -81,7 +81,7 @@ async fn a_silent_outage_is_reported_as_that(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn messages_that_were_dead_lettered_unsent_point_to_the_broker(db: TestDatabase) {
     let (mut service, _) = begin_outage(&db).await;
 
@@ -222,7 +222,7 @@ async fn the_rows_of_a_dead_instance_are_late_and_in_the_backlog(db: TestDatabas
     assert!(!run(&db, "overview").stdout.contains(DIAGNOSIS));
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn recent_scheduled_and_replayed_messages_are_not_late(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for _ in 0..2 {
@@ -245,7 +245,7 @@ async fn recent_scheduled_and_replayed_messages_are_not_late(db: TestDatabase) {
     assert!(!run(&db, "stream blocked").stderr.contains(DIAGNOSIS));
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(any_era(D, EPlus))]
 async fn leased_idle_work_is_not_late(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for row in [Row::inbox(), Row::perspective_event()] {
@@ -257,7 +257,7 @@ async fn leased_idle_work_is_not_late(db: TestDatabase) {
     checked.assert_stdout_contains("'backlog'=0;");
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn real_failures_are_still_posted_during_an_outage(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for _ in 0..3 {

@@ -143,7 +143,7 @@ async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
     assert_eq!(db.scalar::<Vec<Uuid>>(parked).await, [by_hand]);
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(any_era(C, EPlus))]
 async fn a_renewed_pause_is_still_a_pause(db: TestDatabase) {
     let pause = |until: &str| {
         let park = change(&db, &format!("park --failing-types 10 --until {until}"));

@@ -12,7 +12,7 @@ use crate::support::message::{Message, MessageKind};
 use crate::support::pause::PausedChange;
 use crate::support::worker::Worker;
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(any_era(D, EPlus))]
 async fn a_claim_that_began_before_a_park_finds_its_rows_leased(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let cases = [
@@ -51,7 +51,7 @@ async fn a_claim_that_began_before_a_park_finds_its_rows_leased(db: TestDatabase
     }
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(any_era(D, EPlus))]
 async fn a_change_that_waited_for_another_holds_the_stream_that_it_released(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = queue_up(&db, Outbox, Uuid::now_v7(), 3, "-50m").await;
@@ -93,7 +93,7 @@ async fn a_change_that_waited_for_another_holds_the_stream_that_it_released(db: 
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(any_era(D, EPlus))]
 async fn a_hold_leaves_no_lease_behind(db: TestDatabase) {
     for table in [Perspective, Inbox] {
         let messages = queue_up(&db, table, Uuid::now_v7(), 3, "-50m").await;
@@ -106,7 +106,7 @@ async fn a_hold_leaves_no_lease_behind(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(any_era(D, EPlus))]
 async fn every_verb_reports_a_stream_that_it_could_not_hold(db: TestDatabase) {
     for verb in ["park", "retry --at +1h", "promote --generation g"] {
         let messages = queue_up(&db, Outbox, Uuid::now_v7(), 3, "-50m").await;

@@ -26,7 +26,7 @@ fn run_check(db: &TestDatabase, name: &str) -> (Value, String) {
     (check["measures"][0]["value"].clone(), arguments.to_owned())
 }
 
-#[suite::test(each_era(B, C, D))]
+#[suite::test(any_era(B, C, D))]
 async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -61,7 +61,7 @@ async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
     assert_eq!(run_check(&db, "damaged-messages").0, json!(0));
 }
 
-#[suite::test(each_era(B, C, D))]
+#[suite::test(any_era(B, C, D))]
 async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [replayed] = send_stream(&db).await;

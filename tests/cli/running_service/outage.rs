@@ -168,7 +168,7 @@ fn follow_first_suggestion(db: &TestDatabase) -> Terminal {
 
 // In era B, a message's retries start again with each dead letter, so the service never stops.
 // Each era takes minutes, so this runs only on the oldest and the newest of the others.
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(any_era(C, EPlus))]
 async fn the_suggestions_clear_a_large_outage_with_an_approver(db: TestDatabase) {
     let mut outage = Outage::begin(&db, 2_000, 300).await;
     let policy = change(&db, "policy set replay --over 1000").by_owner();

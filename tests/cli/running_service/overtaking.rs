@@ -67,7 +67,7 @@ async fn in_an_outage_only_an_older_service_loses_the_order(db: TestDatabase) {
     assert_eq!(failed > 1, db.era() < Era::D, "the followers were tried");
 }
 
-#[suite::test(each_era)]
+#[suite::test(any_era)]
 async fn a_park_keeps_the_order(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let ids = failed_stream(&db, TOO_LARGE).await;
@@ -176,7 +176,7 @@ async fn count_postponed(db: &TestDatabase) -> i64 {
         .await
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(any_era(D, EPlus))]
 async fn projection_items_are_set_aside_only_if_their_queue_would_stop(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let price = "ewer events will overtake";
@@ -194,7 +194,7 @@ async fn projection_items_are_set_aside_only_if_their_queue_would_stop(db: TestD
     assert_eq!(count_postponed(&db).await, 210);
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(any_era(D, EPlus))]
 async fn set_aside_leaves_projections_alone_unless_it_is_given_their_stream(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();

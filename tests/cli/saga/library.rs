@@ -101,7 +101,7 @@ fn assert_monitoring_of_four_stuck_sagas(db: &TestDatabase) {
     run(db, "", &["check", "library-sagas"]).expect_status(1);
 }
 
-#[suite::test(quick, any_era)]
+#[suite::test(quick, each_era)]
 async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabase) {
     create_tables(&db).await;
     db.insert(Row::live_instance()).await;

@@ -30,7 +30,7 @@ async fn checkout_with_steps(db: &TestDatabase) -> String {
     id
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
     let mut screens = Screens::new();
     create_tables(&db).await;

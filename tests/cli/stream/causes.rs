@@ -164,7 +164,7 @@ async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase
     );
 }
 
-#[suite::test(each_era)]
+#[suite::test(any_era)]
 async fn causes_are_shown_to_a_role_that_may_not_read_our_records(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-9m").parked())

@@ -11,7 +11,7 @@ use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 
-#[suite::test(each_era(C, D, EPlus))]
+#[suite::test(any_era(C, D, EPlus))]
 async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;

@@ -181,7 +181,7 @@ async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn an_at_most_once_occurrence_names_its_schedule(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();

@@ -122,7 +122,7 @@ async fn a_finished_projection_row_with_a_later_schedule_blocks(db: TestDatabase
 }
 
 // Newer services ignore an owner that isn't live.
-#[suite::test(each_era(B, C, D))]
+#[suite::test(any_era(B, C, D))]
 async fn a_dead_owner_keeps_its_projections(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();

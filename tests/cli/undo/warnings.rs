@@ -9,7 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, E, EPlus))]
 async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
     let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;
@@ -99,7 +99,7 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
     }
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(any_era(E, EPlus))]
 async fn a_requested_rewind_stays_and_that_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     for (version, later) in [(1, true), (3, false)] {

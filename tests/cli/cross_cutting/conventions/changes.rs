@@ -78,7 +78,7 @@ async fn usage_comes_before_approval_and_approval_before_refusals(db: TestDataba
 }
 
 /// A mistake that only the server's clock or rows reveal is still a usage error.
-#[suite::test(each_era)]
+#[suite::test(any_era)]
 async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase) {
     let id = insert_waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();

@@ -82,7 +82,7 @@ async fn without_the_function_the_window_of_the_instance_counts(db: TestDatabase
     run_change(&db, 0, &["release", &text(abandoned)]);
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn liveness_is_not_guessed_if_the_function_fails(db: TestDatabase) {
     let instance = db.insert(pooled_instance()).await;
     let held = text(db.insert(Row::outbox().leased_by(instance, "5m")).await);

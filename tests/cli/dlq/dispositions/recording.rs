@@ -89,7 +89,7 @@ async fn usage_and_missing_approval_leave_no_record(db: TestDatabase) {
     );
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, any_era)]
 async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await.to_string();

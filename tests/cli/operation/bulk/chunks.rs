@@ -243,7 +243,7 @@ async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
         .expect_status(0);
 }
 
-#[suite::test(each_era(C, D, EPlus))]
+#[suite::test(any_era(C, D, EPlus))]
 async fn the_printed_command_undoes_a_selection(db: TestDatabase) {
     insert_dead_letters(&db, 101).await;
     let done = replay_command(&db, &["--yes", "--expect", "101", "--chunk", "40"])

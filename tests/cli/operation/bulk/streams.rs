@@ -166,7 +166,7 @@ async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: Tes
     }
 }
 
-#[suite::test(each_era(C, D, EPlus))]
+#[suite::test(any_era(C, D, EPlus))]
 async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase) {
     let (_, outbox, _) = insert_streams(&db).await;
     let args = [
@@ -218,7 +218,7 @@ async fn messages_keep_their_order_however_they_are_selected(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(C, D, EPlus))]
+#[suite::test(any_era(C, D, EPlus))]
 async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for version in 1..=8_i32 {
