@@ -167,38 +167,15 @@ fn follow_first_suggestion(db: &TestDatabase) -> Terminal {
 }
 
 // In era B, a message's retries start again with each dead letter, so the service never stops.
-// Each era takes minutes, so this runs only on the oldest and the newest of the others.
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(C, D, EPlus))]
+async fn the_first_suggestion_replays_a_small_outage_with_an_approver(db: TestDatabase) {
+    replay_with_an_approver(&db, 200, 30).await;
+}
+
+// Each era takes minutes, so this runs only on the oldest and the newest of them.
+#[suite::test(full, each_era(C, EPlus))]
 async fn the_suggestions_clear_a_large_outage_with_an_approver(db: TestDatabase) {
-    let mut outage = Outage::begin(&db, 2_000, 300).await;
-    let policy = change(&db, "policy set replay --over 1000").by_owner();
-    policy.run().expect_status(0);
-
-    let mut replay = follow_first_suggestion(&db);
-    replay.expect("approver");
-    replay.expect("[n]one?");
-    replay.send_line("o");
-    let waiting = replay.finish().expect_status(5).stdout;
-    let (_, approval) = waiting.split_once("operation approve").unwrap();
-    let plan = approval
-        .split_whitespace()
-        .next()
-        .unwrap()
-        .trim_end_matches('`');
-
-    let plan = command(&db, &format!("operation show {plan} -o ids"))
-        .run()
-        .stdout;
-    let plan = plan.lines().next().unwrap();
-    let approve = change(&db, &format!("operation approve {plan}")).by_owner();
-    approve.run().expect_status(0);
-    let applied = outage
-        .run_beside(change(&db, &format!("operation apply {plan}")))
-        .await;
-
-    // Some are skipped only now if the preview had no time to check them all.
-    assert!(matches!(applied.status, 0 | 3), "{applied:?}");
-    outage.assert_sent(|stream| stream.has_events() && !stream.is_overtaken);
+    let mut outage = replay_with_an_approver(&db, 2_000, 300).await;
 
     // The commands leave no trace of their order, so the operator has to decide about them.
     let mut replay = follow_first_suggestion(&db);
@@ -210,6 +187,45 @@ async fn the_suggestions_clear_a_large_outage_with_an_approver(db: TestDatabase)
     outage.worker.scan(10_000).await.unwrap();
     outage.drain().await;
     outage.assert_sent(|stream| !stream.has_events() || !stream.is_overtaken);
+}
+
+/// Begins an outage, and replays the events that stay in order.
+async fn replay_with_an_approver(
+    db: &TestDatabase,
+    message_count: usize,
+    stream_count: usize,
+) -> Outage {
+    let mut outage = Outage::begin(db, message_count, stream_count).await;
+    let limit = message_count / 2;
+    let policy = change(db, &format!("policy set replay --over {limit}")).by_owner();
+    policy.run().expect_status(0);
+
+    let mut replay = follow_first_suggestion(db);
+    replay.expect("approver");
+    replay.expect("[n]one?");
+    replay.send_line("o");
+    let waiting = replay.finish().expect_status(5).stdout;
+    let (_, approval) = waiting.split_once("operation approve").unwrap();
+    let plan = approval
+        .split_whitespace()
+        .next()
+        .unwrap()
+        .trim_end_matches('`');
+
+    let plan = command(db, &format!("operation show {plan} -o ids"))
+        .run()
+        .stdout;
+    let plan = plan.lines().next().unwrap();
+    let approve = change(db, &format!("operation approve {plan}")).by_owner();
+    approve.run().expect_status(0);
+    let applied = outage
+        .run_beside(change(db, &format!("operation apply {plan}")))
+        .await;
+
+    // Some are skipped only now if the preview had no time to check them all.
+    assert!(matches!(applied.status, 0 | 3), "{applied:?}");
+    outage.assert_sent(|stream| stream.has_events() && !stream.is_overtaken);
+    outage
 }
 
 #[suite::test(era(EPlus))]

@@ -150,11 +150,19 @@ impl<'d> Week<'d> {
     }
 }
 
-#[suite::test]
-async fn short_flaps_post_nothing() {
-    let db = TestDatabase::new(Era::EPlus).await;
-    let mut week = Week::start(&db).await;
-    for _ in 0..34 {
+#[suite::test(era(EPlus))]
+async fn a_few_short_flaps_post_nothing(db: TestDatabase) {
+    assert_flaps_post_nothing(&db, 4).await;
+}
+
+#[suite::test(full, era(EPlus))]
+async fn short_flaps_post_nothing(db: TestDatabase) {
+    assert_flaps_post_nothing(&db, 34).await;
+}
+
+async fn assert_flaps_post_nothing(db: &TestDatabase, flap_count: i64) {
+    let mut week = Week::start(db).await;
+    for _ in 0..flap_count {
         week.is_receiver_down = true;
         week.step(10).await;
         week.is_receiver_down = false;
@@ -169,19 +177,33 @@ async fn short_flaps_post_nothing() {
 
     assert_eq!(week.posted(), [""; 0], "{:#?}", week.titles());
     let pauses = "whizbang_operator.operations WHERE action = 'park'";
-    assert_eq!(week.count(pauses).await, 34);
+    assert_eq!(week.count(pauses).await, flap_count);
     week.assert_each_event_ran_once();
 }
 
-#[suite::test]
-async fn an_outage_of_twelve_hours_costs_no_message_its_place_and_posts_a_handful() {
-    let db = TestDatabase::new(Era::EPlus).await;
-    let mut week = Week::start(&db).await;
+#[suite::test(era(EPlus))]
+async fn an_outage_of_ninety_minutes_costs_no_message_its_place(db: TestDatabase) {
+    assert_outage_is_survived(&db, 90).await;
+}
+
+#[suite::test(full, era(EPlus))]
+async fn an_outage_of_twelve_hours_costs_no_message_its_place_and_posts_a_handful(
+    db: TestDatabase,
+) {
+    let posts = assert_outage_is_survived(&db, 12 * 60).await;
+
+    let notes = posts.last().unwrap()["notes"].to_string();
+    assert!(notes.contains("may have overtaken"), "{posts:#?}");
+}
+
+/// Returns what was posted.
+async fn assert_outage_is_survived(db: &TestDatabase, minutes: i64) -> Vec<Value> {
+    let mut week = Week::start(db).await;
     let mut receipts = Vec::new();
 
     week.is_receiver_down = true;
-    for step in 0..12 * 60 / STEP_MINUTES {
-        // Together, these are more than a claim looks at.
+    for step in 0..minutes / STEP_MINUTES {
+        // After some hours, these are more than a claim looks at.
         for event in &week.events[receipts.len()..] {
             receipts.push(week.send(MessageKind::Command, event.stream).await.id);
         }
@@ -218,9 +240,8 @@ async fn an_outage_of_twelve_hours_costs_no_message_its_place_and_posts_a_handfu
     assert!(posted.len() <= 6, "{:#?}", week.titles());
     assert_eq!(posted[0], "problem warning");
     assert_eq!(posted.last().unwrap(), "resolved ok");
-    let notes = week.posts.last().unwrap()["notes"].to_string();
-    assert!(notes.contains("may have overtaken"), "{:#?}", week.posts);
     assert!(!json!(week.posts).to_string().contains("unpark"));
+    week.posts
 }
 
 #[suite::test]

@@ -1,4 +1,4 @@
-//! Twenty crashes during a replay of ten thousand messages.
+//! Repeated crashes during a large replay.
 
 use std::time::Duration;
 
@@ -11,12 +11,19 @@ use super::{
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 
-const MESSAGES: i64 = 10_000;
+#[suite::test(era(D))]
+async fn two_thousand_are_each_put_back_once_over_four_crashes(db: TestDatabase) {
+    replay_with_crashes(db, 2_000, 4).await;
+}
+
+#[suite::test(full, era(D))]
+async fn ten_thousand_are_each_put_back_once_over_twenty_crashes(db: TestDatabase) {
+    replay_with_crashes(db, 10_000, 20).await;
+}
 
 /// Kills whizbang at arbitrary moments, and resumes immediately each time.
-#[suite::test(era(D))]
-async fn ten_thousand_are_each_put_back_once_over_twenty_crashes(db: TestDatabase) {
-    insert_dead_letters(&db, usize::try_from(MESSAGES).unwrap()).await;
+async fn replay_with_crashes(db: TestDatabase, message_count: i64, crash_count: u32) {
+    insert_dead_letters(&db, usize::try_from(message_count).unwrap()).await;
     db.execute("UPDATE wh_dead_letters SET source_table = 'wh_inbox' WHERE source_id::text < '4'")
         .await;
     db.execute("DELETE FROM whizbang_operator.policy").await;
@@ -37,13 +44,13 @@ async fn ten_thousand_are_each_put_back_once_over_twenty_crashes(db: TestDatabas
         if running.wait().status == -9 {
             killed += 1;
         }
-        if killed == 20 {
+        if killed == crash_count {
             break;
         }
     }
 
     let shown = totals(&show_operation(&db, &operation));
-    assert_eq!(killed, 20, "{shown:?}");
+    assert_eq!(killed, crash_count, "{shown:?}");
     assert_eq!(shown[0], shown[1..].iter().sum::<u64>());
     assert!(shown[4] > 0, "nothing was left to do: {shown:?}");
 
@@ -61,16 +68,17 @@ async fn ten_thousand_are_each_put_back_once_over_twenty_crashes(db: TestDatabas
         next.assert_stderr_contains(&operation);
     }
 
+    let all = message_count.unsigned_abs();
     assert_eq!(
         totals(&resume().run().expect_status(0)),
-        [10_000, 10_000, 0, 0, 0]
+        [all, all, 0, 0, 0]
     );
 
     let inbox: i64 = db
         .scalar("SELECT count(*) FROM wh_inbox JOIN wh_inbox_state USING (message_id)")
         .await;
     let (outbox, recovered) = count_requeued(&db).await;
-    assert_eq!((outbox + inbox, recovered), (MESSAGES, MESSAGES));
+    assert_eq!((outbox + inbox, recovered), (message_count, message_count));
 
-    assert_audit_has_items(&db, MESSAGES).await;
+    assert_audit_has_items(&db, message_count).await;
 }

@@ -143,7 +143,7 @@ async fn the_lifecycle_holds_in_one_scenario() {
     run_scenario(0).await;
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_lifecycle_holds_in_any_order() {
     for seed in seeds(8).filter(|seed| *seed > 0) {
         run_scenario(seed).await;
