@@ -65,15 +65,14 @@ impl PayloadColumns {
 
         let by_schema = |a: &Vec<Cell>, b: &Vec<Cell>| schema(columns, a) == schema(columns, b);
         for rows in report.rows.chunk_by_mut(by_schema) {
-            let service = service_for_schema(context, schema(columns, &rows[0])).await;
             for rows in rows.chunks_mut(CHUNK_SIZE) {
-                let payloads = fetch_payloads(context, &service, columns, rows).await?;
+                let payloads = fetch_payloads(context, columns, rows).await?;
                 for row in rows {
                     let ids = payload_ids(columns, row);
-                    let text = ids.iter().find_map(|id| payloads.get(id));
-                    match text.and_then(|text| serde_json::from_str(text).ok()) {
-                        Some(payload) => {
-                            viewed.add(&service, ids);
+                    let found = ids.iter().find_map(|id| payloads.get(id));
+                    match found.and_then(|found| Some((found, found.parse()?))) {
+                        Some((found, payload)) => {
+                            viewed.add(&found.service, ids);
                             self.fill(columns, row, payload);
                         }
                         None => missing_count += 1,
@@ -145,27 +144,6 @@ fn schema<'r>(columns: &[Column], row: &'r [Cell]) -> &'r str {
     }
 }
 
-/// The service through which rows of `schema` are read. In era B, dead letters are listed under
-/// `public`, which the services share (facts §0).
-async fn service_for_schema(context: &mut Context<'_>, schema: &str) -> String {
-    if schema != "public" {
-        return schema.to_owned();
-    }
-
-    let if_sharing = async |tx: &mut ReadTx<'_>| {
-        let found = tx.capabilities();
-        Ok(found.dead_letters_in_public.then(|| found.service.clone()))
-    };
-    // An error that matters happens again when the payloads are read.
-    let services = context
-        .store
-        .read_each(if_sharing)
-        .await
-        .unwrap_or_default();
-    let sharing = services.into_iter().flatten().next();
-    sharing.unwrap_or_else(|| schema.to_owned())
-}
-
 /// The ids under which the payload of a row may be stored.
 fn payload_ids(columns: &[Column], row: &[Cell]) -> Vec<Uuid> {
     let id = |(column, cell): (&Column, &Cell)| match cell {
@@ -175,13 +153,23 @@ fn payload_ids(columns: &[Column], row: &[Cell]) -> Vec<Uuid> {
     columns.iter().zip(row).filter_map(id).collect()
 }
 
-/// Reads the payloads of rows that belong to one service.
+struct FoundPayload {
+    service: String,
+    text: String,
+}
+
+impl FoundPayload {
+    fn parse(&self) -> Option<Value> {
+        serde_json::from_str(&self.text).ok()
+    }
+}
+
+/// Reads the payloads of rows that are listed under one schema.
 async fn fetch_payloads(
     context: &mut Context<'_>,
-    service: &str,
     columns: &[Column],
     rows: &[Vec<Cell>],
-) -> Result<BTreeMap<Uuid, String>> {
+) -> Result<BTreeMap<Uuid, FoundPayload>> {
     let ids = Vec::from_iter(rows.iter().flat_map(|row| payload_ids(columns, row)));
     let may_be_saved = columns
         .iter()
@@ -198,7 +186,18 @@ async fn fetch_payloads(
         payloads.extend(stored.filter_map(|found| Some((found.id, found.payload?))));
         Ok(payloads)
     };
-    context.store.read_service(service, read).await
+
+    let mut payloads = BTreeMap::new();
+    for service in context
+        .store
+        .services_listed_under(schema(columns, &rows[0]))
+    {
+        for (id, text) in context.store.read_service(&service, &read).await? {
+            let service = service.clone();
+            payloads.entry(id).or_insert(FoundPayload { service, text });
+        }
+    }
+    Ok(payloads)
 }
 
 /// Follows a path as `--where` does. Whatever is inside a redacted value is redacted too.

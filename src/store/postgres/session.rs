@@ -98,6 +98,8 @@ pub struct Store {
     unknown_objects: BTreeSet<String>,
     /// The estimated row count of each table, for each service that has been read so far.
     estimated_rows: BTreeMap<String, BTreeMap<String, i64>>,
+    /// The services read so far whose dead letters are in `public`.
+    services_using_public: BTreeSet<String>,
     /// The tables and functions that optional checks were not allowed to use.
     denied_objects: SharedNotes,
     partial_view: bool,
@@ -138,6 +140,7 @@ impl Store {
             bounds: ScanBounds::default(),
             unknown_objects: BTreeSet::new(),
             estimated_rows: BTreeMap::new(),
+            services_using_public: BTreeSet::new(),
             denied_objects: SharedNotes::default(),
             partial_view: false,
             on_standby: false,
@@ -191,6 +194,18 @@ impl Store {
     /// The unrecognized objects in the schemas used so far.
     pub fn unknown_objects(&self) -> &BTreeSet<String> {
         &self.unknown_objects
+    }
+
+    /// The services whose rows have been listed under `schema`. There is at least one.
+    ///
+    /// That is the service of this name, except that era B lists dead letters under `public`, which
+    /// all services share (facts §0). A transaction or a suggested command needs a real service.
+    pub fn services_listed_under(&self, schema: &str) -> Vec<String> {
+        if schema == "public" && !self.services_using_public.is_empty() {
+            Vec::from_iter(self.services_using_public.iter().cloned())
+        } else {
+            vec![schema.to_owned()]
+        }
     }
 
     /// The estimated row count of a table, summed over the services used so far.
@@ -358,6 +373,10 @@ impl Store {
         let (now, backend, mut capabilities) = self.probe_or_reconnect(begin, schema).await?;
         capabilities.has_partial_view = self.partial_view && access == TxAccess::Read;
         self.on_standby = capabilities.is_standby;
+        if capabilities.dead_letters_in_public || capabilities.service == "public" {
+            self.services_using_public
+                .insert(capabilities.service.clone());
+        }
         let wait = self.begin_wait(BEGIN_TRANSACTION);
 
         let Self {

@@ -460,3 +460,22 @@ async fn errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole(db: T
     let signature = groups[0]["signature"].as_str().unwrap();
     assert_eq!(fetch_groups(&db, &["--group", signature]), groups[..1]);
 }
+
+#[suite::test(each_era(B, C))]
+async fn the_suggestions_name_a_service_wherever_its_dead_letters_are(db: TestDatabase) {
+    let letter = DeadLetter::outbox().error(&timeout_error(1)).at("-1h");
+    let id = db.insert(letter.column("recovery_attempts", 9)).await;
+    let command = |line: &str| Whizbang::new(&db).args(line.split(' '));
+
+    let groups = command("dlq groups").run_on_terminal();
+    let mut steps = groups.next_steps().into_iter();
+    assert!(steps.any(|step| step.starts_with("replay")), "{groups:#?}");
+
+    add_billing_service(&db).await;
+    for list in ["dlq groups", "dlq list", &format!("classify {id}")] {
+        let output = command(&format!("{list} --schema orders_svc")).run();
+        let steps = output.next_steps().join("\n");
+        assert!(steps.contains("--schema orders_svc"), "{output:#?}");
+        assert!(!steps.contains("public"), "{output:#?}");
+    }
+}

@@ -61,7 +61,7 @@ struct ReplayCandidates<'a> {
 
 /// Suggests steps for the groups of the first service that has any.
 pub(super) struct GroupAdvisor<'a> {
-    service: &'a str,
+    service: String,
     groups: Vec<Group<'a>>,
     flags: &'a DeadLetterFilterArgs,
     /// Whether a replay matches exactly the dead letters that the groups count.
@@ -86,7 +86,7 @@ impl<'a> GroupAdvisor<'a> {
             .collect();
 
         Self {
-            service,
+            service: service.to_owned(),
             groups,
             flags,
             is_count_exact,
@@ -94,7 +94,7 @@ impl<'a> GroupAdvisor<'a> {
         }
     }
 
-    pub async fn suggest(&self, context: &mut Context<'_>) -> Vec<NextStep> {
+    pub async fn suggest(mut self, context: &mut Context<'_>) -> Vec<NextStep> {
         let lasting = self.groups.iter().find_map(|&(line, group)| {
             let mut causes = group.causes().into_iter();
             let cause = causes.find(|(cause, _)| *cause != ErrorCause::Transient)?;
@@ -105,6 +105,7 @@ impl<'a> GroupAdvisor<'a> {
             return Vec::new();
         };
 
+        self.service = context.store.services_listed_under(&self.service).remove(0);
         context
             .console
             .abbreviate(IdSpace::DeadLetters, [group.sample_id]);
@@ -151,7 +152,9 @@ impl<'a> GroupAdvisor<'a> {
         steps
             .into_iter()
             .flatten()
-            .map(|(command, purpose)| NextStep::new(&command.for_service(self.service), purpose))
+            .map(|(command, purpose)| {
+                NextStep::new(&command.for_service(self.service.as_str()), purpose)
+            })
             .collect()
     }
 
@@ -307,7 +310,7 @@ impl<'a> GroupAdvisor<'a> {
         context: &mut Context<'_>,
         ids: impl Iterator<Item = Uuid>,
     ) -> Option<BTreeMap<Uuid, ReplayPreview>> {
-        let letters: Vec<_> = ids.map(|id| (self.service.to_owned(), id)).collect();
+        let letters: Vec<_> = ids.map(|id| (self.service.clone(), id)).collect();
         let previews = preview_replays(context, &letters).await;
         previews.ok().filter(|previews| !previews.is_empty())
     }

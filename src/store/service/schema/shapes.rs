@@ -373,8 +373,8 @@ fn find_relation(sql: &str) -> Option<usize> {
 }
 
 /// Returns a relation with all columns of `table` that the statement may read. This is the table
-/// itself unless it lacks one of them, so most shapes cost the server nothing. A column counts as
-/// read if its name occurs anywhere in the text, since an extra column is harmless.
+/// itself unless it lacks one of them, so most shapes cost the server nothing. `is_read` may
+/// accept too much, since an extra column is harmless.
 fn with_stand_ins(table: &str, is_read: impl Fn(&str) -> bool, schema: &Capabilities) -> String {
     let missing: Vec<String> = stand_ins(table, schema)
         .iter()
