@@ -36,7 +36,7 @@ fn a_rule_for_any_era_runs_on_one_before_the_full_tier_and_each_era_gets_a_share
     for (function, tests) in tests_by_function {
         let (in_full, earlier): (Vec<&str>, Vec<&str>) = tests
             .iter()
-            .partition(|test| test.starts_with("only_in_full_era_"));
+            .partition(|test| test.ends_with("_only_in_full"));
         if !in_full.is_empty() {
             assert!(earlier.len() <= 1, "{function}: {earlier:?}");
             chosen.extend(earlier);

@@ -27,7 +27,7 @@ const COMMON_ERAS: [&str; 4] = ["B", "C", "D", "EPlus"];
 /// |---|---|
 /// | `any_era`, `any_era(C, D)` | Are in the full tier, because the rule doesn't depend on the era |
 /// | `each_era`, `each_era(C, D)` | Are in the standard tier, unless the whole test is `full` |
-/// | `era(C)` | There are none |
+/// | `era(EPlus)` | There are none |
 #[proc_macro_attribute]
 pub fn test(
     arguments: proc_macro::TokenStream,
@@ -48,7 +48,7 @@ enum Tier {
 
 #[derive(Default)]
 struct Arguments {
-    tier: Tier,
+    tier: Option<Tier>,
     /// Variants of `Era`. There are none if the function takes no database.
     eras: Vec<Ident>,
     /// The earliest tier for all eras but the chosen one.
@@ -64,20 +64,41 @@ impl Arguments {
 
     fn add(&mut self, argument: &ParseNestedMeta) -> Result<()> {
         match argument.path.require_ident()?.to_string().as_str() {
-            "quick" => self.tier = Tier::Quick,
-            "standard" => self.tier = Tier::Standard,
-            "full" => self.tier = Tier::Full,
-            "era" | "each_era" => self.eras = parse_eras(argument)?,
-            "any_era" => {
-                self.eras = parse_eras(argument)?;
-                self.other_eras_from = Tier::Full;
+            "quick" => self.set_tier(argument, Tier::Quick),
+            "standard" => self.set_tier(argument, Tier::Standard),
+            "full" => self.set_tier(argument, Tier::Full),
+            "each_era" => self.set_eras(argument, Tier::Standard),
+            "any_era" => self.set_eras(argument, Tier::Full),
+            "era" => {
+                self.set_eras(argument, Tier::Standard)?;
+                if self.eras.len() > 1 {
+                    return Err(argument.error("name one era, or use each_era or any_era"));
+                }
+                Ok(())
             }
-            _ => {
-                let expected = "expected quick, standard, full, era, each_era or any_era";
-                return Err(argument.error(expected));
-            }
+            _ => Err(argument.error("expected quick, standard, full, era, each_era or any_era")),
         }
+    }
+
+    fn set_tier(&mut self, argument: &ParseNestedMeta, tier: Tier) -> Result<()> {
+        match self.tier.replace(tier) {
+            Some(_) => Err(argument.error("the test already has a tier")),
+            None => Ok(()),
+        }
+    }
+
+    fn set_eras(&mut self, argument: &ParseNestedMeta, other_eras_from: Tier) -> Result<()> {
+        if !self.eras.is_empty() {
+            return Err(argument.error("the test already has its eras"));
+        }
+
+        self.eras = parse_eras(argument)?;
+        self.other_eras_from = other_eras_from;
         Ok(())
+    }
+
+    fn tier(&self) -> Tier {
+        self.tier.unwrap_or_default()
     }
 
     /// Returns each era with its tier. The choice depends only on the function's name, so adding
@@ -87,9 +108,9 @@ impl Arguments {
 
         self.eras.iter().enumerate().map(move |(index, era)| {
             if index == checksum % self.eras.len() {
-                (era, self.tier)
+                (era, self.tier())
             } else {
-                (era, self.tier.max(self.other_eras_from))
+                (era, self.tier().max(self.other_eras_from))
             }
         })
     }
@@ -113,13 +134,21 @@ fn expand(arguments: TokenStream, function: TokenStream) -> Result<TokenStream> 
     let arguments = Arguments::parse(arguments)?;
     let function: ItemFn = syn::parse2(function)?;
 
+    // These would stay on the body, where the harness doesn't see them.
+    for attribute in &function.attrs {
+        if attribute.path().is_ident("ignore") || attribute.path().is_ident("should_panic") {
+            let message = "this attribute has no effect on a `#[suite::test]`";
+            return Err(Error::new_spanned(attribute, message));
+        }
+    }
+
     if function.sig.inputs.is_empty() != arguments.eras.is_empty() {
         let message = "a test takes a database if and only if it has era, each_era or any_era";
         return Err(Error::new_spanned(&function.sig, message));
     }
 
     if arguments.eras.is_empty() {
-        Ok(single_test(arguments.tier, &function))
+        Ok(single_test(arguments.tier(), &function))
     } else {
         Ok(era_tests(&arguments, &function))
     }
@@ -162,19 +191,19 @@ fn single_test(tier: Tier, function: &ItemFn) -> TokenStream {
     }
 }
 
-/// Makes tests such as `name::era_c` and `name::only_in_full_era_d`.
+/// Makes tests such as `name::era_c` and `name::era_d_only_in_full`.
 fn era_tests(arguments: &Arguments, function: &ItemFn) -> TokenStream {
     let name = &function.sig.ident;
     let tests = arguments
         .eras_with_tiers(&name.to_string())
         .map(|(era, tier)| {
-            let prefix = if tier == Tier::Full {
-                "only_in_full_"
+            let suffix = if tier == Tier::Full {
+                "_only_in_full"
             } else {
                 ""
             };
             let letter = era.to_string().replace("Plus", "_plus").to_lowercase();
-            let test = format_ident!("{prefix}era_{letter}");
+            let test = format_ident!("era_{letter}{suffix}");
             let attributes = test_attributes(tier);
 
             quote! {

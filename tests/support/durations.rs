@@ -1,7 +1,7 @@
 //! Compares the durations in two runs of a test.
 //!
 //! An age or a countdown depends on how fast the test ran, but can't be off by more than the test
-//! took. A setting, such as "every 10m", has to be exact.
+//! took. A setting has to be exact if the words before it show that it is one, as in "every 10m".
 
 use std::sync::LazyLock;
 use std::time::Duration;

@@ -31,7 +31,9 @@ pub struct TestRun {
 
 impl TestRun {
     pub fn current() -> Self {
-        CURRENT.get().expect("the thread of a `#[suite::test]`")
+        CURRENT
+            .get()
+            .expect("declare the test with `#[suite::test]`, and call this on its own thread")
     }
 
     fn start(path: &'static str, era: Option<Era>) -> Self {
