@@ -491,7 +491,7 @@ async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: Te
     );
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {

@@ -379,7 +379,7 @@ async fn a_hangup_stops_it_on_the_server_too_except_under_nohup() {
     );
 }
 
-// This test is slow, so it runs on only two eras.
+// This test is slow, so it lists only two eras.
 #[suite::test(any_era(C, EPlus))]
 async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;

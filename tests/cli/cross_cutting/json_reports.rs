@@ -395,7 +395,7 @@ fn check_command(db: &TestDatabase, command: &str, arguments: &[&str]) -> Vec<St
     kind_names
 }
 
-// This test is slow, so it runs on only two eras.
+// This test is slow, so it lists only two eras.
 #[suite::test(any_era(C, EPlus))]
 async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDatabase) {
     let dir = tempfile::tempdir().unwrap();

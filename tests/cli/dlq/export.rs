@@ -164,7 +164,7 @@ async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase
     assert_eq!(piped.stdout, "");
 }
 
-// This test is slow, so it runs on only two eras.
+// This test is slow, so it lists only two eras.
 #[suite::test(any_era(C, EPlus))]
 async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
     let mut screens = Screens::new();

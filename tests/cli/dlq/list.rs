@@ -401,7 +401,7 @@ async fn insert_odd_rows(db: &TestDatabase, id: Uuid) -> Vec<Uuid> {
     letters
 }
 
-// This test is slow, so it runs on only two eras.
+// This test is slow, so it lists only two eras.
 #[suite::test(any_era(C, EPlus))]
 async fn list_and_show_survive_odd_rows(db: TestDatabase) {
     let id = Uuid::now_v7();

@@ -114,7 +114,7 @@ async fn overview_watch_metrics_and_check_agree(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::EPlus]);
     db.insert(Row::live_instance()).await;

@@ -15,7 +15,7 @@ use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();

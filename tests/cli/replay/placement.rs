@@ -56,7 +56,7 @@ pub async fn insert_dead_lettered_event(
         .await
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
     let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -225,7 +225,7 @@ async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
     assert!(micros_between(&db, third, second).await > 0);
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn several_of_one_stream_keep_their_order(db: TestDatabase) {
     let all: [Uuid; 6] = ascending_ids();
     let stream = Uuid::now_v7();

@@ -129,7 +129,7 @@ async fn wait_for_lock(db: &TestDatabase) {
     .await;
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_service_does_not_recover_what_an_operator_replays(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db

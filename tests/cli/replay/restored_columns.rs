@@ -288,7 +288,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     assert_eq!(scope.as_deref(), (db.era() != Era::E).then_some("null"));
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, E, EPlus))]
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();

@@ -172,7 +172,7 @@ async fn the_first_suggestion_replays_a_small_outage_with_an_approver(db: TestDa
     replay_with_an_approver(&db, 200, 30).await;
 }
 
-// Each era takes minutes, so this runs only on the oldest and the newest of them.
+// Each era takes minutes, so this runs only on C and E+.
 #[suite::test(full, each_era(C, EPlus))]
 async fn the_suggestions_clear_a_large_outage_with_an_approver(db: TestDatabase) {
     let mut outage = replay_with_an_approver(&db, 2_000, 300).await;

@@ -19,7 +19,7 @@ const SLOW_COUNTS: &str = "
     END $$;
     GRANT EXECUTE ON FUNCTION pg_catalog.now() TO PUBLIC";
 
-// This test is slow, so it runs on only two eras.
+// This test is slow, so it lists only two eras.
 #[suite::test(each_era(C, EPlus))]
 async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
     let mut screens = Screens::new();

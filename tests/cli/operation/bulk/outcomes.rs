@@ -145,7 +145,7 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era)]
+#[suite::test(each_era)]
 async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: TestDatabase) {
     // Only a newer service records that a replayed message has run.
     let mut screens = Screens::changing_in(&[Era::E]);
