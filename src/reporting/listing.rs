@@ -296,7 +296,7 @@ async fn print_page<L: PagedList>(
                 continue;
             }
             if count == 0 || (!are_steps_final && list.needs_attention(&row)) {
-                steps = list.next_steps(&row, &store.services_listed_under(&service)[0]);
+                steps = list.next_steps(&row, &service);
                 are_steps_final = list.needs_attention(&row);
             }
 

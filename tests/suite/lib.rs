@@ -147,6 +147,11 @@ fn expand(arguments: TokenStream, function: TokenStream) -> Result<TokenStream> 
         return Err(Error::new_spanned(&function.sig, message));
     }
 
+    if !arguments.eras.is_empty() && function.sig.asyncness.is_none() {
+        let message = "a test that takes a database must be `async`";
+        return Err(Error::new_spanned(&function.sig, message));
+    }
+
     if arguments.eras.is_empty() {
         Ok(single_test(arguments.tier(), &function))
     } else {

@@ -36,11 +36,11 @@ use crate::reporting::verdicts::{
     ATTEMPTS_USED_UP, CAUSE, attempts_used_up_cell, cause_cell, rule_cell,
 };
 use crate::session::context::Context;
+use crate::store::ReadTx;
 use crate::store::service::filters::row_verdicts::{
     JudgedRow, fetch_past_failures, mark_at_most_once,
 };
 use crate::store::service::messages;
-use crate::store::{ReadTx, Store};
 
 /// The maximum number of bytes to read from standard input.
 const MAX_INPUT_BYTES: u64 = 16 * 1024 * 1024;
@@ -145,7 +145,7 @@ impl MessageLocation {
     }
 
     /// Suggests the command that shows what happens to the message next.
-    fn next_step(&self, store: &Store) -> NextStep {
+    fn next_step(&self) -> NextStep {
         let (label, command) = match self {
             Self::WorkRow { id, .. } => (
                 "see what happens to it next",
@@ -155,8 +155,7 @@ impl MessageLocation {
                 ("see what a replay would do", command!("dlq show {id}"))
             }
         };
-        let services = store.services_listed_under(self.service());
-        NextStep::new(&command.for_service(services[0].as_str()), label)
+        NextStep::new(&command.for_service(self.service()), label)
     }
 }
 
@@ -278,7 +277,7 @@ impl ClassifyArgs {
             if steps.is_empty()
                 && let Some(first) = classified.first()
             {
-                steps.push(first.location.next_step(&context.store));
+                steps.push(first.location.next_step());
             }
             for message in classified {
                 if seen.insert(message.location) {
