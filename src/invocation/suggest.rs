@@ -108,9 +108,14 @@ impl ConnectionFlags {
             flags.push(format!(" --fleet {}", quote(fleet)));
         }
 
-        let selects_schemas = self.all_schemas || !self.schemas.is_empty();
+        // Era B lists dead letters under `public`, which need not be one of the named services.
+        let narrows_to = |service: &str| match service {
+            "" => false,
+            "public" => self.all_schemas || self.schemas.iter().any(|name| name == service),
+            _ => self.all_schemas || !self.schemas.is_empty(),
+        };
         let schemas = match service {
-            Some(service) if selects_schemas && !service.is_empty() => vec![service],
+            Some(service) if narrows_to(service) => vec![service],
             _ => self.schemas.iter().map(String::as_str).collect(),
         };
         for schema in schemas {

@@ -199,7 +199,7 @@ impl Store {
     /// The services whose rows have been listed under `schema`. There is at least one.
     ///
     /// That is the service of this name, except that era B lists dead letters under `public`, which
-    /// all services share (facts §0). A transaction or a suggested command needs a real service.
+    /// all services share (facts §0). A transaction needs a real service.
     pub fn services_listed_under(&self, schema: &str) -> Vec<String> {
         if schema == "public" && !self.services_using_public.is_empty() {
             Vec::from_iter(self.services_using_public.iter().cloned())

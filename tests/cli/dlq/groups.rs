@@ -472,10 +472,22 @@ async fn the_suggestions_name_a_service_wherever_its_dead_letters_are(db: TestDa
     assert!(steps.any(|step| step.starts_with("replay")), "{groups:#?}");
 
     add_billing_service(&db).await;
-    for list in ["dlq groups", "dlq list", &format!("classify {id}")] {
-        let output = command(&format!("{list} --schema orders_svc")).run();
+    let message: Uuid = db.scalar("SELECT source_id FROM wh_dead_letters").await;
+    for line in [
+        "dlq groups",
+        "dlq list",
+        "dlq histogram",
+        &format!("classify {id}"),
+        &format!("message show {message}"),
+    ] {
+        let output = command(&format!("{line} --schema orders_svc")).run();
         let steps = output.next_steps().join("\n");
         assert!(steps.contains("--schema orders_svc"), "{output:#?}");
         assert!(!steps.contains("public"), "{output:#?}");
+
+        // A replay in the other service would send the message from the wrong outbox.
+        let output = command(&format!("{line} --all-schemas")).run();
+        let steps = output.next_steps().join("\n");
+        assert!(!steps.contains(BILLING), "{output:#?}");
     }
 }

@@ -105,7 +105,11 @@ impl<'a> GroupAdvisor<'a> {
             return Vec::new();
         };
 
-        self.service = context.store.services_listed_under(&self.service).remove(0);
+        // If several services share the dead letters, it is unknown which one should replay them.
+        if let [only] = &context.store.services_listed_under(&self.service)[..] {
+            self.service.clone_from(only);
+        }
+
         context
             .console
             .abbreviate(IdSpace::DeadLetters, [group.sample_id]);
