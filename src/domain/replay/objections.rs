@@ -344,8 +344,10 @@ fn defect_objections(facts: &ReplayFacts) -> Vec<Objection> {
         Some(_) => {}
     }
 
+    // What is missing here may exist in the service that owns the dead letter.
     if let Some(last) = objections.last_mut()
         && !letter.state.is_closed()
+        && facts.choice.chosen.owner != DeadLetterOwner::Foreign
     {
         let give_up = command!("dlq give-up {}", letter.dead_letter_id);
         last.about_one.push(format!(

@@ -269,3 +269,21 @@ async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     expect_done_item(&db, message, &["--supersede-older"]);
     assert_eq!(fetch_dead_letter(&db, theirs).await["recovery_status"], 0);
 }
+
+#[suite::test(era(B))]
+async fn nobody_is_advised_to_give_up_what_another_service_can_replay(db: TestDatabase) {
+    add_billing_service(&db).await;
+    let stream = Uuid::now_v7();
+    let event = db.insert(Row::stored_event(stream, 1)).await;
+    let letter = DeadLetter::perspective().stream(stream).event(event);
+    let id = db
+        .insert(letter.column("recovery_attempts", 9))
+        .await
+        .to_string();
+
+    let show = Whizbang::new(&db).args(["dlq", "show", &id, "--schema", BILLING]);
+    let output = show.run().expect_status(0);
+
+    assert!(!output.stdout.contains("give-up"), "{output:#?}");
+    Screens::new().add(&output);
+}
