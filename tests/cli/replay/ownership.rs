@@ -287,3 +287,15 @@ async fn nobody_is_advised_to_give_up_what_another_service_can_replay(db: TestDa
     assert!(!output.stdout.contains("give-up"), "{output:#?}");
     Screens::new().add(&output);
 }
+
+#[suite::test(any_era(B, C))]
+async fn giving_up_is_still_advised_if_the_only_service_lacks_the_event(db: TestDatabase) {
+    let letter = DeadLetter::perspective().column("recovery_attempts", 9);
+    let id = db.insert(letter).await.to_string();
+
+    let output = Whizbang::new(&db).args(["dlq", "show", &id]).run();
+
+    output
+        .expect_status(0)
+        .assert_stdout_contains(&format!("whizbang dlq give-up {id}"));
+}
