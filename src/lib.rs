@@ -88,8 +88,9 @@ pub mod testing {
         pub use crate::store::service::health::instances::others_are_active;
     }
 
-    /// A function that writes, for the doctest which shows that a reader cannot call it.
+    /// Reads and locks work rows. A doctest shows that a reader cannot lock them.
     pub mod work_rows {
+        pub use crate::store::service::streams::fetch_rows_with_context;
         pub use crate::store::service::work_rows::lock;
     }
 

@@ -7,7 +7,6 @@
 use std::time::Duration;
 
 use super::tables::WorkTable;
-use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 
 const BASE_SECONDS: u64 = 30;
@@ -29,63 +28,11 @@ pub fn delay(attempts: i32) -> Duration {
     Duration::from_secs(BASE_SECONDS * MAX_FACTOR.min(1 << exponent))
 }
 
-/// The reason why a row waits until its `scheduled_for`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ScheduledWait {
-    Due,
-    Parked,
-    BackOff {
-        delay: Duration,
-        /// The time of the failure, assuming that the back-off set the schedule.
-        failed_at: Instant,
-    },
-    /// Scheduled by the application or an operator: the row never failed, or waits longer than a
-    /// back-off would.
-    Planned,
-}
-
-/// Explains a row's `scheduled_for`. `has_failed` is the row's Failed status bit.
+/// When a row that backs off until `retry_at` failed. No column holds that time.
 ///
-/// No column holds the time of the failure, so it is worked out backwards from the rule; a time
-/// that an operator set within the same few minutes cannot be told apart from a back-off.
-pub fn explain_wait(
-    attempts: i32,
-    has_failed: bool,
-    scheduled_for: Option<Instant>,
-    now: Instant,
-) -> ScheduledWait {
-    let Some(scheduled_for) = scheduled_for.filter(|time| *time > now) else {
-        return ScheduledWait::Due;
-    };
-    if scheduled_for == Instant::Infinity {
-        return ScheduledWait::Parked;
-    }
-
-    let delay = delay(attempts);
-    let failed_at = scheduled_for.saturating_sub(delay);
-    if has_failed && failed_at <= now {
-        ScheduledWait::BackOff { delay, failed_at }
-    } else {
-        ScheduledWait::Planned
-    }
-}
-
-impl ScheduledWait {
-    /// Describes the wait: `backing off for 5m after attempt 4 failed 2m ago`.
-    pub fn describe(self, attempts: i32, now: Instant) -> String {
-        match self {
-            Self::Due => "due".to_owned(),
-            Self::Parked => "parked until someone unparks it".to_owned(),
-            Self::BackOff { delay, failed_at } => {
-                format!(
-                    "backing off for {} after attempt {attempts} failed {}",
-                    format_exact(delay),
-                    failed_at.relative_to(now)
-                )
-            }
-            Self::Planned => "scheduled for later".to_owned(),
-        }
-    }
+/// Returns `None` if the row waits longer than its count of attempts explains.
+pub fn last_failure_at(attempts: i32, retry_at: Instant, now: Instant) -> Option<Instant> {
+    Some(retry_at.saturating_sub(delay(attempts))).filter(|time| *time <= now)
 }
 
 /// The column that decides when a worker dead-letters a row.
@@ -216,29 +163,10 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_is_called_a_backoff_only_if_the_backoff_could_have_set_it() {
-        let at = |seconds| Some(NOW.saturating_add(secs(seconds)));
-        assert_eq!(explain_wait(2, true, None, NOW), ScheduledWait::Due);
-        assert_eq!(explain_wait(2, true, Some(NOW), NOW), ScheduledWait::Due);
-        assert_eq!(
-            explain_wait(2, true, Some(Instant::Infinity), NOW),
-            ScheduledWait::Parked
-        );
-        assert_eq!(explain_wait(2, true, at(121), NOW), ScheduledWait::Planned);
-        assert_eq!(explain_wait(0, false, at(10), NOW), ScheduledWait::Planned);
-
-        let wait = explain_wait(4, true, at(180), NOW);
-        assert_eq!(
-            wait,
-            ScheduledWait::BackOff {
-                delay: secs(300),
-                failed_at: NOW.saturating_sub(secs(120))
-            }
-        );
-        assert_eq!(
-            wait.describe(4, NOW),
-            "backing off for 5m after attempt 4 failed 2m ago"
-        );
+    fn a_failure_is_never_dated_in_the_future() {
+        let failed_at = |attempts| last_failure_at(attempts, NOW.saturating_add(secs(180)), NOW);
+        assert_eq!(failed_at(4), Some(NOW.saturating_sub(secs(120))));
+        assert_eq!(failed_at(2), None);
     }
 
     proptest! {
@@ -252,7 +180,6 @@ mod tests {
                     let _ = time_until_dead_lettered(table, counter, count, cap, at, now);
                 }
             }
-            let _ = explain_wait(count, true, at, now).describe(count, now);
         }
 
         #[test]

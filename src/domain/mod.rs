@@ -47,6 +47,7 @@ pub mod redact;
 pub mod replay;
 pub mod request;
 pub mod rerun;
+pub mod row_wait;
 pub mod runbook;
 pub mod saga;
 pub mod scope;

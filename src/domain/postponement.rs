@@ -205,7 +205,7 @@ impl Postponement {
             PostponementKind::Parked
         } else if row.table == WorkTable::Outbox && !has_failed {
             PostponementKind::Scheduled
-        } else if until <= now.saturating_add(MAX_RETRY_WAIT) {
+        } else if has_failed && until <= now.saturating_add(MAX_RETRY_WAIT) {
             PostponementKind::BackingOff
         } else {
             PostponementKind::Rescheduled

@@ -17,8 +17,6 @@ use crate::base::instant::Instant;
 pub const MIN_IDLE_PRIORITY: i32 = 400;
 /// How long the service postpones idle work at most.
 pub const MAX_IDLE_WAIT: Duration = Duration::from_secs(4 * 3600);
-/// A message that has been due for this long is late, whether or not an instance holds it.
-pub const LATE_AFTER: Duration = Duration::from_mins(5);
 /// After this many attempts without an error, chance is no longer a likely explanation.
 const MIN_SILENT_ATTEMPTS: i32 = 3;
 
@@ -130,12 +128,9 @@ impl WorkRow {
         self.table == WorkTable::Outbox && is_due && self.error.is_none() && self.attempts > 0
     }
 
-    /// Whether the row has been due for longer than `wait`. Time before its schedule doesn't count.
-    pub fn has_been_due_for(&self, wait: Duration, now: Instant) -> bool {
-        let due_at = self
-            .scheduled_for
-            .map_or(self.created_at, |time| time.max(self.created_at));
-        now.since(due_at).is_some_and(|waited| waited > wait)
+    /// The id of its stream, or its own if it has none.
+    pub fn stream_or_own_id(&self) -> Uuid {
+        self.stream_id.unwrap_or(self.message_id)
     }
 
     /// Whether the row is parked without an end time.

@@ -9,9 +9,9 @@ use crate::domain::claim_window::BusyCause;
 use crate::domain::diagnosis::{BrokerOutage, ServiceCircumstances};
 use crate::domain::invariant::Invariant;
 use crate::domain::redact::Redactor;
+use crate::domain::row_wait::is_late;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::LATE_AFTER;
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -172,7 +172,7 @@ impl ServiceCache {
     /// messages are reported as late either way.
     pub async fn broker_outage(&mut self, tx: &mut ReadTx<'_>) -> Option<BrokerOutage> {
         let outbox = self.states(tx).await.ok()?.get(&WorkTable::Outbox)?;
-        if outbox.oldest_leased? >= tx.now().saturating_sub(LATE_AFTER) {
+        if !is_late(outbox.oldest_leased?, tx.now()) {
             return None;
         }
 

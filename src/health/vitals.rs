@@ -12,8 +12,9 @@ use crate::domain::dead_letter_state::DeadLetterTotals;
 use crate::domain::diagnosis::{
     ClaimObstacle, LaneSurvey, ServiceCircumstances, WaitCause, diagnose_row,
 };
+use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::{LATE_AFTER, WorkState};
+use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::health::{CacheEntry, CheckOptions, CheckResult, CheckRound, run_all_checks};
 use crate::session::context::Context;
@@ -213,9 +214,8 @@ impl ServiceVitals {
 
     /// Whether no late message of this table is waiting for a claim.
     fn is_holding_everything(&self, table: WorkTable) -> bool {
-        let late_since = self.now.saturating_sub(LATE_AFTER);
         self.oldest_waiting(table)
-            .is_none_or(|since| since >= late_since)
+            .is_none_or(|since| !is_late(since, self.now))
     }
 
     fn has_crowded_queue(&self) -> bool {

@@ -183,7 +183,7 @@ impl MessageDetails {
                     name: MessageType::new(name).short(),
                     state: match row.processed_at {
                         Some(_) => SagaMessageState::Settled,
-                        None => SagaMessageState::of_waiting_row(facts.postponed_as),
+                        None => SagaMessageState::of_waiting_row(facts.wait.postponed_as()),
                     },
                     postponed_by: facts.parked_by.as_ref().map(|park| park.actor.clone()),
                     cause: self.causes.get(&entry.message_id).copied(),

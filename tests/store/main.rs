@@ -13,3 +13,4 @@ mod server;
 #[allow(dead_code)]
 #[path = "../support/mod.rs"]
 mod support;
+mod waits;

@@ -12,8 +12,8 @@ use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::domain::backoff::{ATTEMPTS_AT_MAX_DELAY, DEFAULT_MAX_ATTEMPTS, delay};
 use crate::domain::histogram::future_bucket_name;
+use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::LATE_AFTER;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::{
@@ -62,9 +62,12 @@ impl BacklogArgs {
                 .find(has_any)
                 .map(|schedule| schedule.service.as_str())
         };
-        let late_since = context.now().saturating_sub(LATE_AFTER);
-        let is_held_late =
-            |counts: &WorkCounts| counts.oldest_leased.is_some_and(|since| since < late_since);
+        let now = context.now();
+        let is_held_late = |counts: &WorkCounts| {
+            counts
+                .oldest_leased
+                .is_some_and(|since| is_late(since, now))
+        };
         if counts.iter().flat_map(BTreeMap::values).any(is_held_late) {
             context.suggest(
                 &command!("stream blocked --oldest"),

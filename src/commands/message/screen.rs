@@ -108,9 +108,8 @@ pub(super) fn abbreviate_ids(console: &mut Console, trace: &MessageTrace) {
 fn list_places(message: &InService<MessageDetails>, layout: &Layout) -> Vec<MessagePlace> {
     let trace = &message.trace;
     let queues = trace
-        .work_rows
-        .iter()
-        .map(|row| queue_place(row, trace.queue_outlook(row, message.now), &message.service));
+        .queue_outlooks(message.now)
+        .map(|(row, outlook)| queue_place(row, outlook, &message.service));
     let letters = trace
         .unrecovered_dead_letters()
         .map(|letter| dead_letter_place(letter, letter.state, &message.service, layout));

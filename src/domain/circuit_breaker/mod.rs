@@ -17,6 +17,9 @@ const REPEATED_FAILURE: i32 = 2;
 /// threshold must be paused again even if someone has taken out a few of its messages.
 pub const RELAPSE_WEIGHT: u32 = 2;
 
+pub const PAUSE_EXPLANATION: &str =
+    "A circuit breaker has paused its type, because many of those messages failed.";
+
 #[derive(Clone, Copy, Debug)]
 pub struct BreakerLimits {
     /// How many messages of a type must have just failed.

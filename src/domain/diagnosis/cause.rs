@@ -7,8 +7,9 @@ use uuid::Uuid;
 use super::circumstances::{EventState, PartitionOwner, RowFacts, ServiceCircumstances};
 use crate::base::instant::Instant;
 use crate::domain::claim_window::CrowdedQueue;
+use crate::domain::postponement::PostponementKind;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::{LATE_AFTER, MAX_IDLE_WAIT, WorkRow};
+use crate::domain::work_row::{MAX_IDLE_WAIT, WorkRow};
 
 /// How long a row may wait for a claim, or for its event's stamp, before that needs an explanation.
 pub const USUAL_WAIT: Duration = Duration::from_secs(60);
@@ -300,7 +301,7 @@ pub fn diagnose_row(facts: &RowFacts, circumstances: &ServiceCircumstances) -> W
     if let Some(until) = facts
         .stamp_deadline
         .filter(|until| *until > circumstances.now())
-        && row.has_been_due_for(USUAL_WAIT, circumstances.now())
+        && facts.wait.has_been_due_for(USUAL_WAIT, circumstances.now())
     {
         return WaitCause::AwaitsSequence { until };
     }
@@ -331,7 +332,7 @@ fn is_late_without_stream(facts: &RowFacts, circumstances: &ServiceCircumstances
         && row.stream_id.is_none()
         && circumstances.may_skip_streamless_rows()
         && !facts.is_idle_work
-        && row.has_been_due_for(LATE_AFTER, circumstances.now())
+        && facts.wait.is_late(circumstances.now())
 }
 
 /// Diagnoses a row that a live instance has claimed, but isn't about to finish.
@@ -341,7 +342,7 @@ fn diagnose_lack_of_progress(
     circumstances: &ServiceCircumstances,
 ) -> Option<WaitCause> {
     let row = &facts.row;
-    let is_late = !facts.is_idle_work && row.has_been_due_for(LATE_AFTER, circumstances.now());
+    let is_late = !facts.is_idle_work && facts.wait.is_late(circumstances.now());
 
     match *lease {
         WaitCause::LiveLease { instance_id, .. }
@@ -391,12 +392,10 @@ fn is_only_a_symptom(
 }
 
 fn diagnose_schedule(facts: &RowFacts, at: Instant) -> WaitCause {
-    // The service parks an occurrence when it fails; one that an operator parked may never have
-    // run.
-    let has_failed = facts.row.status.is_failed() && facts.parked_by.is_none();
+    let is_stopped = facts.wait.postponed_as() == Some(PostponementKind::Stopped);
     match (&facts.row.at_most_once_schedule, at) {
         _ if facts.row.has_aside_mark() => WaitCause::SetAside(at),
-        (Some(schedule), Instant::Infinity) if has_failed => WaitCause::AtMostOnce {
+        (Some(schedule), _) if is_stopped => WaitCause::AtMostOnce {
             schedule: schedule.clone(),
         },
         (_, Instant::Infinity) => WaitCause::Parked,
@@ -425,7 +424,9 @@ fn find_projection_obstacle(
             EventState::Missing => return Some(ClaimObstacle::EventMissing),
             EventState::BodyMissing => return Some(ClaimObstacle::EventBodyMissing),
             // The stamp takes a moment after the event is stored (facts §1.8).
-            EventState::Unstamped if row.has_been_due_for(USUAL_WAIT, circumstances.now()) => {
+            EventState::Unstamped
+                if facts.wait.has_been_due_for(USUAL_WAIT, circumstances.now()) =>
+            {
                 return Some(ClaimObstacle::EventUnstamped);
             }
             EventState::None | EventState::Present | EventState::Unstamped => {}
@@ -519,7 +520,7 @@ fn diagnose_unclaimed(facts: &RowFacts, circumstances: &ServiceCircumstances) ->
     if let Some(queue) = circumstances.stopped_queue(facts.row.table) {
         return WaitCause::Unclaimed(UnclaimedReason::QueueStopped(queue));
     }
-    if !facts.row.has_been_due_for(USUAL_WAIT, circumstances.now()) {
+    if !facts.wait.has_been_due_for(USUAL_WAIT, circumstances.now()) {
         return WaitCause::NotBlocked;
     }
     if let Some(partition) = facts.partition {

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::outage::BrokerOutage;
 use crate::base::instant::Instant;
 use crate::domain::claim_window::CrowdedQueue;
-use crate::domain::postponement::{PostponementKind, Postponer};
+use crate::domain::row_wait::RowWait;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 
@@ -220,23 +220,11 @@ pub struct RowFacts {
     pub is_passed: bool,
     /// The row's schedule, if it is an at-most-once occurrence.
     pub occurrence: Option<ScheduleOccurrence>,
-    /// Why the row waits for a time of its own, if it does.
-    pub postponed_as: Option<PostponementKind>,
+    pub wait: RowWait,
     /// The operation that parked the row, if whizbang did.
     pub parked_by: Option<ParkedBy>,
     /// A park that should still keep the row waiting, but doesn't (facts §18.5).
     pub lost_park: Option<ParkedBy>,
-}
-
-impl RowFacts {
-    /// Whether a circuit breaker has parked the row.
-    pub fn is_paused(&self) -> bool {
-        self.postponer() == Some(Postponer::CircuitBreaker)
-    }
-
-    pub fn postponer(&self) -> Option<Postponer> {
-        self.postponed_as.map(PostponementKind::postponer)
-    }
 }
 
 impl ServiceCircumstances {

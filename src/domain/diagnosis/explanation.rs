@@ -7,7 +7,7 @@ use super::circumstances::{ProjectionCursorState, RowFacts, ServiceCircumstances
 use super::lane::is_blocking;
 use super::service::{LATE_GROUPING_ADVICE, is_overdue_for_grouping};
 use super::wording::{describe_expiry, has_no_attempts_left, is_untried};
-use crate::base::duration::format_coarse;
+use crate::base::duration::{format_coarse, format_exact};
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
@@ -98,14 +98,21 @@ pub(super) fn explain_cause(
 }
 
 fn explain_schedule(facts: &RowFacts, at: Instant, now: Instant) -> Vec<String> {
-    let row = &facts.row;
-    let wait = backoff::explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now);
+    let tries = facts.row.tries();
+    let reason = match backoff::last_failure_at(tries, at, now) {
+        _ if !facts.wait.is_backing_off() => "it is scheduled for later".to_owned(),
+        None => "it is backing off".to_owned(),
+        Some(failed_at) => format!(
+            "it is backing off for {} after attempt {tries} failed {}",
+            format_exact(backoff::delay(tries)),
+            failed_at.relative_to(now)
+        ),
+    };
     let again = if is_untried(facts) { "" } else { " again" };
 
     vec![
         format!("it can run{again} {}", at.relative_exactly(now)),
-        describe_parking(facts, now)
-            .unwrap_or_else(|| format!("it is {}", wait.describe(row.tries(), now))),
+        describe_parking(facts, now).unwrap_or(reason),
     ]
 }
 

@@ -24,7 +24,7 @@ impl WaitLabel {
             WaitCause::RetryScheduled(at) if facts.lost_park.is_some() => {
                 ("no longer parked, retry", Some(*at))
             }
-            WaitCause::RetryScheduled(at) if facts.is_paused() => ("paused, runs", Some(*at)),
+            WaitCause::RetryScheduled(at) if facts.wait.is_paused() => ("paused, runs", Some(*at)),
             WaitCause::RetryScheduled(at) if facts.row.is_untried_watchdog_tick() => {
                 ("saga watchdog, runs", Some(*at))
             }

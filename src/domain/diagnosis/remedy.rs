@@ -13,7 +13,6 @@ use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::judgement::Verdict;
 use crate::domain::overtaking::PROJECTION_CAVEAT;
-use crate::domain::postponement::Postponer;
 use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::SuggestedCommand;
@@ -472,7 +471,7 @@ impl RemedyInputs<'_> {
     }
 
     fn retry(&self) -> LaneRemedy {
-        if self.facts.postponer() == Some(Postponer::Application) {
+        if self.facts.wait.is_scheduled_by_application() {
             return self.ineffective_remedy(
                 "retry",
                 "this would send it before the time that the application chose",

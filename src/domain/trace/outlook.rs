@@ -1,19 +1,20 @@
 //! Describes what happens to a message next, reporting only what the rows show.
 
-use std::time::Duration;
-
 use uuid::Uuid;
 
 use super::MessageTrace;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
-use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, ScheduledWait, explain_wait};
+use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, last_failure_at};
+use crate::domain::circuit_breaker::PAUSE_EXPLANATION;
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::overtaking::PROJECTION_CAVEAT;
+use crate::domain::postponement::PostponementKind;
 use crate::domain::rerun::BREAK_AT_MOST_ONCE;
+use crate::domain::row_wait::RowWait;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::{LATE_AFTER, WorkRow};
+use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::{SuggestedCommand, command};
 
 /// What happens next to one work row.
@@ -47,8 +48,7 @@ impl MessageTrace {
     /// Describes what happens next in `service`, for each place where the message can still move.
     pub fn describe_outlook(&self, now: Instant, service: &str) -> String {
         let mut sentences = Vec::new();
-        for row in &self.work_rows {
-            let outlook = self.queue_outlook(row, now);
+        for (row, outlook) in self.queue_outlooks(now) {
             let queue = describe_queue(row.table, row.perspective_name.as_deref());
             sentences.push(format!("It {} in {queue}.", outlook.state));
             sentences.extend(outlook.forecast);
@@ -86,7 +86,12 @@ impl MessageTrace {
         sentences.join(" ")
     }
 
-    pub fn queue_outlook(&self, row: &WorkRow, now: Instant) -> QueueOutlook {
+    pub fn queue_outlooks(&self, now: Instant) -> impl Iterator<Item = (&WorkRow, QueueOutlook)> {
+        let rows = self.work_rows.iter().zip(&self.waits);
+        rows.map(move |(row, wait)| (row, self.queue_outlook(row, wait, now)))
+    }
+
+    fn queue_outlook(&self, row: &WorkRow, wait: &RowWait, now: Instant) -> QueueOutlook {
         if row.was_refused() {
             QueueOutlook::new(
                 "was refused",
@@ -117,7 +122,7 @@ impl MessageTrace {
                 "is waiting",
                 "It runs after an earlier event of its stream.",
             )
-        } else if self.is_skipped_for_lack_of_stream(row, now) {
+        } else if wait.due_since.is_some() && self.is_skipped_for_lack_of_stream(row) {
             QueueOutlook::new(
                 "is waiting",
                 "It has no stream, so this version of the service may never run it.",
@@ -125,17 +130,14 @@ impl MessageTrace {
         } else if let Some(holder) = row.instance_id
             && row.is_leased(now)
         {
-            self.leased_outlook(row, holder, now)
+            self.leased_outlook(row, wait, holder, now)
         } else {
-            self.unleased_outlook(row, now)
+            self.unleased_outlook(row, wait, now)
         }
     }
 
-    fn is_skipped_for_lack_of_stream(&self, row: &WorkRow, now: Instant) -> bool {
-        self.may_skip_streamless_rows
-            && row.table == WorkTable::Inbox
-            && row.stream_id.is_none()
-            && row.has_been_due_for(Duration::ZERO, now)
+    fn is_skipped_for_lack_of_stream(&self, row: &WorkRow) -> bool {
+        self.may_skip_streamless_rows && row.table == WorkTable::Inbox && row.stream_id.is_none()
     }
 
     fn parked_outlook(&self, row: &WorkRow) -> QueueOutlook {
@@ -168,7 +170,13 @@ impl MessageTrace {
             .with_remedy(self.row_command("unpark", row, flags), "let it run")
     }
 
-    fn leased_outlook(&self, row: &WorkRow, holder: Uuid, now: Instant) -> QueueOutlook {
+    fn leased_outlook(
+        &self,
+        row: &WorkRow,
+        wait: &RowWait,
+        holder: Uuid,
+        now: Instant,
+    ) -> QueueOutlook {
         let is_live = self.live_instances.contains(&holder);
 
         // A lease without an expiry counts as running, but nothing ever ends it.
@@ -182,7 +190,7 @@ impl MessageTrace {
         };
 
         let expiry = expiry.relative_exactly(now);
-        if is_live && row.has_been_due_for(LATE_AFTER, now) {
+        if is_live && wait.is_late(now) {
             QueueOutlook::new(
                 "is waiting",
                 format!("Instance {holder} holds it, but hasn't reported a result."),
@@ -202,22 +210,25 @@ impl MessageTrace {
         }
     }
 
-    fn unleased_outlook(&self, row: &WorkRow, now: Instant) -> QueueOutlook {
+    fn unleased_outlook(&self, row: &WorkRow, wait: &RowWait, now: Instant) -> QueueOutlook {
         let is_out_of_attempts = self.keeps_dead_letters && row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
         let last_claim = "The service will dead-letter it without running it, unless its limit \
                           of attempts is above the default.";
 
-        if let Some(time) = row.scheduled_for.filter(|time| *time > now) {
-            let wait = explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now);
-            let state = if row.status.is_failed() {
-                "is waiting for a retry"
-            } else {
-                "is scheduled"
+        if let Some(postponement) = &wait.postponement {
+            let state = match postponement.kind {
+                PostponementKind::Paused => "is paused",
+                kind if kind.is_park() => "is parked",
+                _ if row.status.is_failed() => "is waiting for a retry",
+                _ => "is scheduled",
             };
-            let due = time.relative_exactly(now);
-            let forecast = match wait {
-                ScheduledWait::BackOff { failed_at, .. } => {
+            let due = postponement.until.relative_exactly(now);
+            let forecast = match last_failure_at(row.tries(), postponement.until, now) {
+                Some(failed_at) if wait.is_backing_off() => {
                     format!("It last failed {}, and is due {due}.", failed_at.ago(now))
+                }
+                _ if wait.is_paused() => {
+                    format!("{PAUSE_EXPLANATION} It is due {due}, unless the pause is renewed.")
                 }
                 _ => format!("It is due {due}."),
             };

@@ -1,13 +1,12 @@
 //! Checks for how long the oldest message has been due, and recognizes a broker that is down.
 
-use std::time::Duration;
-
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::base::duration::{format_coarse, format_exact};
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
 use crate::domain::check::MeasuredValue;
 use crate::domain::diagnosis::{BROKER_IS_DOWN, BrokerOutage};
+use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
@@ -33,8 +32,6 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-/// From which age it is worth looking for the reason. That is the default threshold of a warning.
-const LATE_AFTER: Duration = Duration::from_secs(300);
 const COMMAND: &str = "overview";
 const EXPLAIN_OLDEST: &str = "stream blocked --oldest";
 
@@ -101,7 +98,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let reading = CheckReading::new([value], message, COMMAND)
         .with_advice(&advice, Some(&diagnose_command))
         .with_short_command(EXPLAIN_OLDEST);
-    if age > Some(LATE_AFTER)
+    if is_late(waiting_since, now)
         && let Some(blocker) = describe_blocker(tx, cache, table).await
     {
         return Ok(reading.with_alert_text(format!("{advice}. {blocker}")));

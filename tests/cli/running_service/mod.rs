@@ -18,6 +18,7 @@ mod scan;
 mod set_aside;
 mod stopped_queue;
 mod unsupported;
+mod waits;
 mod week;
 
 use chrono::{DateTime, Duration, Utc};

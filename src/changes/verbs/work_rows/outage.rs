@@ -4,7 +4,7 @@ use super::rows;
 use super::rule::PlannedRow;
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::Warning;
-use crate::domain::work_row::{LATE_AFTER, WorkRow};
+use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::streams::{self, delays};
@@ -14,8 +14,7 @@ pub async fn warn_about_unsent(
     planned: &mut [PlannedItem<PlannedRow>],
 ) -> Result<()> {
     let now = tx.now();
-    let is_suspect =
-        |row: &WorkRow| row.may_await_broker(now) && row.has_been_due_for(LATE_AFTER, now);
+    let is_suspect = |row: &WorkRow| row.may_await_broker(now);
     if !rows(planned).any(is_suspect) {
         return Ok(());
     }

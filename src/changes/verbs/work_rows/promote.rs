@@ -16,13 +16,13 @@ use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVer
 use crate::changes::verbs::work_rows::{followers, tails};
 use crate::changes::{self, done};
 use crate::domain::audit_record::{PromoteRecord, RecordedFollowers};
-use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, ScheduledWait};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::{PLACEHOLDER_GENERATION, RecoveryRules};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::Judge;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
-use crate::domain::postponement::ChangeEffect;
+use crate::domain::postponement::{ChangeEffect, Postponement, PostponementKind};
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::Disposition;
@@ -325,10 +325,9 @@ fn earlier_dead_letter_warnings(row: &WorkRow, earlier: &LetterMatches) -> Vec<W
 ///
 /// A back-off does not count, because it is short and meant to end.
 fn lost_delay_warning(row: &WorkRow, is_given_up: bool, now: Instant) -> Option<Warning> {
-    let is_planned =
-        backoff::explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now)
-            == ScheduledWait::Planned;
-    if !is_planned && !row.is_parked() && row.coalesce_group.is_none() {
+    let is_postponed = Postponement::of_row(row, None, now)
+        .is_some_and(|postponement| postponement.kind != PostponementKind::BackingOff);
+    if !is_postponed && row.coalesce_group.is_none() {
         return None;
     }
 

@@ -3,12 +3,12 @@
 use super::lane_report::{raw_columns, useful_remedies};
 use crate::base::duration::format_largest_unit;
 use crate::base::text::counted;
+use crate::domain::circuit_breaker::PAUSE_EXPLANATION;
 use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{
     LaneCondition, LaneDiagnosis, ParkedBy, RowFacts, WaitCause, WaitLabel,
 };
 use crate::domain::judgement::ErrorCause;
-use crate::domain::postponement::Postponer;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
@@ -100,9 +100,8 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     if matches!(cause, WaitCause::Unknown) && !layout.wide {
         screen.line("Use --wide to see the columns of its row.");
     }
-    if facts.is_paused() && is_scheduled(cause) {
-        screen
-            .line("A circuit breaker has paused its type, because many of those messages failed.");
+    if facts.wait.is_paused() && is_scheduled(cause) {
+        screen.line(PAUSE_EXPLANATION);
     }
     if !matches!(cause, WaitCause::BrokerDown { .. }) {
         let error_cause = error_cause.and_then(|it| it.if_informative(facts.row.error.as_deref()));
@@ -182,7 +181,7 @@ pub fn subject_entry(lane: &LaneDiagnosis, layout: &Layout) -> Option<Entry> {
     let parking = facts.parked_by.as_ref().filter(|_| is_scheduled(cause));
 
     let state = match (parking, cause) {
-        (Some(_), _) if facts.is_paused() => label,
+        (Some(_), _) if facts.wait.is_paused() => label,
         (Some(parking), _) => {
             let parked = format!(
                 "parked {} by {}",
@@ -315,7 +314,7 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause) -> Option<String> {
 
 fn is_scheduled_by_application(lane: &LaneDiagnosis) -> bool {
     let facts = lane.subject.as_ref().map(|(facts, _)| facts);
-    facts.and_then(RowFacts::postponer) == Some(Postponer::Application)
+    facts.is_some_and(|facts| facts.wait.is_scheduled_by_application())
 }
 
 /// Whether a live instance may run the message at any moment, so that changing it wouldn't help.
@@ -402,7 +401,7 @@ pub fn lost_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
 pub fn deliberate_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
     let (facts, cause) = lane.subject.as_ref()?;
     let park = facts.parked_by.as_ref();
-    park.filter(|_| !facts.is_paused() && is_scheduled(cause))
+    park.filter(|_| !facts.wait.is_paused() && is_scheduled(cause))
 }
 
 /// The commands for the queues that blocked messages have stopped, or can stop.

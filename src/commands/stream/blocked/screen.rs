@@ -150,7 +150,7 @@ impl<'a> StreamScreen<'a> {
     fn find_paused_type(&self) -> Option<&str> {
         self.drawn.iter().find_map(|(lane, _)| {
             let (facts, cause) = lane.subject.as_ref()?;
-            let is_paused = facts.is_paused() && matches!(cause, WaitCause::RetryScheduled(_));
+            let is_paused = facts.wait.is_paused() && matches!(cause, WaitCause::RetryScheduled(_));
             let row = is_paused.then_some(&facts.row)?;
             row.message_type
                 .as_deref()

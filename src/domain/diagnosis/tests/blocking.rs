@@ -79,7 +79,9 @@ fn other_inbox_messages_bypass_a_parked_one() {
 
 #[test]
 fn the_head_is_the_earliest_row_that_blocks() {
-    let head = scheduled(Outbox, 8, minutes_ahead(1));
+    let head = modified(scheduled(Outbox, 8, minutes_ahead(1)), |facts| {
+        facts.row.status = MessageStatus::from_bits(32769);
+    });
     let next = scheduled(Outbox, 3, Instant::Infinity);
 
     let counts = LaneCounts {
@@ -103,7 +105,7 @@ fn the_head_is_the_earliest_row_that_blocks() {
     assert_eq!(lane.later_blockers.len(), 1);
     assert_eq!(lane.later_blockers[0].0, next);
     assert!(
-        lane.notes[0].starts_with("1 message ahead of it is not blocked"),
+        lane.notes[1].starts_with("1 message ahead of it is not blocked"),
         "{:?}",
         lane.notes
     );

@@ -14,6 +14,7 @@ use uuid::Uuid;
 use super::*;
 use crate::base::instant::Instant;
 use crate::domain::judgement::Verdict;
+use crate::domain::row_wait::{RecordedWait, RowWait};
 use crate::domain::status::MessageStatus;
 use crate::domain::tables::WorkTable::{self, Inbox, Outbox, Perspective};
 use crate::domain::work_row::WorkRow;
@@ -99,7 +100,10 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
         cursor: None,
         is_passed: false,
         occurrence: None,
-        postponed_as: None,
+        wait: RowWait {
+            due_since: Some(minutes_ago(minutes)),
+            ..RowWait::default()
+        },
         parked_by: None,
         lost_park: None,
     }
@@ -107,6 +111,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
 
 fn modified(mut facts: RowFacts, change: impl FnOnce(&mut RowFacts)) -> RowFacts {
     change(&mut facts);
+    facts.wait = RowWait::new(&facts.row, RecordedWait::default(), minutes_ago(0));
     facts
 }
 

@@ -19,6 +19,7 @@ use self::bodies::StoredBody;
 use super::dead_letters::incarnations;
 use super::health::instances;
 use super::work_rows;
+use super::work_rows::waits::WaitRecords;
 use crate::base::ids::parse_uuid;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::trace::{MessageTrace, TracedCursor, TracedSchedule};
@@ -79,6 +80,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     let mut trace = MessageTrace {
         message_id: id,
         work_rows: Vec::new(),
+        waits: Vec::new(),
         dead_letters: Vec::new(),
         event: None,
         deduplication: None,
@@ -142,6 +144,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         other_tables::load_operations(tx, &mut trace, projections).await?;
     }
 
+    load_waits(tx, &mut trace).await?;
     load_cursors(tx, &mut trace).await?;
     load_schedule(tx, &mut trace).await?;
     if trace.work_rows.iter().any(|row| row.instance_id.is_some()) {
@@ -242,6 +245,13 @@ async fn find_projection_ids(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Resul
     }
 
     Ok(ids.into_iter().collect())
+}
+
+async fn load_waits(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
+    let rows = Vec::from_iter(&trace.work_rows);
+    let records = WaitRecords::fetch(tx, &rows, !trace.operations.is_empty()).await?;
+    trace.waits = Vec::from_iter(rows.iter().map(|row| records.wait_of(row, tx.now())));
+    Ok(())
 }
 
 async fn load_cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {

@@ -23,12 +23,13 @@ use crate::domain::diagnosis::cause::USUAL_WAIT;
 use crate::domain::error_text::MAX_CHARS_READ;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::max_attempts_by_reason;
+use crate::domain::row_wait::LATE_AFTER;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::stream_hold::{ASIDE_HOLD_INSTANCE, HOLD_INSTANCE};
-use crate::domain::work_row::{LATE_AFTER, MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
+use crate::domain::work_row::{MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 use crate::store::postgres::sql_text::{replace_parameters, strip_comments};
 
-const FILES: [&str; 8] = [
+const FILES: [&str; 9] = [
     include_str!("macros/audit.sql"),
     include_str!("macros/dead_letters.sql"),
     include_str!("macros/filters.sql"),
@@ -36,6 +37,7 @@ const FILES: [&str; 8] = [
     include_str!("macros/postponements.sql"),
     include_str!("macros/sagas.sql"),
     include_str!("macros/states.sql"),
+    include_str!("macros/waits.sql"),
     include_str!("macros/work_rows.sql"),
 ];
 

@@ -146,6 +146,8 @@ fn audit_shape(name: &str, schema: &Capabilities) -> Option<String> {
             subquery(include_str!("shapes/schedule_changes.sql"))
         }
         "schedule_changes" => subquery(NO_SCHEDULE_CHANGES),
+        "releases" if schema.operations_readable => subquery(include_str!("shapes/releases.sql")),
+        "releases" => subquery(NO_RELEASES),
         "job_states" if schema.job_states_readable => "whizbang_operator.notifications".to_owned(),
         "job_states" => subquery("SELECT NULL::bytea AS job WHERE false"),
         "operation_waits" if schema.has_operation_lifecycle => {
@@ -209,6 +211,10 @@ const NO_SCHEDULE_CHANGES: &str = "
            NULL::text AS kind, NULL::timestamptz AS until, NULL::int AS attempts,
            NULL::timestamptz AS scheduled_before, NULL::bigint AS recency,
            NULL::boolean AS is_standing, NULL::timestamptz AS application_schedule
+    WHERE false";
+const NO_RELEASES: &str = "
+    SELECT NULL::uuid AS message_id, NULL::uuid AS stream_id, NULL::text AS action,
+           NULL::timestamptz AS at
     WHERE false";
 const NO_OPERATIONS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service,

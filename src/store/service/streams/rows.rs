@@ -8,12 +8,13 @@ use uuid::Uuid;
 
 use super::delays;
 use crate::domain::diagnosis::{EventState, ProjectionCursorState, RowFacts, StreamOwner};
-use crate::domain::postponement::Postponement;
+use crate::domain::row_wait::RowWait;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::{DecodedRow, ReadTx, decode_ids, decode_keyed};
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::work_rows::waits::WaitRecords;
 use crate::store::service::work_rows::{RowKey, parks};
 
 queries! {
@@ -60,13 +61,8 @@ pub async fn fetch_rows_with_context(
     let mut rows: Vec<(RowKey, DecodedRow<RowFacts>)> =
         decode_keyed(ERROR_CONTEXT, "message_id", &rows)?;
 
-    // Looking up parks is the most expensive query, and we have changed few rows, so it is usually
-    // skipped.
-    let parks = if changed.is_empty() {
-        Vec::new()
-    } else {
-        parks::fetch_latest(tx, ids).await?
-    };
+    let readable = Vec::from_iter(rows.iter().filter_map(|(_, it)| Some(&it.as_read()?.row)));
+    let records = WaitRecords::fetch(tx, &readable, !changed.is_empty()).await?;
 
     let in_several_tables: Vec<Uuid> = decode_ids(ERROR_CONTEXT, &in_several_tables)?;
     for (_, row) in &mut rows {
@@ -75,16 +71,14 @@ pub async fn fetch_rows_with_context(
         };
         facts.is_in_several_tables = in_several_tables.contains(&facts.row.message_id);
 
-        let mut recorded = None;
-        if let Some(change) = parks.iter().find(|change| change.is_about(&facts.row)) {
+        facts.wait = records.wait_of(&facts.row, tx.now());
+        if let Some(change) = records.last_schedule(&facts.row) {
             if change.is_in_effect(&facts.row) {
                 facts.parked_by = change.is_park().then(|| change.to_parked_by());
-                recorded = Some(change.to_postponement());
             } else if change.was_lost(Some(&facts.row), tx.now()) {
                 facts.lost_park = Some(change.to_parked_by());
             }
         }
-        facts.postponed_as = Postponement::of_row(&facts.row, recorded, tx.now()).map(|it| it.kind);
     }
     delays::add_to_rows(&mut rows, &held, &owners)?;
 
@@ -171,7 +165,7 @@ impl FromRow<'_, PgRow> for RowFacts {
             cursor: Some(cursor),
             is_passed: row.try_get("is_passed")?,
             occurrence: None,
-            postponed_as: None,
+            wait: RowWait::default(),
             parked_by: None,
             lost_park: None,
         })

@@ -6,6 +6,7 @@ use sqlx::{FromRow, Row};
 use crate::base::instant::Instant;
 use crate::domain::backoff;
 use crate::domain::histogram::future_bounds;
+use crate::domain::postponement::PostponementKind;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
@@ -44,8 +45,7 @@ pub struct ScheduledGroup {
     pub latest_at: Instant,
 }
 
-/// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same
-/// rule as in [`crate::domain::backoff::explain_wait`].
+/// Counts the unprocessed rows that are scheduled for later.
 pub async fn count_scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<ScheduledGroup>> {
     let delays: Vec<i64> = (0..=backoff::ATTEMPTS_AT_MAX_DELAY)
         .filter_map(|tries| {
@@ -63,22 +63,20 @@ pub async fn count_scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<ScheduledGroup>>
 
 impl FromRow<'_, PgRow> for ScheduledGroup {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
-        let table: String = row.try_get("source_table")?;
-        let waits: String = row.try_get("waits")?;
-        let unknown = |column: &str| sqlx::Error::ColumnDecode {
-            index: column.to_owned(),
-            source: "unknown value".into(),
+        let kind: Option<&str> = row.try_get("kind")?;
+        let wait_reason = match kind.and_then(|name| name.parse().ok()) {
+            None => WaitReason::Coalescing,
+            Some(PostponementKind::Parked) => WaitReason::Parked,
+            // The report lists back-offs by their delay, so it has no place for a longer one.
+            Some(PostponementKind::BackingOff) if row.try_get("is_within_delay")? => {
+                WaitReason::BackOff
+            }
+            Some(_) => WaitReason::Planned,
         };
 
         Ok(Self {
-            table: WorkTable::from_wh_name(&table).ok_or_else(|| unknown("source_table"))?,
-            wait_reason: match waits.as_str() {
-                "back-off" => WaitReason::BackOff,
-                "planned" => WaitReason::Planned,
-                "parked" => WaitReason::Parked,
-                "coalescing" => WaitReason::Coalescing,
-                _ => return Err(unknown("waits")),
-            },
+            table: super::decode_table(row)?,
+            wait_reason,
             tries: row.try_get("tries")?,
             bucket: row
                 .try_get::<Option<i32>, _>("bucket")?

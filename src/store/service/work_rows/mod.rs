@@ -8,6 +8,7 @@ pub mod overview;
 pub mod parks;
 pub mod pauses;
 pub mod poison;
+pub mod waits;
 
 use std::collections::BTreeSet;
 

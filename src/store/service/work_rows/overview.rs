@@ -6,8 +6,9 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::{LATE_AFTER, WorkState};
+use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{ReadTx, read};
@@ -191,7 +192,7 @@ impl RecentReturns {
     /// Whether they could shorten a wait that seems to have begun at `since`. One that isn't late
     /// alarms nobody, so it isn't worth another look at the table.
     pub fn may_shorten(&self, since: Instant, now: Instant) -> bool {
-        !self.0.is_empty() && since < now.saturating_sub(LATE_AFTER)
+        !self.0.is_empty() && is_late(since, now)
     }
 
     /// Finds the message that has waited longest, counting from its return if it had one.

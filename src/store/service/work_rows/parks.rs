@@ -108,9 +108,7 @@ impl ScheduleHistory {
     pub async fn fetch(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Self> {
         let mut by_message: BTreeMap<Uuid, Vec<RecordedSchedule>> = BTreeMap::new();
         if !message_ids.is_empty() {
-            let query = statement_if(tx.capabilities().operations_readable, HISTORY)
-                .param("messages", message_ids)
-                .param("service", tx.service());
+            let query = history_query(tx, message_ids);
             let [rows] = tx.batch(ERROR_CONTEXT, [query]).await?;
             for change in read::<RecordedSchedule>(ERROR_CONTEXT, &rows)? {
                 by_message
@@ -178,6 +176,13 @@ pub async fn fetch_latest(
 }
 
 const ERROR_CONTEXT: &str = "look up who parked the rows";
+
+/// The query behind [`ScheduleHistory::fetch`], for prefetching.
+pub(super) fn history_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
+    statement_if(tx.capabilities().operations_readable, HISTORY)
+        .param("messages", message_ids)
+        .param("service", tx.service())
+}
 
 /// A cheap check before [`fetch_latest`], for batching. It returns a row if we ever changed one of
 /// these messages.

@@ -51,7 +51,10 @@ SELECT
     coalesce(image.before ->> 'created_at', image.before ->> 'received_at')::timestamptz AS before_created_at,
     (image.before ->> 'emission_position')::bigint AS before_position,
     image.before ->> 'recovered_from_dead_letter_id' IS NOT NULL AS before_was_requeued,
-    coalesce(image.before ->> 'scheduled_for', d.envelope ->> 'scheduled_for')::timestamptz AS before_scheduled_for,
+    (SELECT coalesce(was.scheduled_for, (d.envelope ->> 'scheduled_for')::timestamptz)
+     FROM jsonb_to_record(coalesce(image.before, '{}'))
+         AS was (status int, scheduled_for timestamptz, instance_id uuid, lease_expiry timestamptz)
+     WHERE is_backing_off(was) IS NOT TRUE) AS before_scheduled_for,
     coalesce(image.before ->> 'coalesce_group', d.envelope ->> 'coalesce_group') IS NOT NULL AS before_coalescing,
 
     -- The stored event, and how often a received message has arrived.

@@ -95,8 +95,7 @@ edited_copy_of($letter) :=
                                  FROM '^(?:.*\n)?' || note_start() || 'edit: superseded by message ([0-9a-f-]{36})'))
     END;
 
--- Returns the postponements for which a work row of `passing` waits. There are several if one has extended another. The
--- kinds without a record follow Postponement::of_row.
+-- Returns the postponements for which a work row of `passing` waits. There are several if one has extended another.
 row_postponements_of($row, $service_name) :=
     WITH standing AS MATERIALIZED (
         SELECT c.*
@@ -111,10 +110,9 @@ row_postponements_of($row, $service_name) :=
     UNION ALL
     SELECT CASE
                WHEN is_parked($row) AND has_failed($row) AND may_be_occurrence($row.metadata) THEN 'stopped'
-               WHEN is_parked($row) THEN 'parked'
-               WHEN $row.source_table = 'wh_outbox' AND NOT has_failed($row) THEN 'scheduled'
-               WHEN has_retry_wait($row) THEN 'backing-off'
-               ELSE 'rescheduled'
+               -- Filters have to select so short a wait even without a failure, because scripts rely on that.
+               WHEN has_retry_wait($row) AND $row.source_table <> 'wh_outbox' THEN 'backing-off'
+               ELSE wait_kind_of($row)
            END,
            NULL, NULL, $row.scheduled_for
     WHERE has_own_wait($row) AND $row.coalesce_group IS NULL

@@ -10,9 +10,6 @@ has_failed($row) := ($row.status & failed_bit()) = failed_bit();
 
 is_due($row) := $row.scheduled_for IS NULL OR $row.scheduled_for <= now();
 
--- Since when a row that is due has waited. Its backoff, park or schedule was no delay.
-due_since($row) :=
-    CASE WHEN $row.scheduled_for <= now() THEN greatest($row.created_at, $row.scheduled_for) ELSE $row.created_at END;
 -- The type of a row of `passing` without its version, or the name of its projection.
 queued_type_of($row) := coalesce(unversioned_type($row.message_type), $row.perspective_name, '');
 -- Whether it was set aside (domain/claim_window.rs), and hasn't been claimed since.

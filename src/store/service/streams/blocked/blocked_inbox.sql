@@ -26,7 +26,7 @@ WITH suspect (stream_id, message_id, received_at, blocks, stalled) AS (
     SELECT s.stream_id, s.message_id, s.received_at, false, true
     FROM inbox_states AS s
     WHERE $may_skip_streamless AND s.processed_at IS NULL AND s.stream_id IS NULL AND NOT is_idle_event(s)
-      AND greatest(s.received_at, s.scheduled_for) < now() - late_after()
+      AND is_late(greatest(s.received_at, s.scheduled_for), s.message_id, s.message_id, s.attempts)
     UNION ALL
     -- The row has no state row, so nothing claims it.
     SELECT w.stream_id, w.message_id, w.received_at, false, true

@@ -17,11 +17,11 @@ SELECT i.instance_id, unsent.*,
 FROM wh_service_instances AS i
 CROSS JOIN LATERAL (
     SELECT count(*) AS stream_count,
-           count(*) FILTER (WHERE lane.is_reclaimed) AS reclaimed_stream_count,
+           count(*) FILTER (WHERE lane.attempts > 1) AS reclaimed_stream_count,
            (array_agg(lane.oldest_id ORDER BY lane.since, lane.oldest_id))[1] AS oldest_id,
            min(lane.since) AS oldest_due_at
     FROM (
-        SELECT held.lane_id, bool_or(held.attempts > 1) AS is_reclaimed, min(held.since) AS since,
+        SELECT held.lane_id, max(held.attempts) AS attempts, min(held.since) AS since,
                (array_agg(held.message_id ORDER BY held.since, held.message_id))[1] AS oldest_id
         FROM (
             SELECT w.message_id, coalesce(w.stream_id, w.message_id) AS lane_id, w.attempts, due_since(w) AS since
@@ -33,12 +33,6 @@ CROSS JOIN LATERAL (
         ) AS held
         GROUP BY held.lane_id
     ) AS lane
-    -- A healthy service holds the old rows of a stream for a moment after an operator has freed them.
-    WHERE lane.is_reclaimed OR (
-        SELECT true FROM readable_items AS item JOIN readable_operations AS o ON o.operation_id = item.operation_id
-        WHERE (item.stream_id = lane.lane_id OR item.message_id = lane.oldest_id) AND item.result = 'done'
-          AND frees_messages(o) AND coalesce(o.settled_at, now()) > now() - late_after()
-        LIMIT 1
-    ) IS NULL
+    WHERE is_late(lane.since, lane.oldest_id, lane.lane_id, lane.attempts)
     HAVING count(*) > 0
 ) AS unsent

@@ -8,6 +8,6 @@ CROSS JOIN LATERAL (
       AND (w.received_at, w.message_id) > (head.received_at, head.message_id)
 ) AS behind
 WHERE head.processed_at IS NULL AND head.scheduled_for > now() AND head.is_unstored
-  AND NOT (has_failed(head) AND has_retry_wait(head)) AND behind.follower_count > 0
+  AND NOT is_backing_off(head) AND behind.follower_count > 0
 ORDER BY behind.follower_count DESC, head.received_at, head.message_id
 LIMIT 1

@@ -7,7 +7,7 @@
     SELECT p.source_table, p.message_id, queued_type_of(p) AS type, p.tenant, p.tries, error_start(p.error) AS error,
            count(*) OVER (PARTITION BY queued_type_of(p)) AS type_count
     FROM passing AS p
-    WHERE p.source_table <> 'wh_perspective_events' AND has_failed(p) AND has_retry_wait(p)
+    WHERE p.source_table <> 'wh_perspective_events' AND is_backing_off(p)
       AND (
           SELECT true FROM recorded_items AS i
           WHERE i.message_id = p.message_id AND keeps_schedule(p.scheduled_for, schedule_after(i))

@@ -14,7 +14,7 @@ FROM (
     UNION
     SELECT p.source_table, p.message_id, p.tries, p.created_at
     FROM passing AS p
-    WHERE p.message_id = ANY ($joining_ids::uuid[]) AND has_failed(p) AND has_retry_wait(p)
+    WHERE p.message_id = ANY ($joining_ids::uuid[]) AND is_backing_off(p)
 ) AS c
 WHERE (
     SELECT true FROM inbox_states AS s WHERE c.source_table = 'wh_inbox' AND s.message_id = c.message_id AND s.is_unstored

@@ -1,0 +1,80 @@
+//! Decides what a work row waits for, and since when.
+//!
+//! Counts use the SQL macros in `waits.sql` instead. `tests/store/waits.rs` checks that they agree.
+
+use std::time::Duration;
+
+use super::postponement::{Postponement, PostponementKind};
+use super::work_row::WorkRow;
+use crate::base::instant::Instant;
+
+/// A message that has been due for this long is late, whether or not an instance holds it.
+pub const LATE_AFTER: Duration = Duration::from_mins(5);
+
+/// What the audit log says about the wait of a row. The row itself doesn't show it, because it keeps
+/// its original time, which gives it its place in its stream.
+#[derive(Clone, Debug, Default)]
+pub struct RecordedWait {
+    /// The change that gave the row its schedule.
+    pub postponement: Option<Postponement>,
+    /// When the row was last replayed or unparked.
+    pub returned_at: Option<Instant>,
+    /// When a change last let the messages of its stream run.
+    pub stream_freed_at: Option<Instant>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RowWait {
+    /// Set if the row waits for a time of its own.
+    pub postponement: Option<Postponement>,
+    /// Set if its time has come, whether or not an instance holds it.
+    pub due_since: Option<Instant>,
+}
+
+impl RowWait {
+    pub fn new(row: &WorkRow, recorded: RecordedWait, now: Instant) -> Self {
+        let queued_at = latest(row.created_at, recorded.returned_at);
+        // A row that was claimed repeatedly hasn't just waited for its stream.
+        let freed_at = recorded.stream_freed_at.filter(|_| row.attempts <= 1);
+        let is_due = row.scheduled_for <= Some(now);
+
+        Self {
+            postponement: Postponement::of_row(row, recorded.postponement, now),
+            due_since: is_due.then(|| latest(queued_at, row.scheduled_for.max(freed_at))),
+        }
+    }
+
+    pub fn postponed_as(&self) -> Option<PostponementKind> {
+        Some(self.postponement.as_ref()?.kind)
+    }
+
+    pub fn is_backing_off(&self) -> bool {
+        self.postponed_as() == Some(PostponementKind::BackingOff)
+    }
+
+    /// Whether a circuit breaker has parked the row.
+    pub fn is_paused(&self) -> bool {
+        self.postponed_as() == Some(PostponementKind::Paused)
+    }
+
+    pub fn is_scheduled_by_application(&self) -> bool {
+        self.postponed_as() == Some(PostponementKind::Scheduled)
+    }
+
+    pub fn has_been_due_for(&self, wait: Duration, now: Instant) -> bool {
+        self.due_since.and_then(|since| now.since(since)) > Some(wait)
+    }
+
+    pub fn is_late(&self, now: Instant) -> bool {
+        self.due_since.is_some_and(|since| is_late(since, now))
+    }
+}
+
+/// Whether a wait that began at `since` has lasted too long.
+pub fn is_late(since: Instant, now: Instant) -> bool {
+    since < now.saturating_sub(LATE_AFTER)
+}
+
+fn latest(time: Instant, other: Option<Instant>) -> Instant {
+    other.map_or(time, |other| other.max(time))
+}

@@ -1,0 +1,31 @@
+-- Macros that say what a work row waits for, and since when. They follow domain/row_wait.rs.
+
+-- How a row is postponed, as far as the row itself shows, or null if it isn't.
+wait_kind_of($row) :=
+    CASE
+        WHEN NOT has_own_wait($row) OR $row.coalesce_group IS NOT NULL THEN NULL
+        WHEN is_parked($row) THEN 'parked'
+        WHEN is_backing_off($row) THEN 'backing-off'
+        WHEN $row.source_table = 'wh_outbox' AND NOT has_failed($row) THEN 'scheduled'
+        ELSE 'rescheduled'
+    END;
+
+is_backing_off($row) := has_failed($row) AND has_retry_wait($row);
+
+-- Since when a row that is due has waited, as far as the row itself shows. Its backoff, park or schedule was no delay.
+due_since($row) :=
+    CASE WHEN $row.scheduled_for <= now() THEN greatest($row.created_at, $row.scheduled_for) ELSE $row.created_at END;
+
+-- When a message was last replayed or unparked, or null.
+returned_at($message_id) :=
+    SELECT max(change.at) FROM releases AS change WHERE change.message_id = $message_id AND returns_messages(change);
+
+-- When a change last let the messages of a stream run, or null. A message without a stream goes by its own id.
+freed_at($id) := SELECT max(change.at) FROM releases AS change WHERE change.stream_id = $id OR change.message_id = $id;
+
+-- Whether a row that seems to be due since `$since` is late. A healthy service holds old rows for a moment after an
+-- operator has let them run.
+is_late($since, $message_id, $stream_or_own_id, $attempts) :=
+    $since < now() - late_after()
+    AND (CASE WHEN $attempts > 1 THEN returned_at($message_id) ELSE freed_at($stream_or_own_id) END
+         >= now() - late_after()) IS NOT TRUE;

@@ -1,0 +1,48 @@
+//! The screens name what a message waits for, and their advice fits that wait.
+
+use uuid::Uuid;
+
+use super::{change, run};
+use crate::support::database::TestDatabase;
+use crate::support::living_service::UNREACHABLE;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+#[suite::test(any_era)]
+async fn an_unparked_message_and_its_follower_are_not_late(db: TestDatabase) {
+    let instance = db.insert(Row::live_instance()).await;
+    let stream = Uuid::now_v7();
+    let in_stream = || Row::outbox().stream(stream);
+    let head = db.insert(in_stream().at("-2h").attempts(3).parked()).await;
+    db.insert(in_stream().at("-1h")).await;
+
+    change(&db, &format!("unpark {head}"))
+        .run()
+        .expect_status(0);
+    db.execute(&format!(
+        "UPDATE wh_outbox SET attempts = attempts + 1, instance_id = '{instance}',
+             lease_expiry = now() + interval '5 minutes'"
+    ))
+    .await;
+
+    let lanes = run(&db, &format!("stream blocked {stream} -o json")).json();
+    assert_eq!(lanes["data"][0]["state"], "moving");
+    Screens::new().add(&run(&db, &format!("message show {head}")));
+}
+
+#[suite::test(each_era(C, EPlus))]
+async fn a_replay_mentions_a_former_schedule_but_no_backoff(db: TestDatabase) {
+    let backing_off = Row::outbox().attempts(5).failed(UNREACHABLE);
+    for (row, is_mentioned) in [(backing_off, false), (Row::outbox(), true)] {
+        let id = db.insert(row.scheduled_in("4m")).await;
+        change(&db, &format!("promote {id}")).run().expect_status(0);
+
+        let replay = change(&db, &format!("replay {id} --allow-unknown-order --dry-run"));
+        let replay = replay.run().expect_status(0);
+        assert_eq!(
+            replay.stdout.contains("was scheduled"),
+            is_mentioned,
+            "{replay:?}"
+        );
+    }
+}
