@@ -233,3 +233,19 @@ tests:
             exp_annotations:
               summary: 'Stuck streams in orders on shop: 2'
               description: whizbang stream blocked --stalled --schema orders --profile prod
+
+  - name: an outage in which publishing fails
+    interval: 1m
+    input_series:
+      - series: whizbang_check_value{database="shop", schema="orders", check="oldest", measure="oldest-failing"}
+        values: 0+60x40
+    alert_rule_test:
+      - eval_time: 29m
+        alertname: WhizbangMessagesKeepFailing
+      - eval_time: 35m
+        alertname: WhizbangMessagesKeepFailing
+        exp_alerts:
+          - exp_labels: {severity: critical, database: shop, schema: orders, check: oldest, measure: oldest-failing}
+            exp_annotations:
+              summary: 'Messages of several streams in orders on shop have kept failing for 35m 0s'
+              description: whizbang overview --schema orders

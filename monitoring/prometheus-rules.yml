@@ -63,6 +63,16 @@ groups:
           summary: 'The oldest due message in {{ $labels.schema }} on {{ $labels.database }} has been waiting for {{ humanizeDuration $value }}'
           description: whizbang overview --schema {{ $labels.schema }}{{ with $labels.profile }} --profile {{ . }}{{ end }}
 
+      - alert: WhizbangMessagesKeepFailing
+        expr: |
+          whizbang_check_value{check="oldest", measure="oldest-failing"} > 1800
+            unless on (job, instance, profile, database, schema) whizbang_check_acknowledged{check="oldest"} == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Messages of several streams in {{ $labels.schema }} on {{ $labels.database }} have kept failing for {{ humanizeDuration $value }}'
+          description: whizbang overview --schema {{ $labels.schema }}{{ with $labels.profile }} --profile {{ . }}{{ end }}
+
       - alert: WhizbangCompensationFailed
         expr: |
           whizbang_check_value{check="compensation-failed", measure="compensation-failed"} > 0

@@ -18,6 +18,8 @@ pub const MAX_RETRY_WAIT: Duration = MAX_DELAY.saturating_add(Duration::from_sec
 /// The number of attempts at which the delay stops growing.
 pub const ATTEMPTS_AT_MAX_DELAY: i64 = 4;
 
+/// From how many attempts a message has shown that its failure is no accident.
+pub const REPEATED_FAILURE: i32 = 2;
 /// The service's default for the number of attempts, in all three tables.
 pub const DEFAULT_MAX_ATTEMPTS: i32 = 10;
 
@@ -73,17 +75,18 @@ pub fn time_until_dead_lettered(
     };
 
     let next_try = i64::from(count.max(0)) + 1;
-    let last = last_try_count(table, counter, cap);
-    let growing_delay_seconds: u64 = (next_try..=last.min(ATTEMPTS_AT_MAX_DELAY - 1))
+    Some(wait.saturating_add(total_delay(next_try, last_try_count(table, counter, cap))))
+}
+
+/// The sum of the delays that follow the tries from `first` to `last`.
+pub fn total_delay(first: i64, last: i64) -> Duration {
+    let growing_delay_seconds: u64 = (first..=last.min(ATTEMPTS_AT_MAX_DELAY - 1))
         .filter_map(|count| i32::try_from(count).ok())
         .map(|count| delay(count).as_secs())
         .sum();
     let tries_at_max_delay =
-        u64::try_from(last - next_try.max(ATTEMPTS_AT_MAX_DELAY) + 1).unwrap_or_default();
-    let delays =
-        Duration::from_secs(growing_delay_seconds + tries_at_max_delay * BASE_SECONDS * MAX_FACTOR);
-
-    Some(wait.saturating_add(delays))
+        u64::try_from(last - first.max(ATTEMPTS_AT_MAX_DELAY) + 1).unwrap_or_default();
+    Duration::from_secs(growing_delay_seconds + tries_at_max_delay * BASE_SECONDS * MAX_FACTOR)
 }
 
 /// The counter after the last try that still runs and fails.

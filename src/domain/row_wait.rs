@@ -4,12 +4,15 @@
 
 use std::time::Duration;
 
+use super::backoff::{REPEATED_FAILURE, RetryCounter, total_delay};
 use super::postponement::{Postponement, PostponementKind};
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
 
 /// A message that has been due for this long is late, whether or not an instance holds it.
 pub const LATE_AFTER: Duration = Duration::from_mins(5);
+/// How long a failed attempt can take. A publish times out after this (facts §18.2).
+const ATTEMPT_TIME: Duration = Duration::from_mins(1);
 
 /// What the audit log says about the wait of a row. The row itself doesn't show it, because it keeps
 /// its original time, which gives it its place in its stream.
@@ -29,6 +32,8 @@ pub struct RowWait {
     pub postponement: Option<Postponement>,
     /// Set if its time has come, whether or not an instance holds it.
     pub due_since: Option<Instant>,
+    /// Set if it has failed repeatedly, and the service is still retrying it.
+    pub failing_since: Option<Instant>,
 }
 
 impl RowWait {
@@ -38,10 +43,15 @@ impl RowWait {
         let freed_at = recorded.stream_freed_at.filter(|_| row.attempts <= 1);
         let is_due = row.scheduled_for <= Some(now);
 
-        Self {
+        let mut wait = Self {
             postponement: Postponement::of_row(row, recorded.postponement, now),
             due_since: is_due.then(|| latest(queued_at, row.scheduled_for.max(freed_at))),
+            failing_since: None,
+        };
+        if wait.is_backing_off() || is_due && !wait.is_late(now) {
+            wait.failing_since = start_of_failures(row, queued_at, now);
         }
+        wait
     }
 
     pub fn postponed_as(&self) -> Option<PostponementKind> {
@@ -73,6 +83,29 @@ impl RowWait {
 /// Whether a wait that began at `since` has lasted too long.
 pub fn is_late(since: Instant, now: Instant) -> bool {
     since < now.saturating_sub(LATE_AFTER)
+}
+
+/// When a row that has failed repeatedly first became due.
+///
+/// No column holds that time (facts §18.8). It is `queued_at` if the row's attempts can have taken
+/// all the time since. Otherwise the row was scheduled, paused or blocked for a while, and only
+/// its back-offs are certain.
+fn start_of_failures(row: &WorkRow, queued_at: Instant, now: Instant) -> Option<Instant> {
+    // A claim counts as an attempt before it has a result.
+    let is_running = row.instance_id.is_some() && row.retry_counter() == RetryCounter::Attempts;
+    let failure_count = row.tries().saturating_sub(is_running.into());
+    if !row.status.is_failed() || failure_count < REPEATED_FAILURE {
+        return None;
+    }
+
+    let retry_at = row.scheduled_for.unwrap_or(now);
+    let latest_start = retry_at.saturating_sub(total_delay(1, failure_count.into()));
+    let earliest_start = latest_start.saturating_sub(ATTEMPT_TIME * failure_count.unsigned_abs());
+    Some(if queued_at >= earliest_start {
+        queued_at
+    } else {
+        latest_start
+    })
 }
 
 fn latest(time: Instant, other: Option<Instant>) -> Instant {

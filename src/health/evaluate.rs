@@ -15,7 +15,13 @@ use crate::store::operator::checks::Acknowledgement;
 const CONNECTION: &str = "connection";
 
 /// The measures that every short outage raises for a while.
-const PASSING_MEASURES: [&str; 4] = ["oldest", "backlog", "blocked-streams", "paused-types"];
+const PASSING_MEASURES: [&str; 5] = [
+    "oldest",
+    "oldest-failing",
+    "backlog",
+    "blocked-streams",
+    "paused-types",
+];
 
 /// The threshold ranges from the command line, by the label of their measure.
 #[derive(Clone, Debug, Default)]
@@ -47,10 +53,14 @@ impl ThresholdOverrides {
 
     /// The thresholds for a measure, falling back to its defaults.
     fn for_measure(&self, measure: &MeasureDefinition) -> Thresholds {
-        let overrides = self.0.get(measure.label).cloned().unwrap_or_default();
+        let given = |label| self.0.get(label).cloned().unwrap_or_default();
+        let own = given(measure.label);
+        let inherited = measure.inherits_from.map(given).unwrap_or_default();
+        let warning = own.warning.or(inherited.warning);
+        let critical = own.critical.or(inherited.critical);
         Thresholds {
-            warning: overrides.warning.or_else(|| measure.warning.parse().ok()),
-            critical: overrides.critical.or_else(|| measure.critical.parse().ok()),
+            warning: warning.or_else(|| measure.warning.parse().ok()),
+            critical: critical.or_else(|| measure.critical.parse().ok()),
         }
     }
 }

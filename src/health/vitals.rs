@@ -141,6 +141,7 @@ impl ServiceVitals {
         let Some(advice) = results
             .find(|result| result.name == "oldest")
             .and_then(|result| result.advice.as_mut())
+            .filter(|advice| !advice.is_explained)
         else {
             return;
         };
@@ -175,8 +176,7 @@ impl ServiceVitals {
 
         let are_instances_unknown =
             !circumstances.has_live_instance() && self.standby_result().is_some();
-        // The check itself explains an outage.
-        if are_instances_unknown || circumstances.broker_outage.is_some() {
+        if are_instances_unknown {
             return None;
         }
         if let Some(standstill) = circumstances.standstill_reason() {

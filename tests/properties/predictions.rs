@@ -3,7 +3,7 @@
 //!
 //! It generates outages, parks and dead instances, waits until the default thresholds have passed,
 //! and asks. Then the service runs on, without an operator or a new fault. "Nothing needs
-//! attention" means that everything due runs, and "stuck" means that it doesn't.
+//! attention" means that everything due or backing off runs, and "stuck" means that it doesn't.
 
 use std::collections::BTreeSet;
 
@@ -29,7 +29,7 @@ const FUTURE_MINUTES: u64 = 50;
 
 /// Each stream's queue, and how many messages it gets at a time. Twelve blocked ones can stop a
 /// queue, if 110 received events use up the inbox's budget.
-const STREAMS: [(WorkTable, i32); 7] = [
+const STREAMS: [(WorkTable, i32); 8] = [
     (Outbox, 1),
     (Outbox, 3),
     (Outbox, 12),
@@ -37,6 +37,7 @@ const STREAMS: [(WorkTable, i32); 7] = [
     (Inbox, 110),
     (Perspective, 2),
     (Perspective, 12),
+    (Outbox, 1),
 ];
 const PROJECTIONS: [&str; 2] = ["Revenue", "OrderSummary"];
 
@@ -57,6 +58,13 @@ async fn chosen_predictions_come_true(db: TestDatabase) {
     ];
     let stopped = run(db.era(), &stop_outbox).await;
     assert!(stopped.will_not_run.len() > 12, "{stopped:?}");
+}
+
+#[suite::test(each_era(B, C, D, E, EPlus))]
+async fn no_outage_gets_an_all_clear(db: TestDatabase) {
+    for broker in [Broker::Failing, Broker::Down] {
+        assert!(!run(db.era(), &[Step::Set(broker)]).await.is_all_clear);
+    }
 }
 
 #[suite::test(each_era(C, D, EPlus))]
@@ -116,8 +124,9 @@ async fn run(era: Era, steps: &[Step]) -> Predictions {
     for &step in steps {
         model.apply(step).await;
     }
-    // Whatever has happened, the application goes on sending.
-    for stream in [0, 1, 5] {
+    // Whatever has happened, the application goes on sending. These messages have no followers,
+    // whose wait would give an outage away.
+    for stream in [0, 5, 7] {
         model.send(stream).await;
     }
 
@@ -211,6 +220,7 @@ impl Model<'_> {
         };
         if is_all_clear {
             predictions.will_run.extend(self.due_rows("true").await);
+            predictions.will_run.extend(self.retried_rows().await);
         }
 
         for lane in self.list("stream blocked --stuck") {
@@ -249,6 +259,15 @@ impl Model<'_> {
                 .will_not_run
                 .extend(self.due_rows(&behind_head).await);
         }
+    }
+
+    /// The messages that are backing off. A rejected one is reported later, as poison.
+    async fn retried_rows(&self) -> Vec<Uuid> {
+        let sql = "SELECT coalesce(array_agg(message_id), '{}') FROM wh_outbox
+                   WHERE error IS NOT NULL AND scheduled_for < now() + interval '6 minutes'";
+        let mut ids: Vec<Uuid> = self.db.scalar(sql).await;
+        ids.retain(|id| !self.service.rejected.contains(id));
+        ids
     }
 
     async fn due_rows(&self, condition: &str) -> Vec<Uuid> {

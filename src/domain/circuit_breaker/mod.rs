@@ -4,6 +4,7 @@ pub mod renewal;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::backoff::REPEATED_FAILURE;
 use super::cause::CountsByValue;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
@@ -11,8 +12,6 @@ use crate::base::instant::Instant;
 /// The share of a type's failures, in percent, above which they are one tenant's problem. A few
 /// messages of the other tenants always fail.
 const ONE_TENANT_PERCENT: i64 = 80;
-/// From how many attempts a message has shown that its failure is no accident.
-const REPEATED_FAILURE: i32 = 2;
 /// How many failures a message counts as if it fails after a pause. A type that was just above the
 /// threshold must be paused again even if someone has taken out a few of its messages.
 pub const RELAPSE_WEIGHT: u32 = 2;

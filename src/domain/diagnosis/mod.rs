@@ -9,6 +9,7 @@ pub mod cause;
 mod circumstances;
 mod condition;
 mod explanation;
+mod failing;
 mod health;
 mod label;
 mod lane;
@@ -28,6 +29,7 @@ pub use circumstances::{
     StreamOwner,
 };
 pub use condition::LaneCondition;
+pub use failing::FailingStreams;
 pub use health::{HealthProblem, HealthSymptoms, HealthTopic};
 pub use label::WaitLabel;
 pub use lane::{

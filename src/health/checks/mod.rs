@@ -152,6 +152,8 @@ pub struct MeasureDefinition {
     pub critical: &'static str,
     /// The description in the manual.
     pub meaning: &'static str,
+    /// The measure whose ranges from the command line also apply to this one, unless it has its own.
+    pub inherits_from: Option<&'static str>,
 }
 
 impl MeasureDefinition {
@@ -167,6 +169,7 @@ impl MeasureDefinition {
             warning,
             critical,
             meaning,
+            inherits_from: None,
         }
     }
 
@@ -182,6 +185,7 @@ impl MeasureDefinition {
             warning,
             critical,
             meaning,
+            inherits_from: None,
         }
     }
 }
@@ -219,6 +223,8 @@ pub struct CheckAdvice {
     pub names: Vec<String>,
     /// The check whose place it takes in the order of urgency, if not its own.
     pub ranks_with: Option<&'static str>,
+    /// Whether the check has explained the problem, so that the overview needs no cause for it.
+    pub is_explained: bool,
     /// What the all-clear has to say, as a sentence.
     pub closing_note: Option<&'static str>,
 }
@@ -310,6 +316,15 @@ impl CheckReading {
             advice.names = Vec::from_iter(names);
         }
         self
+    }
+
+    /// Marks the problem as an outage. That is urgent, and its `name` makes it news even if a wait
+    /// was already posted or acknowledged.
+    fn into_outage(mut self, name: &str) -> Self {
+        if let Some(advice) = &mut self.advice {
+            advice.is_explained = true;
+        }
+        self.with_names([name.to_owned()]).ranking_with("instances")
     }
 
     /// Gives the problem the place of another check in the order of urgency.

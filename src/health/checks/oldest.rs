@@ -1,11 +1,14 @@
-//! Checks for how long the oldest message has been due, and recognizes a broker that is down.
+//! Checks for how long the oldest message has been due or has kept failing, and recognizes outages.
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::base::duration::{format_coarse, format_exact};
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
+use crate::base::sentences::Sentences;
 use crate::domain::check::MeasuredValue;
-use crate::domain::diagnosis::{BROKER_IS_DOWN, BrokerOutage};
+use crate::domain::diagnosis::cause::USUAL_WAIT;
+use crate::domain::diagnosis::{BROKER_IS_DOWN, BrokerOutage, FailingStreams};
+use crate::domain::redact::Redactor;
 use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
@@ -13,17 +16,12 @@ use crate::error::Result;
 use crate::health::masking::mask_error;
 use crate::store::ReadTx;
 use crate::store::service::streams::delays;
+use crate::store::service::work_rows::failing_streams;
 use crate::store::service::work_rows::overview::{self, WorkCounts};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "oldest",
-    measures: &[MeasureDefinition::age(
-        "oldest",
-        "300",
-        "1800",
-        "Seconds for which the oldest message has been due, even if it is leased or waits \
-             behind another. Idle work counts only after four hours.",
-    )],
+    measures: &[DUE, FAILING],
     prefetch: |tx, options| {
         let mut queries = Vec::from(overview::count_queries(tx, options.min_attempts));
         queries.extend(delays::outage_queries(tx));
@@ -32,10 +30,86 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
+const DUE: MeasureDefinition = MeasureDefinition::age(
+    "oldest",
+    "300",
+    "1800",
+    "Seconds for which the oldest message has been due, even if it is leased or waits behind \
+     another. Idle work counts only after four hours.",
+);
+const FAILING: MeasureDefinition = MeasureDefinition {
+    label: "oldest-failing",
+    meaning: "Seconds for which messages of at least two streams have kept failing, apart from \
+              those that are parked, paused or counted as poison. It uses the ranges of `oldest` \
+              unless you give it its own.",
+    inherits_from: Some(DUE.label),
+    ..DUE
+};
+
 const COMMAND: &str = "overview";
 const EXPLAIN_OLDEST: &str = "stream blocked --oldest";
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
+    let now = tx.now();
+    let min_attempts = cache.options.min_attempts;
+    let mut reading = read_longest_wait(tx, cache).await?;
+    let states = cache.states(tx).await?;
+    let Some(failing) = failing_streams::find(tx, states, min_attempts).await? else {
+        reading.values.push(MeasuredValue::Known(0.0));
+        return Ok(reading);
+    };
+
+    // The failures explain the wait of their followers, but not a wait that began before them.
+    let mut waits = states.values().filter_map(WorkCounts::oldest_due);
+    let has_earlier_wait = waits.any(|since| since.saturating_add(USUAL_WAIT) < failing.since);
+
+    let age = now.since(failing.since).unwrap_or_default();
+    let (failures, error) = describe_failures(&failing, &cache.options.redactor, now);
+    reading
+        .values
+        .push(MeasuredValue::Known(age.as_secs_f64().floor()));
+    reading.message = match reading.advice {
+        Some(_) => format!("{}; {failures}", reading.message),
+        None => failures.clone(),
+    };
+    reading.message += &format!(". {}", error.trim_end_matches('.'));
+
+    if !has_earlier_wait {
+        let explain = format!("stream blocked {}", failing.message_id);
+        let reading = reading.with_advice(failures, Some(&explain));
+        return Ok(reading.with_remedy(&error).into_outage(FAILING.label));
+    }
+    if is_late(failing.since, now)
+        && let Some(advice) = &mut reading.advice
+    {
+        let sentences = advice.remedy.take().into_iter().chain([failures, error]);
+        advice.remedy = Some(Sentences::from_iter(sentences).to_string());
+        advice.names.push(FAILING.label.to_owned());
+    }
+    Ok(reading)
+}
+
+/// Returns a clause about the streams, and sentences about their error.
+fn describe_failures(
+    failing: &FailingStreams,
+    redactor: &Redactor,
+    now: Instant,
+) -> (String, String) {
+    let at_least = if failing.is_sample { "at least " } else { "" };
+    let failures = format!(
+        "messages of {at_least}{} streams have kept failing for up to {}",
+        failing.count,
+        describe_wait(failing.since, now)
+    );
+    let error = match failing.error.as_deref().map(|it| mask_error(it, redactor)) {
+        None => "The service has recorded no error text.".to_owned(),
+        Some(error) if failing.has_other_errors => format!("The most common error is {error}."),
+        Some(error) => format!("They fail with {error}."),
+    };
+    (failures, error)
+}
+
+async fn read_longest_wait(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
     let outage = cache.broker_outage(tx).await;
     let states = cache.states(tx).await?;
@@ -142,9 +216,7 @@ fn advise_on_outage(
     let reading = reading
         .with_advice(text, Some(&format!("stream blocked {}", outage.message_id)))
         .with_remedy(&outage.explain())
-        // An outage is news even if a wait was already posted or acknowledged.
-        .with_names(["broker".to_owned()])
-        .ranking_with("instances");
+        .into_outage("broker");
 
     if oldest_table == WorkTable::Outbox && outbox.oldest_due() == outbox.oldest_leased {
         reading.with_short_command(EXPLAIN_OLDEST)

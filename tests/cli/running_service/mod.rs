@@ -7,6 +7,7 @@ mod circuit_breaker;
 mod claims;
 mod dry_runs;
 mod error_activity;
+mod failing_outage;
 mod handover;
 mod holds;
 mod lossy_recovery;

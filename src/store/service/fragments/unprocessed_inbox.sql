@@ -1,6 +1,6 @@
--- The unprocessed inbox rows, with the columns that counts.sql reads.
+-- The unprocessed inbox rows, with the columns that the statements of the overview read.
 WITH unprocessed AS NOT MATERIALIZED (
-    SELECT w.message_id,
+    SELECT w.message_id, w.stream_id,
            w.instance_id, w.lease_expiry, w.scheduled_for, w.status, w.attempts AS tries, w.received_at AS created_at,
            NULL::text AS coalesce_group, false AS is_damaged, is_idle_event(w) AS is_idle, w.error
     FROM inbox_states AS w

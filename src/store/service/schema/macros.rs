@@ -16,7 +16,7 @@ use std::str::FromStr;
 use std::sync::LazyLock;
 
 use super::capabilities::Capabilities;
-use crate::domain::backoff::{MAX_DELAY, MAX_RETRY_WAIT};
+use crate::domain::backoff::{MAX_DELAY, MAX_RETRY_WAIT, REPEATED_FAILURE};
 use crate::domain::circuit_breaker::renewal;
 use crate::domain::claim_window::SET_ASIDE_MARK;
 use crate::domain::diagnosis::cause::USUAL_WAIT;
@@ -97,6 +97,7 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "max_recoveries" => |args, _| args.first().copied().and_then(max_recoveries),
         "max_error_length" => |_, _| Some(MAX_CHARS_READ.to_string()),
         "min_idle_priority" => |_, _| Some(MIN_IDLE_PRIORITY.to_string()),
+        "repeated_failure" => |_, _| Some(REPEATED_FAILURE.to_string()),
         "max_idle_wait" => |_, _| Some(format!("interval '{} s'", MAX_IDLE_WAIT.as_secs())),
         "max_retry_wait" => |_, _| Some(format!("interval '{} s'", MAX_RETRY_WAIT.as_secs())),
         "max_retry_delay" => |_, _| Some(format!("interval '{} s'", MAX_DELAY.as_secs())),

@@ -2,6 +2,7 @@
 
 pub mod backlog;
 pub mod claim_window;
+pub mod failing_streams;
 pub mod failing_types;
 pub mod followers;
 pub mod overview;

@@ -58,6 +58,8 @@ pub struct WorkCounts {
     retrying: i64,
     /// Rows of any state with the Failed bit.
     pub failed: i64,
+    /// Rows that seem to keep failing, but are no poison candidates yet.
+    pub(super) failing: i64,
     /// Poison candidates of any state.
     pub poison: i64,
     /// Poison candidates without an error.
@@ -222,7 +224,7 @@ pub fn count_queries(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 4] {
     [outbox, inbox, perspective, RecentReturns::query(tx)]
 }
 
-fn for_table(
+pub(super) fn for_table(
     tx: &ReadTx<'_>,
     table: WorkTable,
     [outbox, inbox, perspective]: [Query; 3],

@@ -285,6 +285,10 @@ fn figure_of_check(
         }
         (Some(ListSource::StuckStreams), _) => result.measurements.last(),
         _ if result.name == "stopped-queue" => result.measurements.last(),
+        _ if result.name == "oldest" => {
+            let mut measurements = result.measurements.iter();
+            measurements.find(|measurement| measurement.state() == result.state)
+        }
         _ => result.measurements.first(),
     };
     let Some((measurement, number)) =

@@ -12,6 +12,11 @@ wait_kind_of($row) :=
 
 is_backing_off($row) := has_failed($row) AND has_retry_wait($row);
 
+-- Whether a row has failed repeatedly, and the service seems to be retrying it. Rust decides since when.
+may_keep_failing($row) :=
+    has_failed($row) AND $row.tries >= repeated_failure()
+    AND $row.scheduled_for BETWEEN now() - late_after() AND now() + max_retry_wait();
+
 -- Since when a row that is due has waited, as far as the row itself shows. Its backoff, park or schedule was no delay.
 due_since($row) :=
     CASE WHEN $row.scheduled_for <= now() THEN greatest($row.created_at, $row.scheduled_for) ELSE $row.created_at END;
