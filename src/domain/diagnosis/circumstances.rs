@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::outage::BrokerOutage;
+use super::outage::{BrokerOutage, UnsentMessages};
 use crate::base::instant::Instant;
 use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::row_wait::RowWait;
@@ -46,6 +46,8 @@ pub struct ServiceCircumstances {
     pub overdue_for_grouping: HeldBackMessages,
     /// Set if the outbox looks as it does while the broker is down, and that was looked for.
     pub broker_outage: Option<BrokerOutage>,
+    /// Set instead if only one of several instances holds late messages.
+    pub stuck_instance: Option<UnsentMessages>,
     /// The queues that blocked rows have stopped, or can stop. Empty unless they were looked for.
     pub crowded_queues: Vec<CrowdedQueue>,
     /// The owners of the partitions. Empty if the service has no partition map.

@@ -131,9 +131,15 @@ fn explain_late_lease(
             row.tries()
         ));
     }
-    if row.table == WorkTable::Outbox {
-        clauses
-            .push("the service also holds messages like this while its broker is down".to_owned());
+    if row.table != WorkTable::Outbox || row.error.is_some() {
+        return clauses;
+    }
+    if circumstances.stuck_instance.is_some() {
+        clauses.push("no other instance holds late messages".to_owned());
+    } else {
+        clauses.push(
+            "the service also holds messages like this while it can't reach its broker".to_owned(),
+        );
     }
     clauses
 }

@@ -7,7 +7,7 @@ use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::condition::LaneCondition;
 use super::label::WaitLabel;
 use super::notes::{build_notes, describe_lost_parks};
-use super::outage::BROKER_IS_DOWN;
+use super::outage::BROKER_IS_UNREACHABLE;
 use super::remedy::{LaneRemedy, sort_by_usefulness, suggest_remedies};
 use super::{explanation, wording};
 use crate::base::instant::Instant;
@@ -249,7 +249,7 @@ pub fn diagnose(
 
     let outage = circumstances
         .awaits_broker(lane.table)
-        .then_some(BROKER_IS_DOWN);
+        .then_some(BROKER_IS_UNREACHABLE);
 
     let mut diagnosis = LaneDiagnosis {
         lane,

@@ -35,7 +35,7 @@ pub use label::WaitLabel;
 pub use lane::{
     LaneCounts, LaneDiagnosis, LaneFacts, LaneStatus, StreamLane, diagnose, is_blocking,
 };
-pub use outage::{BROKER_IS_DOWN, BrokerOutage, UnsentMessages};
+pub use outage::{BROKER_IS_UNREACHABLE, BrokerOutage, UnsentMessages};
 pub use remedy::LaneRemedy;
 pub use service::UNSUPPORTED_SERVICE;
 pub use survey::{LaneSurvey, SurveyScope, SurveyedStreams};

@@ -1,4 +1,4 @@
-//! Recognizes a broker that is down.
+//! Recognizes a service that can't reach its broker, or one instance that doesn't send.
 //!
 //! A worker gives its transport nothing while that isn't ready. It keeps claiming and renewing, and
 //! records no error (facts §18.2). No table shows the state of the transport, so this is inferred
@@ -10,7 +10,7 @@ use super::circumstances::ServiceCircumstances;
 use crate::base::instant::Instant;
 
 /// The conclusion, as a clause.
-pub const BROKER_IS_DOWN: &str = "the broker is probably down";
+pub const BROKER_IS_UNREACHABLE: &str = "the service probably can't reach its broker";
 
 /// One stream that doesn't move may well have a poison message.
 const MIN_STREAMS: i64 = 2;
@@ -19,6 +19,9 @@ const MIN_STREAMS: i64 = 2;
 #[derive(Clone, Copy, Debug)]
 pub struct UnsentMessages {
     pub instance_id: Uuid,
+    pub message_count: i64,
+    /// Whether there may be more than `message_count`.
+    pub is_sample: bool,
     pub stream_count: i64,
     /// The number of streams in which such a row was claimed more than once.
     pub reclaimed_stream_count: i64,
@@ -50,31 +53,48 @@ impl BrokerOutage {
     /// The evidence and the forecast, in sentences that follow one about the messages.
     pub fn explain(self) -> String {
         format!(
-            "The service holds them and reports no error. Unless their number is falling, \
-             {BROKER_IS_DOWN}. {}",
+            "They are leased and have no error. Unless their number is falling, \
+             {BROKER_IS_UNREACHABLE}. {}",
             self.forecast()
         )
     }
+}
 
-    pub fn detect(unsent: &[UnsentMessages], circumstances: &ServiceCircumstances) -> Option<Self> {
-        // Rows that wait for their commit sequence look the same.
-        if circumstances.unstamped.first.is_some() {
-            return None;
-        }
-
-        let live = unsent
-            .iter()
-            .filter(|held| circumstances.is_live(held.instance_id));
-        let oldest = live.clone().min_by_key(|held| held.oldest_due_at)?;
-        let streams: i64 = live.clone().map(|held| held.stream_count).sum();
-        let reclaimed_streams: i64 = live.map(|held| held.reclaimed_stream_count).sum();
+impl ServiceCircumstances {
+    /// Sets [`broker_outage`](Self::broker_outage) or [`stuck_instance`](Self::stuck_instance) if
+    /// these messages show either.
+    pub fn diagnose_unsent(&mut self, mut unsent: Vec<UnsentMessages>) {
+        unsent.retain(|held| self.is_live(held.instance_id));
+        let Some(&oldest) = unsent.iter().min_by_key(|held| held.oldest_due_at) else {
+            return;
+        };
+        let streams: i64 = unsent.iter().map(|held| held.stream_count).sum();
+        let reclaimed_streams: i64 = unsent.iter().map(|held| held.reclaimed_stream_count).sum();
 
         // A service that works off a backlog holds late rows too. But it finishes them within one
         // lease, and leaves the rest unclaimed meanwhile.
         let is_catching_up = oldest.has_unclaimed_rows && reclaimed_streams < MIN_STREAMS;
-        (streams >= MIN_STREAMS && !is_catching_up).then_some(Self {
-            message_id: oldest.oldest_id,
-            has_dead_letters: circumstances.has_dead_letters(),
-        })
+        // Rows that wait for their commit sequence look the same.
+        if is_catching_up || self.unstamped.first.is_some() {
+            return;
+        }
+
+        if unsent.len() == 1 && self.claimer_count() > 1 {
+            self.stuck_instance = Some(oldest);
+        } else if streams >= MIN_STREAMS {
+            self.broker_outage = Some(BrokerOutage {
+                message_id: oldest.oldest_id,
+                has_dead_letters: self.has_dead_letters(),
+            });
+        }
+    }
+
+    /// Names the [`stuck_instance`](Self::stuck_instance), in whole sentences.
+    pub fn describe_stuck_instance(&self) -> Option<String> {
+        let host = &self.instance(self.stuck_instance?.instance_id)?.host_name;
+        Some(format!(
+            "Only the instance at {host} holds late outbox messages, and it reports no error. \
+             Check its log, and restart it if it is hung."
+        ))
     }
 }

@@ -6,7 +6,7 @@ use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::condition::LaneCondition;
 use super::lane::LaneDiagnosis;
-use super::outage::BROKER_IS_DOWN;
+use super::outage::BROKER_IS_UNREACHABLE;
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
@@ -205,7 +205,7 @@ fn describe_state(
         }
         WaitCause::LiveLease { .. } => "is running".to_owned(),
         WaitCause::LateLease { .. } => "is late, although an instance has claimed it".to_owned(),
-        WaitCause::BrokerDown { .. } => format!("hasn't been sent, and {BROKER_IS_DOWN}"),
+        WaitCause::BrokerDown { .. } => format!("hasn't been sent, and {BROKER_IS_UNREACHABLE}"),
         WaitCause::DeadLease(lease) => describe_dead_lease(lease, now),
         WaitCause::Unclaimed(unclaimed) => describe_unclaimed(unclaimed, now),
         WaitCause::InstanceStopped { .. } => {

@@ -1,13 +1,15 @@
 //! Checks for how long the oldest message has been due or has kept failing, and recognizes outages.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration::{format_coarse, format_exact};
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
 use crate::base::sentences::Sentences;
 use crate::domain::check::MeasuredValue;
 use crate::domain::diagnosis::cause::USUAL_WAIT;
-use crate::domain::diagnosis::{BROKER_IS_DOWN, BrokerOutage, FailingStreams};
+use crate::domain::diagnosis::{
+    BROKER_IS_UNREACHABLE, BrokerOutage, FailingStreams, UnsentMessages,
+};
 use crate::domain::redact::Redactor;
 use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
@@ -112,6 +114,9 @@ fn describe_failures(
 async fn read_longest_wait(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
     let outage = cache.broker_outage(tx).await;
+    let circumstances = cache.circumstances.get().ok();
+    let stuck_instance =
+        circumstances.and_then(|it| it.stuck_instance.zip(it.describe_stuck_instance()));
     let states = cache.states(tx).await?;
     let waiting = states
         .iter()
@@ -148,9 +153,18 @@ async fn read_longest_wait(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Res
     if let Some(outage) = outage
         && let Some(outbox) = states.get(&WorkTable::Outbox)
     {
-        let reading =
-            CheckReading::new([value], format!("{message}, and {BROKER_IS_DOWN}"), COMMAND);
+        let reading = CheckReading::new(
+            [value],
+            format!("{message}, and {BROKER_IS_UNREACHABLE}"),
+            COMMAND,
+        );
         return Ok(advise_on_outage(reading, outage, outbox, table, now));
+    }
+
+    if let Some((held, explanation)) = stuck_instance {
+        let message = format!("{message}. {}", explanation.trim_end_matches('.'));
+        let reading = CheckReading::new([value], message, COMMAND);
+        return Ok(advise_on_instance(reading, held, &explanation, now));
     }
 
     let waited = describe_wait(waiting_since, now);
@@ -223,6 +237,28 @@ fn advise_on_outage(
     } else {
         reading
     }
+}
+
+fn advise_on_instance(
+    reading: CheckReading,
+    held: UnsentMessages,
+    explanation: &str,
+    now: Instant,
+) -> CheckReading {
+    let at_least = if held.is_sample { "at least " } else { "" };
+    let messages = counted(
+        held.message_count,
+        "outbox message has waited",
+        "outbox messages have waited up to",
+    );
+    let text = format!(
+        "{at_least}{messages} {}",
+        describe_wait(held.oldest_due_at, now)
+    );
+    reading
+        .with_advice(text, Some(&format!("stream blocked {}", held.oldest_id)))
+        .with_remedy(explanation)
+        .into_outage("instance")
 }
 
 fn describe_wait(since: Instant, now: Instant) -> String {

@@ -15,7 +15,7 @@ use crate::support::message::Message;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-const DIAGNOSIS: &str = "the broker is probably down";
+const DIAGNOSIS: &str = "can't reach its broker";
 const OK: i32 = 0;
 const CRITICAL: i32 = 2;
 
@@ -277,4 +277,26 @@ async fn real_failures_are_still_posted_during_an_outage(db: TestDatabase) {
         Vec::from_iter(causes.iter().map(|cause| &cause["count"])),
         [1]
     );
+}
+
+#[suite::test(any_era)]
+async fn one_of_several_instances_is_named_instead_of_the_broker(db: TestDatabase) {
+    let stuck = db
+        .insert(Row::live_instance().column("host_name", "orders-7"))
+        .await;
+    let other = db.insert(Row::live_instance()).await;
+    for _ in 0..3 {
+        db.insert(held_by(stuck)).await;
+    }
+    db.insert(held_by(other).at("-1s")).await;
+
+    let mut screens = Screens::new();
+    for line in ["overview", "stream blocked", "stream blocked --oldest"] {
+        screens.add(&run(&db, line));
+    }
+    let cause = || first_record(&db, "stream blocked --oldest")["cause"].clone();
+    assert_eq!(cause(), "live-lease");
+
+    db.insert(held_by(other)).await;
+    assert_eq!(cause(), "broker-down");
 }

@@ -32,8 +32,8 @@ pub async fn warn_about_unsent(
             .is_some_and(|facts| is_suspect(&facts.row))
         {
             item.warnings.push(Warning::new(
-                "It hasn't failed, but waits for the broker, which is probably down.",
-                "They haven't failed, but wait for the broker, which is probably down.",
+                "It hasn't failed. The service probably can't reach its broker.",
+                "They haven't failed. The service probably can't reach its broker.",
             ));
         }
     }

@@ -221,6 +221,9 @@ impl BlockedStreams {
     /// Warns about the services that can't send, although none of their streams need be blocked.
     fn report_outages(&self, context: &mut Context<'_>) {
         for (name, service) in &self.by_service {
+            if let Some(warning) = &service.stuck_instance {
+                self.warn_about(name, &as_clause(warning), context.console);
+            }
             let Some(outage) = service.broker_outage else {
                 continue;
             };
@@ -308,6 +311,7 @@ struct ServiceSurvey {
     /// The reason why the service claims no work at all, if there is one.
     standstill: Option<&'static str>,
     broker_outage: Option<BrokerOutage>,
+    stuck_instance: Option<String>,
     crowded_queues: Vec<CrowdedQueue>,
     paused_types: Vec<PausedType>,
     /// Notes about the service as a whole.
@@ -436,6 +440,7 @@ impl listing::PagedList for BlockedStreams {
             gaps: blocked.gaps,
             standstill: circumstances.standstill_reason(),
             broker_outage: circumstances.broker_outage,
+            stuck_instance: circumstances.describe_stuck_instance(),
             crowded_queues: circumstances.crowded_queues.clone(),
             paused_types: match after {
                 None => work_rows::pauses::list_types(tx).await?,
@@ -529,6 +534,7 @@ impl listing::PagedList for BlockedStreams {
             }
             // The totals would promise that nothing needs attention.
             let has_warning = service.broker_outage.is_some()
+                || service.stuck_instance.is_some()
                 || !service.crowded_queues.is_empty()
                 || !service.paused_types.is_empty();
             if survey.stalled == 0 && has_warning {

@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::diagnosis::{
-    BrokerOutage, HeldBackMessages, IdleInstance, OwnedPartitions, PartitionOwner, RowFacts,
+    HeldBackMessages, IdleInstance, OwnedPartitions, PartitionOwner, RowFacts,
     ServiceCircumstances, UnsentMessages,
 };
 use crate::error::Result;
@@ -77,6 +77,8 @@ columns!(IdleInstance {
 columns!(HeldBackMessages { count, first });
 columns!(UnsentMessages {
     instance_id,
+    message_count,
+    is_sample,
     stream_count,
     reclaimed_stream_count,
     oldest_id,
@@ -142,8 +144,7 @@ pub async fn look_for_outage(
 ) -> Result<()> {
     let [unsent, unstamped] = tx.batch(ERROR_CONTEXT, outage_queries(tx)).await?;
     circumstances.unstamped = read(ERROR_CONTEXT, &unstamped)?.pop().unwrap_or_default();
-    let unsent = read(ERROR_CONTEXT, &unsent)?;
-    circumstances.broker_outage = BrokerOutage::detect(&unsent, circumstances);
+    circumstances.diagnose_unsent(read(ERROR_CONTEXT, &unsent)?);
     Ok(())
 }
 

@@ -16,12 +16,12 @@ SELECT i.instance_id, unsent.*,
         LIMIT 1) IS NOT NULL AS has_unclaimed_rows
 FROM wh_service_instances AS i
 CROSS JOIN LATERAL (
-    SELECT count(*) AS stream_count,
+    SELECT sum(lane.count)::bigint AS message_count, sum(lane.count) >= $max_rows AS is_sample, count(*) AS stream_count,
            count(*) FILTER (WHERE lane.attempts > 1) AS reclaimed_stream_count,
            (array_agg(lane.oldest_id ORDER BY lane.since, lane.oldest_id))[1] AS oldest_id,
            min(lane.since) AS oldest_due_at
     FROM (
-        SELECT held.lane_id, max(held.attempts) AS attempts, min(held.since) AS since,
+        SELECT held.lane_id, count(*), max(held.attempts) AS attempts, min(held.since) AS since,
                (array_agg(held.message_id ORDER BY held.since, held.message_id))[1] AS oldest_id
         FROM (
             SELECT w.message_id, coalesce(w.stream_id, w.message_id) AS lane_id, w.attempts, due_since(w) AS since
