@@ -64,6 +64,13 @@ pub fn projection_warning() -> Warning {
     )
 }
 
+pub fn passed_warning() -> Warning {
+    Warning::new(
+        "The projection has already passed it, and has to rewind if it runs.",
+        "Their projections have already passed them, and have to rewind if they run.",
+    )
+}
+
 /// The price of setting projection items aside.
 pub fn set_aside_warning() -> Warning {
     Warning::general("Newer events will overtake the projection items that are set aside.")

@@ -191,6 +191,14 @@ pub fn out_of_order_objection(
                     .with_plural("Newer messages of their streams have already run."),
             )
         }
+        LaterRan::Leased => {
+            let message = "A worker holds newer messages of its stream, and may run them first.";
+            let plural = "Workers hold newer messages of their streams, and may run them first.";
+            Some(
+                Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
+                    .with_plural(plural),
+            )
+        }
         LaterRan::Unknown if route == RerunRoute::Replay => Some(unknown_order_objection()),
         LaterRan::Unknown | LaterRan::No | LaterRan::Unordered => None,
     }

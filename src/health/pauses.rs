@@ -6,9 +6,6 @@ use crate::base::message_type::MessageType;
 use crate::base::text::counted;
 use crate::domain::circuit_breaker::PausedType;
 use crate::domain::redact::Redactor;
-use crate::invocation::shell::quote_argument;
-use crate::invocation::suggest::{SuggestedCommand, command};
-use crate::output::format::NextStep;
 
 pub fn short_name(paused: &PausedType) -> String {
     MessageType::new(&paused.name).short()
@@ -34,15 +31,4 @@ pub fn describe_cause(paused: &PausedType, redactor: &Redactor) -> String {
 
     let messages = counted(*count, "message", "messages");
     format!("{messages} failed with {}", mask_error(error, redactor))
-}
-
-/// The command that resumes a type without touching the messages that people have parked.
-fn resume_command(message_type: &str, service: &str) -> SuggestedCommand {
-    let name = quote_argument(&MessageType::new(message_type).short());
-    command!("unpark --paused --type {name}").for_service(service)
-}
-
-pub fn resume_step(message_type: &str, service: &str) -> NextStep {
-    let resume = resume_command(message_type, service);
-    NextStep::new(&resume, "resume it if the error is over")
 }

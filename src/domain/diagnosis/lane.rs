@@ -146,7 +146,13 @@ impl LaneDiagnosis {
     pub fn advise_for(&mut self, class: Option<ErrorClass>) {
         let needs_fix = class.is_some_and(|class| class.cause == ErrorCause::NeedsAFix);
         self.suggests_park = self.can_be_overtaken && needs_fix;
-        self.rank_remedies(class.map(|class| class.verdict));
+        let is_paused = self
+            .subject
+            .as_ref()
+            .is_some_and(|(it, _)| it.wait.is_paused());
+        if !is_paused {
+            self.rank_remedies(class.map(|class| class.verdict));
+        }
     }
 
     /// Moves the best remedy for the subject's cause and verdict to the front.

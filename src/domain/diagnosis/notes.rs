@@ -51,6 +51,8 @@ pub(super) fn build_notes(
     let has_been_tried = head_facts.row.tries() > 0 || head_facts.row.status.is_failed();
     if circumstances.has_dead_letters()
         && has_been_tried
+        // Further pauses can keep its attempts from running out.
+        && !head_facts.wait.is_paused()
         && matches!(head_cause, WaitCause::RetryScheduled(_))
     {
         notes.extend(forecast_dead_lettering(head_facts, circumstances));
@@ -95,8 +97,7 @@ fn describe_overtaking(
         && row.processed_at.is_none()
         && row.scheduled_for > Some(now);
     if head.is_passed {
-        notes
-            .push("The projection has already passed it, and has to rewind if it runs.".to_owned());
+        notes.push(overtaking::passed_warning().about_one.to_string());
     } else if is_postponed_item && (counts.followers != Some(0) || !row.status.is_failed()) {
         notes.push(overtaking::PROJECTION_CAVEAT.to_owned());
     }

@@ -355,6 +355,12 @@ impl RemedyInputs<'_> {
             WaitCause::RetryScheduled(at) if self.is_out_of_attempts() => {
                 format!("{}, {LAST_CLAIM}", at.relative_to(now))
             }
+            WaitCause::RetryScheduled(at) if self.facts.wait.is_paused() => {
+                format!(
+                    "it runs {}, unless its pause is renewed",
+                    at.relative_to(now)
+                )
+            }
             WaitCause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
                 format!("it runs {}", at.relative_to(now))
             }
@@ -471,6 +477,12 @@ impl RemedyInputs<'_> {
     }
 
     fn retry(&self) -> LaneRemedy {
+        if self.facts.wait.is_paused() {
+            return self.ineffective_remedy(
+                "retry",
+                "this would use up an attempt while its type is paused",
+            );
+        }
         if self.facts.wait.is_scheduled_by_application() {
             return self.ineffective_remedy(
                 "retry",
@@ -630,6 +642,12 @@ impl RemedyInputs<'_> {
     }
 
     fn promote(&self) -> LaneRemedy {
+        if self.facts.wait.is_paused() {
+            return self.ineffective_remedy(
+                "promote",
+                "this would cost it the place in its stream that the pause keeps",
+            );
+        }
         if matches!(
             self.cause,
             WaitCause::Obstructed(ClaimObstacle::StateMissing)

@@ -70,6 +70,7 @@ pub(super) fn summarize_lane(lane: &LaneDiagnosis, circumstances: &ServiceCircum
         (LaneCondition::StuckButBypassed, _) => {
             "is not stuck, but other messages bypass one that needs attention".to_owned()
         }
+        (LaneCondition::Blocked, None) if facts.row.status.is_failed() => "is waiting".to_owned(),
         (LaneCondition::Blocked | LaneCondition::Working, None) => {
             "is waiting, and no action is needed".to_owned()
         }
@@ -175,6 +176,9 @@ fn describe_state(
             "has no attempts left and will be dead-lettered when it is next claimed, unless the \
              service allows more attempts"
                 .to_owned()
+        }
+        WaitCause::RetryScheduled(at) if facts.wait.is_paused() => {
+            format!("is paused until {}", at.time_of_day(now))
         }
         WaitCause::RetryScheduled(at) if facts.row.is_untried_watchdog_tick() => {
             format!(

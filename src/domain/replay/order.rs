@@ -8,6 +8,8 @@ use crate::domain::tables::WorkTable;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LaterRan {
     Yes,
+    /// A live instance holds one, and may run it at any moment.
+    Leased,
     No,
     Unknown,
     /// There is no order to break: no stream, or an inbox message that is a command or already
@@ -16,10 +18,14 @@ pub enum LaterRan {
 }
 
 impl LaterRan {
+    pub fn breaks_order(self) -> bool {
+        matches!(self, Self::Yes | Self::Leased)
+    }
+
     /// The name used in the audit log.
     pub const fn name(self) -> &'static str {
         match self {
-            Self::Yes => "yes",
+            Self::Yes | Self::Leased => "yes",
             Self::No => "no",
             Self::Unknown => "unknown",
             Self::Unordered => "no-order",
@@ -113,13 +119,16 @@ pub fn assess_later_messages(
     let (ran, evidence) = match table {
         WorkTable::Inbox => assess_inbox(later),
         _ if !has_stream => (LaterRan::Unordered, "it has no stream"),
-        _ if later.has_live_lease => (
-            LaterRan::Yes,
-            "a live instance is working on a newer row in the stream",
-        ),
         WorkTable::Perspective => assess_projection(later),
         WorkTable::Outbox => assess_outbox(later),
     };
+    if later.has_live_lease
+        && table != WorkTable::Inbox
+        && matches!(ran, LaterRan::No | LaterRan::Unknown)
+    {
+        let evidence = "a live instance is working on a newer row in the stream";
+        return (LaterRan::Leased, evidence.to_owned());
+    }
 
     (ran, evidence.to_owned())
 }
@@ -236,7 +245,10 @@ mod tests {
             stored(|later| later.later_version_ran = true),
             LaterRan::Yes
         );
-        assert_eq!(stored(|later| later.has_live_lease = true), LaterRan::Yes);
+        assert_eq!(
+            stored(|later| later.has_live_lease = true),
+            LaterRan::Leased
+        );
         assert_eq!(
             stored(|later| later.has_doubtful_lease = true),
             LaterRan::Unknown

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::change;
+use super::{change, run};
 use crate::cross_cutting::notify::Webhook;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -422,4 +422,85 @@ async fn it_changes_no_schedule_that_someone_else_has_set(db: TestDatabase) {
         )
         .await;
     assert_eq!(BTreeSet::from_iter(parked), expected);
+}
+
+/// Runs the breaker's park, and returns the id of its operation.
+async fn pause_until(db: &TestDatabase, until: &str) -> Uuid {
+    change(db, &format!("park --failing-types 10 --until {until}"))
+        .run()
+        .expect_status(0);
+    db.scalar(
+        "SELECT operation_id FROM whizbang_operator.operations ORDER BY started_at DESC LIMIT 1",
+    )
+    .await
+}
+
+#[suite::test(any_era)]
+async fn nothing_hurries_a_paused_message_or_predicts_its_dead_letter(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    add_outage(&db).await;
+    let stream = Uuid::now_v7();
+    let parcel = message("Shop.ShipParcel, Shop", "a")
+        .stream(stream)
+        .at("-2h");
+    let head = db
+        .insert(parcel.attempts(4).failed(TIMEOUT).scheduled_in("4m"))
+        .await;
+    db.insert(Row::outbox().stream(stream).at("-1h")).await;
+    pause_until(&db, "+15m").await;
+
+    let mut screens = Screens::new();
+    for line in [
+        &format!("stream blocked {stream}"),
+        &format!("message show {head}"),
+        "poison list --min-attempts 4",
+    ] {
+        let output = run(&db, line);
+        let steps = output.next_steps().concat();
+        assert!(
+            !["unpark", "retry", "promote"]
+                .iter()
+                .any(|verb| steps.contains(verb)),
+            "{steps}"
+        );
+        screens.add(&output);
+    }
+}
+
+#[suite::test(each_era(C, EPlus))]
+async fn a_renewed_pause_can_be_undone(db: TestDatabase) {
+    let tables = ["wh_outbox", db.era().inbox_states()];
+    add_outage(&db).await;
+    add_failures(&db, 12, |_| Row::inbox(), TIMEOUT).await;
+    pause_until(&db, "+15m").await;
+    for table in tables {
+        db.execute(&format!(
+            "UPDATE {table} SET attempts = 2, scheduled_for = now() + '2 min'"
+        ))
+        .await;
+    }
+    let renewal = pause_until(&db, "+15m").await;
+
+    let undone = change(&db, &format!("undo {renewal}"))
+        .run()
+        .expect_status(0);
+
+    assert_eq!(undone.json()["summary"]["done"], 24);
+    run(&db, "check paused-types").expect_status(0);
+}
+
+#[suite::test(any_era)]
+async fn the_undo_of_a_trial_says_how_to_end_the_rest_of_the_pause(db: TestDatabase) {
+    add_outage(&db).await;
+    pause_until(&db, "+10m").await;
+    db.execute(
+        "UPDATE wh_outbox SET attempts = 2, scheduled_for = now() + '2 min'
+         WHERE message_id = (SELECT message_id FROM wh_outbox ORDER BY 1 LIMIT 1)",
+    )
+    .await;
+    let trial = pause_until(&db, "+30m").await;
+
+    let undone = change(&db, &format!("undo {trial}")).run().expect_status(0);
+
+    undone.assert_stdout_contains("unpark --paused --type ShipParcel");
 }

@@ -46,3 +46,42 @@ async fn a_replay_mentions_a_former_schedule_but_no_backoff(db: TestDatabase) {
         );
     }
 }
+
+#[suite::test(any_era)]
+async fn a_scheduled_message_is_looked_at_before_it_is_promoted(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let stream = Uuid::now_v7();
+    db.insert(Row::outbox().stream(stream).at("-2h").scheduled_in("14d"))
+        .await;
+    db.insert(Row::outbox().stream(stream).at("-1h")).await;
+
+    let explained = run(&db, &format!("stream blocked {stream}"));
+
+    assert!(
+        explained.next_steps()[0].contains("message show"),
+        "{explained:?}"
+    );
+}
+
+#[suite::test(any_era)]
+async fn a_retry_warns_if_the_projection_has_passed_the_item(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let first = db.insert(Row::stored_event(stream, 1)).await;
+    let second = db.insert(Row::stored_event(stream, 2)).await;
+    let item = db
+        .insert(
+            Row::perspective_event()
+                .stream(stream)
+                .event(first)
+                .parked(),
+        )
+        .await;
+    let warns = || {
+        let retry = change(&db, &format!("retry {item} --dry-run")).run();
+        retry.expect_status(0).stdout.contains("rewind")
+    };
+    assert!(!warns());
+
+    db.insert(Row::cursor(stream, Some(second))).await;
+    assert!(warns());
+}

@@ -9,7 +9,6 @@ use super::plan::ReplayItem;
 use crate::changes::engine::locks;
 use crate::domain::change::{ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
-use crate::domain::replay::order::LaterRan;
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::stream_hold::StreamHold;
 use crate::domain::tables::WorkTable;
@@ -147,14 +146,18 @@ async fn find_overtaken_elsewhere(
         .iter()
         .filter_map(|item| item.facts.as_ref())
         .filter(|item| item.has_followers && item.message.table != Some(WorkTable::Outbox))
-        .filter(|item| item.message.later_ran.0 != LaterRan::Yes)
+        .filter(|item| !item.message.later_ran.0.breaks_order())
         .map(|item| item.message.choice.chosen.letter.dead_letter_id)
         .collect();
 
     if !ids.is_empty() {
         let lookup = replay_owners::find(tx, &ids).await?;
         let order = StreamOrder::read(tx, &lookup, &ids).await?;
-        ids.retain(|&id| matches!(order.later_ran(id), Some((LaterRan::Yes, _))));
+        ids.retain(|&id| {
+            order
+                .later_ran(id)
+                .is_some_and(|(later, _)| later.breaks_order())
+        });
     }
     Ok(BTreeSet::from_iter(ids))
 }

@@ -12,6 +12,7 @@ use crate::changes::engine::side_effects;
 use crate::changes::verbs;
 use crate::changes::verbs::guards::handover;
 use crate::changes::verbs::guards::rerun::{self, MessageHistory};
+use crate::changes::verbs::work_rows::renew_pauses::warn_about_remaining_pauses;
 use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
 use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
@@ -25,6 +26,7 @@ use crate::store::operator::retention as retained;
 use crate::store::operator::undo::{self, DoneItem};
 use crate::store::service::health::instances;
 use crate::store::service::messages::rerun::dead_letters_query;
+use crate::store::service::work_rows::pauses;
 use crate::store::service::writes::result_check::{self, ByOrdinal, RowDifference};
 use crate::store::service::{dead_letters, service_settings};
 use crate::store::{ReadTx, Statement};
@@ -168,11 +170,11 @@ pub async fn plan(
         ids,
         settings.method.is_keyed_by_message(),
     );
-    tx.prefetch(
-        "read the operation's items",
-        vec![done_query, service_settings::inbox_retention_query(tx)],
-    )
-    .await;
+    let mut queries = vec![done_query, service_settings::inbox_retention_query(tx)];
+    if settings.action == ChangeAction::Park {
+        queries.push(pauses::any_pause_query(tx));
+    }
+    tx.prefetch("read the operation's items", queries).await;
 
     let mut planned = find(tx, ids, settings).await?;
     let retention = service_settings::fetch_inbox_retention(tx).await?;
@@ -184,6 +186,9 @@ pub async fn plan(
     }
 
     check_rerun(tx, &mut planned, settings).await?;
+    if settings.action == ChangeAction::Park {
+        warn_about_remaining_pauses(tx, &mut planned, settings.operation).await?;
+    }
     if settings.method.removes_work_row() {
         warn_about_lasting_effects(tx, &mut planned, settings.operation).await?;
     }

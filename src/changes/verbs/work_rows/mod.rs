@@ -7,7 +7,7 @@ mod outage;
 pub mod park;
 pub mod promote;
 pub mod release_lease;
-mod renew_pauses;
+pub mod renew_pauses;
 mod reschedule;
 pub mod retention;
 pub mod retry;
@@ -15,6 +15,8 @@ mod rule;
 pub mod set_aside;
 mod tails;
 pub mod unpark;
+
+use std::collections::BTreeSet;
 
 use clap::Args;
 use serde::{Deserialize, Serialize};
@@ -28,6 +30,7 @@ use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::domain::backoff::MAX_RETRY_WAIT;
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::overtaking;
 use crate::domain::postponement::Postponement;
 use crate::domain::replay::warnings::streamless_warning;
 use crate::domain::rerun::at_most_once_objection;
@@ -38,6 +41,7 @@ use crate::flags::recorded::{self, overrides};
 use crate::invocation::suggest::command;
 use crate::store::ReadTx;
 use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::service::streams::fetch_rows_with_context;
 use crate::store::service::work_rows::parks::{RecordedSchedule, ScheduleHistory};
 use crate::store::service::writes::wakeups::WokenInstances;
 
@@ -140,6 +144,27 @@ async fn warn_about_postponed(
             .extend(postponements.filter_map(|it| it.to_warning(Some(now))));
     }
 
+    Ok(())
+}
+
+/// Warns about the projection items whose projections have gone on without them.
+async fn warn_about_passed(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<PlannedRow>],
+) -> Result<()> {
+    let items = rows(planned).filter(|row| row.table == WorkTable::Perspective);
+    let ids = Vec::from_iter(items.map(|row| row.message_id));
+    let mut found = fetch_rows_with_context(tx, &ids, Some(WorkTable::Perspective)).await?;
+    found.retain(|(_, row)| row.as_read().is_some_and(|facts| facts.is_passed));
+    let passed = BTreeSet::from_iter(found.iter().map(|(key, _)| key.message_id));
+
+    for item in planned {
+        if let Some(facts) = &item.facts
+            && passed.contains(&facts.row.message_id)
+        {
+            item.warnings.push(overtaking::passed_warning());
+        }
+    }
     Ok(())
 }
 

@@ -6,14 +6,18 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::base::message_type::MessageType;
 use crate::base::text::counted;
-use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::change::{ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::circuit_breaker::renewal::{self, ParkEvent, PausedMessage, TRIAL_TIME};
+use crate::domain::objection::Warning;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::store::AuditedTx;
+use crate::invocation::shell::quote_argument;
+use crate::invocation::suggest::command;
 use crate::store::service::work_rows::pauses;
 use crate::store::service::writes::{schedules, set_aside};
+use crate::store::{AuditedTx, ReadTx};
 
 /// More rows could make a statement time out.
 const ROWS_PER_STATEMENT: usize = 5_000;
@@ -48,6 +52,26 @@ pub(super) async fn renew_pauses(
             counted(renewed_count, "message", "messages"),
             until.saturating_add(TRIAL_TIME).rfc3339_seconds()
         );
+    }
+    Ok(())
+}
+
+/// Says how to end the rest of a pause, because an undo releases only the items of its operation.
+pub async fn warn_about_remaining_pauses<F>(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<F>],
+    operation: Uuid,
+) -> Result<()> {
+    for queued_type in pauses::find_left_by_undo(tx, operation).await? {
+        let name = MessageType::new(&queued_type.name).short();
+        let resume = command!("unpark --paused --type {}", quote_argument(&name));
+        let warning = Warning::general(format!(
+            "Other runs of the circuit breaker have paused more {name} messages. To resume those \
+             too, run {resume}."
+        ));
+        for item in &mut *planned {
+            item.warnings.push(warning.clone());
+        }
     }
     Ok(())
 }

@@ -125,6 +125,7 @@ impl WorkRowRule for RetryRule {
             self.attempt_limit.check(item, tx.capabilities());
         }
 
+        work_rows::warn_about_passed(tx, planned).await?;
         work_rows::warn_about_postponed(tx, planned).await
     }
 

@@ -40,10 +40,10 @@ use crate::session::context::Context;
 use crate::store::Store;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::streams::{self, delays};
-use crate::store::service::work_rows::RowKey;
 use crate::store::service::work_rows::poison::{
     self, CandidateKey, PoisonPageStart, PoisonSelection,
 };
+use crate::store::service::work_rows::{RowKey, pauses};
 use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
@@ -160,6 +160,7 @@ pub struct PoisonRow {
     state: WorkState,
     /// Whether it is due, but no instance will claim or finish it.
     is_stuck: bool,
+    is_paused: bool,
     /// Whether it has no error, and its attempts are only leases that ran out during an outage.
     awaits_broker: bool,
     has_attempts_left: bool,
@@ -313,6 +314,7 @@ impl listing::PagedList for PoisonListing {
         let now = tx.now();
         let Obstacles {
             stalled,
+            paused,
             broker_outage,
         } = read_obstacles(tx, &rows).await?;
         let has_dead_letters = tx.capabilities().has_dead_letters();
@@ -332,6 +334,7 @@ impl listing::PagedList for PoisonListing {
                 message_id: key.message_id,
             };
             let is_stuck = stalled.contains(&row_key);
+            let is_paused = paused.contains(&row_key);
             let awaits_broker = broker_outage.is_some()
                 && row.as_read().is_some_and(|row| row.may_await_broker(now));
             if awaits_broker {
@@ -339,10 +342,12 @@ impl listing::PagedList for PoisonListing {
             }
 
             // A service without dead letters retries indefinitely.
-            let can_be_dead_lettered = has_dead_letters && !is_stuck && !awaits_broker;
+            let can_be_dead_lettered =
+                has_dead_letters && !is_stuck && !is_paused && !awaits_broker;
             let candidate = row.map(|work| PoisonRow {
                 state: work.state(now),
                 is_stuck,
+                is_paused,
                 awaits_broker,
                 has_attempts_left: !has_dead_letters || work.tries() < self.max_attempts,
                 dead_lettered_in: if can_be_dead_lettered {
@@ -411,7 +416,7 @@ impl listing::PagedList for PoisonListing {
 
     fn next_steps(&self, (key, _): &Self::Row, service: &str) -> Vec<NextStep> {
         let id = key.message_id;
-        if self.broker_outage.is_some() {
+        if self.broker_outage.is_some() || self.shown.has_paused {
             let explain = command!("stream blocked {id}").for_service(service);
             return vec![NextStep::new(&explain, "see why the first one waits")];
         }
@@ -451,6 +456,8 @@ struct Obstacles {
     /// The rows that are due, but that no instance will claim or finish. They are never
     /// dead-lettered, because the service dead-letters only what it claims.
     stalled: BTreeSet<RowKey>,
+    /// The rows that a circuit breaker has paused, and may pause again.
+    paused: BTreeSet<RowKey>,
     broker_outage: Option<BrokerOutage>,
 }
 
@@ -460,9 +467,10 @@ async fn read_obstacles(
 ) -> Result<Obstacles> {
     let now = tx.now();
     let readable = rows.iter().filter_map(|(_, row)| row.as_read());
+    let has_pause = pauses::is_any_active(tx).await?;
     let waiting_ids: Vec<Uuid> = readable
         .clone()
-        .filter(|row| row.state(now) == WorkState::Waiting)
+        .filter(|row| has_pause || row.state(now) == WorkState::Waiting)
         .map(|row| row.message_id)
         .collect();
     let has_unsent = readable.clone().any(|row| row.may_await_broker(now));
@@ -476,8 +484,14 @@ async fn read_obstacles(
     }
 
     let mut stalled = BTreeSet::new();
+    let mut paused = BTreeSet::new();
     for (key, facts) in streams::fetch_rows_with_context(tx, &waiting_ids, None).await? {
-        if let DecodedRow::Read(facts) = facts
+        let DecodedRow::Read(facts) = facts else {
+            continue;
+        };
+        if facts.wait.is_paused() {
+            paused.insert(key);
+        } else if facts.row.state(now) == WorkState::Waiting
             && diagnose_row(&facts, &circumstances).is_stalled()
         {
             stalled.insert(key);
@@ -485,6 +499,7 @@ async fn read_obstacles(
     }
     Ok(Obstacles {
         stalled,
+        paused,
         broker_outage: circumstances.broker_outage,
     })
 }

@@ -39,6 +39,7 @@ impl PoisonRow {
         match self.state {
             _ if self.is_stuck => Cell::text("stuck").toned(Tone::Urgent),
             _ if self.awaits_broker => "unsent".into(),
+            _ if self.is_paused => "paused".into(),
             WorkState::Parked => Cell::text("parked").toned(Tone::Warning),
             _ if self.work.at_most_once_schedule.is_some() => {
                 Cell::text("at most once").toned(Tone::Warning)
@@ -53,6 +54,7 @@ impl PoisonRow {
 #[derive(Default)]
 pub(super) struct PoisonTotals {
     has_unreadable: bool,
+    pub has_paused: bool,
     with_attempts_left: u64,
     used_up: u64,
     /// For each message without attempts left that the service will dead-letter, the time until it
@@ -76,6 +78,7 @@ impl PoisonTotals {
             return;
         }
 
+        self.has_paused |= row.is_paused;
         self.silent += u64::from(row.work.fails_silently());
         if row.has_attempts_left {
             self.with_attempts_left += 1;

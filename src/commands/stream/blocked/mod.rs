@@ -260,9 +260,6 @@ impl BlockedStreams {
                 let pause = pauses::describe_pause(paused, now);
                 let cause = pauses::describe_cause(paused, &redactor);
                 self.warn_about(name, &format!("{pause}, because {cause}"), context.console);
-                context
-                    .console
-                    .suggest([pauses::resume_step(&paused.name, name)]);
             }
         }
     }

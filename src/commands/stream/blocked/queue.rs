@@ -9,6 +9,7 @@ use crate::domain::diagnosis::{
     LaneCondition, LaneDiagnosis, ParkedBy, RowFacts, WaitCause, WaitLabel,
 };
 use crate::domain::judgement::ErrorCause;
+use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
@@ -47,6 +48,9 @@ pub fn describe_lane(name: &str, lane: &LaneDiagnosis) -> String {
         (_, Some(standstill)) => format!("{name} is waiting in {queue}, and {standstill}."),
         (LaneCondition::Bypassed, None) if has_stream => {
             format!("{name} is not blocked in {queue}. Other messages bypass one that waits.")
+        }
+        (LaneCondition::Blocked | LaneCondition::Bypassed, None) if is_paused(lane) => {
+            format!("{name} is waiting for a paused message in {queue}.")
         }
         (LaneCondition::Blocked | LaneCondition::Bypassed, None) if is_retrying => {
             format!("{name} is waiting for a retry in {queue}.")
@@ -100,14 +104,28 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     if matches!(cause, WaitCause::Unknown) && !layout.wide {
         screen.line("Use --wide to see the columns of its row.");
     }
-    if facts.wait.is_paused() && is_scheduled(cause) {
-        screen.line(PAUSE_EXPLANATION);
+    let error_cause = error_cause.and_then(|it| it.if_informative(facts.row.error.as_deref()));
+    let failing_since = facts
+        .wait
+        .failing_since
+        .filter(|since| is_late(*since, layout.now));
+    if let Some(time) = failing_since.and_then(|since| layout.now.since(since)) {
+        screen.line(format!(
+            "It has kept failing for {}.",
+            format_largest_unit(time)
+        ));
     }
-    if !matches!(cause, WaitCause::BrokerDown { .. }) {
-        let error_cause = error_cause.and_then(|it| it.if_informative(facts.row.error.as_deref()));
+    if facts.wait.is_paused() {
+        screen.line(PAUSE_EXPLANATION);
+    } else if !matches!(cause, WaitCause::BrokerDown { .. }) {
         screen.lines(error_cause.map(ErrorCause::advice));
     }
-    screen.lines(advise_waiting(lane, cause));
+    let may_pass = failing_since.is_none()
+        && matches!(
+            error_cause,
+            None | Some(ErrorCause::Transient | ErrorCause::Unknown)
+        );
+    screen.lines(advise_waiting(lane, cause, may_pass));
     screen.lines(deliberate_park(lane).map(|park| {
         let advice = format!(
             "{} parked it on purpose. Ask before you change it.",
@@ -286,8 +304,9 @@ fn is_explained_by_entry(facts: &RowFacts, cause: &WaitCause) -> bool {
     }
 }
 
-/// Says what to expect or do, if no command is better than waiting.
-fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause) -> Option<String> {
+/// Says what to expect or do, if no command is better than waiting. `may_pass` is false if the
+/// message's error needs a person.
+fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause, may_pass: bool) -> Option<String> {
     let wait = lane
         .remedies
         .first()
@@ -296,6 +315,10 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause) -> Option<String> {
     match cause {
         _ if lost_park(lane).is_some() || lane.suggests_park => None,
         WaitCause::RetryScheduled(_) if deliberate_park(lane).is_some() => None,
+        WaitCause::RetryScheduled(_) if is_paused(lane) => Some(
+            "The breaker renews the pause while they fail, so fix the error and let them resume."
+                .to_owned(),
+        ),
         WaitCause::RetryScheduled(_) if is_scheduled_by_application(lane) => Some(
             "It hasn't failed. The application scheduled it, and later messages of its stream wait \
              until it has run."
@@ -303,16 +326,19 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause) -> Option<String> {
         ),
         WaitCause::RetryScheduled(_)
         | WaitCause::LiveLease { .. }
-        | WaitCause::InstanceStopped { .. } => lane
-            .standstill
-            .is_none()
-            .then(|| "No action is needed yet.".to_owned()),
+        | WaitCause::InstanceStopped { .. } => (may_pass && lane.standstill.is_none()).then(|| "No action is needed yet.".to_owned()),
         _ if only_awaits_claim(lane) => None,
         _ => Some(wait.effect.clone()),
     }
 }
 
-fn is_scheduled_by_application(lane: &LaneDiagnosis) -> bool {
+pub fn is_paused(lane: &LaneDiagnosis) -> bool {
+    lane.subject
+        .as_ref()
+        .is_some_and(|(facts, _)| facts.wait.is_paused())
+}
+
+pub fn is_scheduled_by_application(lane: &LaneDiagnosis) -> bool {
     let facts = lane.subject.as_ref().map(|(facts, _)| facts);
     facts.is_some_and(|facts| facts.wait.is_scheduled_by_application())
 }
@@ -357,9 +383,13 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
 
     let park = deliberate_park(lane);
     let may_have_run = at_most_once_row(lane);
+    let is_scheduled = is_scheduled_by_application(lane);
     let first_look = park.map(read_reason_step).or_else(|| {
-        let show = command!("message show {} --payload", may_have_run?.message_id);
-        Some(NextStep::new(&show, "see what to look for"))
+        let show = command!("message show {} --payload", lane.subject_row()?.message_id);
+        match may_have_run {
+            Some(_) => Some(NextStep::new(&show, "see what to look for")),
+            None => is_scheduled.then(|| NextStep::new(&show, "see what is scheduled")),
+        }
     });
     let remedies = useful_remedies(lane)
         // Parking the head would usually just keep its followers waiting longer.
@@ -370,6 +400,7 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
                 (Some(_), "retry") => "run it again, once that is agreed",
                 (None, "promote") if may_have_run.is_some() => "dead-letter it, if it ran",
                 (None, "retry") if may_have_run.is_some() => "run it again, if it didn't",
+                (None, "promote") if is_scheduled => "cancel it, if the others can't wait",
                 _ => remedy.purpose,
             };
             Some(NextStep {

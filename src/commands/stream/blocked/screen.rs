@@ -8,10 +8,9 @@ use super::queue::{
     subject_entry, way_out_steps,
 };
 use crate::base::text::counted;
-use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis, WaitCause};
+use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis};
 use crate::domain::judgement::ErrorCause;
 use crate::domain::tables::WorkTable;
-use crate::health::pauses;
 use crate::invocation::suggest::command;
 use crate::output::format::{Layout, NextStep, Screen, Text};
 use crate::reporting::answer::interleave_steps;
@@ -124,9 +123,6 @@ impl<'a> StreamScreen<'a> {
         let mut steps = interleave_steps(self.drawn.iter().map(|(lane, _)| remedy_steps(lane)));
         let service = self.diagnosis.service.as_str();
 
-        if let Some(name) = self.find_paused_type() {
-            steps.insert(0, pauses::resume_step(name, service));
-        }
         if !self.diagnosis.crowded_queues.is_empty() {
             steps.splice(..0, way_out_steps(&self.diagnosis.crowded_queues, service));
         } else if self.drawn.iter().any(|(lane, _)| only_awaits_claim(lane)) {
@@ -145,17 +141,6 @@ impl<'a> StreamScreen<'a> {
             steps.push(NextStep::new(&report, "write it up for a ticket"));
         }
         steps
-    }
-
-    fn find_paused_type(&self) -> Option<&str> {
-        self.drawn.iter().find_map(|(lane, _)| {
-            let (facts, cause) = lane.subject.as_ref()?;
-            let is_paused = facts.wait.is_paused() && matches!(cause, WaitCause::RetryScheduled(_));
-            let row = is_paused.then_some(&facts.row)?;
-            row.message_type
-                .as_deref()
-                .or(row.perspective_name.as_deref())
-        })
     }
 
     /// The subject of the headlines, such as `Stream 5f8c9d1b`.

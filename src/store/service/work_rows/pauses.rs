@@ -52,6 +52,11 @@ queries! {
          GROUP BY 1, 2"
     ));
 
+    LEFT_BY_UNDO = on_work_rows(concat!(
+        include_str!("pauses/paused.sql"),
+        include_str!("pauses/left_by_undo.sql")
+    ));
+
     PAUSED_BEFORE = on_work_rows("
         SELECT DISTINCT p.source_table, queued_type_of(p) AS type
         FROM passing AS p
@@ -109,11 +114,16 @@ struct RenewableRow {
     first_pause_end: Instant,
 }
 
+/// Whether any message may be paused.
+pub async fn is_any_active(tx: &mut ReadTx<'_>) -> Result<bool> {
+    let [pauses] = tx.batch(ERROR_CONTEXT, [any_pause_query(tx)]).await?;
+    Ok(!pauses.is_empty())
+}
+
 /// Lists the paused types. Those whose messages have used the most attempts come first. The list is
 /// empty if this role may not read the audit log.
 pub async fn list_types(tx: &mut ReadTx<'_>) -> Result<Vec<PausedType>> {
-    let [pauses] = tx.batch(ERROR_CONTEXT, [any_pause_query(tx)]).await?;
-    if pauses.is_empty() {
+    if !is_any_active(tx).await? {
         return Ok(Vec::new());
     }
 
@@ -134,10 +144,19 @@ pub async fn list_types(tx: &mut ReadTx<'_>) -> Result<Vec<PausedType>> {
     Ok(types)
 }
 
+/// Finds the types of which messages stay paused if `operation` is undone, provided that it is a
+/// pause.
+pub async fn find_left_by_undo(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<QueuedType>> {
+    if !is_any_active(tx).await? {
+        return Ok(Vec::new());
+    }
+    let query = on_all_rows(LEFT_BY_UNDO, tx).param("operation", operation);
+    tx.fetch_all(ERROR_CONTEXT, query).await
+}
+
 /// Finds the paused types, each with how far its pause has come.
 pub(super) async fn fetch_stages(tx: &mut ReadTx<'_>) -> Result<BTreeMap<QueuedType, PauseStage>> {
-    let [pauses] = tx.batch(ERROR_CONTEXT, [any_pause_query(tx)]).await?;
-    if pauses.is_empty() {
+    if !is_any_active(tx).await? {
         return Ok(BTreeMap::new());
     }
 

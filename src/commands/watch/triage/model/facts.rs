@@ -11,7 +11,9 @@ use super::selection::Selection;
 use crate::base::ids::IdSpace;
 use crate::commands::saga::list::SagaRow;
 use crate::commands::saga::show::SagaDetails;
-use crate::commands::stream::blocked::queue::{at_most_once_row, deliberate_park};
+use crate::commands::stream::blocked::queue::{
+    at_most_once_row, deliberate_park, is_paused, is_scheduled_by_application,
+};
 use crate::domain::diagnosis::LaneDiagnosis;
 use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
 use crate::domain::judgement::ErrorCause;
@@ -132,6 +134,11 @@ impl SelectionFacts {
                     // Whoever parked it has to agree first.
                     _ if lane.and_then(deliberate_park).is_some() => &[],
                     _ if lane.and_then(at_most_once_row).is_some() => &[],
+                    _ if lane
+                        .is_some_and(|it| is_paused(it) || is_scheduled_by_application(it)) =>
+                    {
+                        &[]
+                    }
                     Some(best) if best.name == "retry" => &[Run, Promote],
                     _ if message.row.tries() == 0 && lane.is_none() => &[],
                     None if is_transient => &[Run, Promote],

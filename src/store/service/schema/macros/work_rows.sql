@@ -53,10 +53,11 @@ is_free_of_workers($row) := is_unleased($row) IS TRUE OR has_hold_lease($row);
 -- Whether a row's own state lets a worker claim it during a change's transaction.
 could_be_claimed($row) := $row.processed_at IS NULL AND NOT is_scheduled_ahead($row) AND is_free_of_workers($row);
 
--- Whether a row differs in this column from its earlier `$image` only because it was set aside, or because a change
--- was killed while it held the row's stream.
+-- Whether a row differs in this column from its earlier `$image` only because it was set aside, because its pause was
+-- renewed, or because a change was killed while it held the row's stream.
 is_incidental_change($row, $column, $image) :=
     $column IN ('instance_id', 'lease_expiry') AND (has_aside_mark($row) OR has_hold_lease($row))
+    OR $column = 'scheduled_for' AND keeps_schedule($row.scheduled_for, ($image ->> 'scheduled_for')::timestamptz) IS TRUE
     OR $column = 'scheduled_for' AND coalesce(($image ->> 'scheduled_for')::timestamptz <= now(), true)
        AND (has_aside_mark($row) OR $row.scheduled_for IS NOT NULL AND NOT is_scheduled_ahead($row));
 
