@@ -12,6 +12,7 @@ use crate::base::sentences::Sentences;
 use crate::changes::verbs::replay::{ReplayPreview, preview_replays};
 use crate::domain::alert::{AlertCause, CauseSearch, QUIET_TIME};
 use crate::domain::cause::{CountsByValue, FailedMessages, FailureCause};
+use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::judgement::{ErrorCause, ErrorClass};
 use crate::domain::redact::Redactor;
 use crate::domain::rerun::ALLOW_UNKNOWN_ORDER;
@@ -155,6 +156,7 @@ impl CauseDescriber<'_> {
             Some(ErrorCause::Unknown) | None => "The cause is unknown.",
         });
 
+        advice.extend(cause.example.as_deref().and_then(describe_earlier_loss));
         let classes = cause.classes.most_frequent_first();
         if classes.iter().any(|(it, _)| Some(it.cause) != main_cause) {
             advice.push("Some have another cause.");

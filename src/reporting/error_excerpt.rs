@@ -1,7 +1,7 @@
 //! Shortens an error to the lines that tell what went wrong and where.
 
 use super::error_cells::short_headline;
-use crate::domain::error_text::{StackFrame, application_frames};
+use crate::domain::error_text::{StackFrame, application_frames, describe_earlier_loss};
 use crate::output::format::{Screen, Text, Tone};
 
 pub const MAX_FRAMES: usize = 3;
@@ -39,6 +39,7 @@ pub fn draw_frames(error: Option<&str>, stack: &[String], max_frames: usize) -> 
     screen.line(Text::data(headline)).indented(|trace| {
         trace.lines(lines.into_iter().map(to_text));
     });
+    screen.lines(describe_earlier_loss(error));
     screen
 }
 

@@ -7,6 +7,7 @@ use crate::base::text::counted;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::diagnosis::describe_queue;
+use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::recovery_policy::AT_NEXT_SCAN;
 use crate::domain::trace::{MessageTrace, QueueOutlook, TimelineEntry, TimelineRemark};
@@ -47,6 +48,12 @@ pub(super) fn draw(message: &InService<MessageDetails>, layout: &Layout) -> Scre
         Some(place) => draw_main_place(&name, place),
         None => draw_absence(&name, trace),
     };
+
+    let errors = trace.work_rows.iter().map(|row| &row.error);
+    let mut errors = errors.chain(trace.dead_letters.iter().map(|it| &it.letter.error_text));
+    screen
+        .gap()
+        .lines(errors.find_map(|error| describe_earlier_loss(error.as_deref()?)));
 
     screen.gap().indented(|others| {
         others.entries(places.iter().skip(1).map(other_place_entry));

@@ -3,7 +3,10 @@
 //! A narrow terminal has room for about 30 characters, and the standard messages of HTTP, AMQP,
 //! gRPC and Service Bus clients are all alike for longer than that.
 
-use super::{ExceptionChain, claims_during_outage, join_type_and_message, simple_name};
+use super::{
+    ExceptionChain, claims_during_outage, is_about_earlier_message, join_type_and_message,
+    simple_name,
+};
 
 pub(super) fn describe(chain: &ExceptionChain<'_>, message: &str) -> String {
     let cause = chain.cause();
@@ -67,6 +70,9 @@ fn amqp_reply(message: &str) -> Option<String> {
     };
     // The name before the dash only repeats the code.
     let explanation = text.split_once(" - ").map_or(text, |(_, rest)| rest);
+    if is_about_earlier_message(message) && explanation.starts_with("message size") {
+        return Some(format!("AMQP {code}: an earlier message was too large"));
+    }
     Some(format!("AMQP {code}: {explanation}"))
 }
 

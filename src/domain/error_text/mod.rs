@@ -68,6 +68,19 @@ pub fn error_label(text: &str) -> Option<String> {
     brief::label(ErrorText::parse(text).chains.first()?)
 }
 
+/// Whether RabbitMQ has rejected a publish. It reports that on a later message (facts §18.9).
+pub fn is_about_earlier_message(text: &str) -> bool {
+    text.contains("classId=60, methodId=40")
+}
+
+/// Warns about the loss that an error shows, if it [`is_about_earlier_message`].
+pub fn describe_earlier_loss(text: &str) -> Option<&'static str> {
+    is_about_earlier_message(text).then_some(
+        "RabbitMQ reports this error for an earlier message, which was probably lost. Check what \
+         the receivers are missing.",
+    )
+}
+
 /// `describe` gets the first chain, and the useful part of its cause's message.
 fn summarize(text: &str, describe: impl Fn(&ExceptionChain<'_>, &str) -> String) -> String {
     let error = ErrorText::parse(text);

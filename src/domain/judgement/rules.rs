@@ -8,6 +8,7 @@ use super::{
     CircuitBreaker, ErrorCause, FailureCase, Judgement, JudgementLimits, TriedRule, Verdict,
     phrases,
 };
+use crate::domain::error_text::is_about_earlier_message;
 use crate::domain::failure_reason::FailureReason as Reason;
 
 pub struct BuiltInRule {
@@ -243,6 +244,7 @@ fn check_event_body_missing(
 fn check_unreadable(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let evidence = match case.reason {
         Some(reason) if UNREADABLE_REASONS.contains(&reason) => reason.to_string(),
+        _ if case.error.is_some_and(is_about_earlier_message) => return None,
         // The parser has failed on an answer, and not on the message.
         _ if shows_outage(case) || case.find_phrase(phrases::OTHER_FORMAT).is_some() => {
             return None;

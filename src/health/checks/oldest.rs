@@ -10,6 +10,7 @@ use crate::domain::diagnosis::cause::USUAL_WAIT;
 use crate::domain::diagnosis::{
     BROKER_IS_UNREACHABLE, BrokerOutage, FailingStreams, UnsentMessages,
 };
+use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::redact::Redactor;
 use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
@@ -108,7 +109,10 @@ fn describe_failures(
         Some(error) if failing.has_other_errors => format!("The most common error is {error}."),
         Some(error) => format!("They fail with {error}."),
     };
-    (failures, error)
+    match failing.error.as_deref().and_then(describe_earlier_loss) {
+        Some(loss) => (failures, format!("{error} {loss}")),
+        None => (failures, error),
+    }
 }
 
 async fn read_longest_wait(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {

@@ -85,3 +85,28 @@ async fn a_retry_warns_if_the_projection_has_passed_the_item(db: TestDatabase) {
     db.insert(Row::cursor(stream, Some(second))).await;
     assert!(warns());
 }
+
+#[suite::test(any_era)]
+async fn a_rejected_publish_is_not_blamed_on_the_next_message(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let too_large = "PRECONDITION_FAILED - message size 9 is larger than configured max size 8";
+
+    let mut screens = Screens::new();
+    for (code, text, cause) in [
+        (406, too_large, "transient"),
+        (404, "NOT_FOUND - no exchange 'orders'", "needs-a-fix"),
+    ] {
+        let error = format!(
+            "AlreadyClosedException: Already closed: code={code}, text='{text}', classId=60, \
+             methodId=40"
+        );
+        let id = db
+            .insert(Row::outbox().attempts(1).failed(&error).scheduled_in("4m"))
+            .await;
+
+        let lanes = run(&db, &format!("stream blocked {id} -o json")).json();
+        assert_eq!(lanes["data"][0]["error_cause"], cause);
+        screens.add(&run(&db, &format!("stream blocked {id}")));
+        screens.add(&run(&db, &format!("classify {id}")));
+    }
+}

@@ -8,6 +8,7 @@ use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{
     LaneCondition, LaneDiagnosis, ParkedBy, RowFacts, WaitCause, WaitLabel,
 };
+use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
@@ -104,6 +105,8 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     if matches!(cause, WaitCause::Unknown) && !layout.wide {
         screen.line("Use --wide to see the columns of its row.");
     }
+    let loss = facts.row.error.as_deref().and_then(describe_earlier_loss);
+    screen.lines(loss);
     let error_cause = error_cause.and_then(|it| it.if_informative(facts.row.error.as_deref()));
     let failing_since = facts
         .wait
@@ -120,7 +123,8 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     } else if !matches!(cause, WaitCause::BrokerDown { .. }) {
         screen.lines(error_cause.map(ErrorCause::advice));
     }
-    let may_pass = failing_since.is_none()
+    let may_pass = loss.is_none()
+        && failing_since.is_none()
         && matches!(
             error_cause,
             None | Some(ErrorCause::Transient | ErrorCause::Unknown)
