@@ -30,6 +30,8 @@ pub struct CheckOptions {
     pub requested_by_name: bool,
     /// Whether the results are for a human-readable report, rather than for a monitoring system.
     pub is_human_readable: bool,
+    /// Whether the results may be posted.
+    pub is_posted: bool,
     /// Whether this is the demo, whose messages run only during `demo work`.
     pub is_demo: bool,
     /// Whether to end the acknowledgements of problems that have cleared. This is the only write.
@@ -64,6 +66,7 @@ impl CheckOptions {
             new_within: None,
             requested_by_name: false,
             is_human_readable: false,
+            is_posted: false,
             is_demo: context.settings.is_demo(),
             ends_acknowledgements: false,
             include_library_sagas: context.settings.library_sagas.value,

@@ -35,6 +35,9 @@ pub(super) fn build(scope: &CheckedScope<'_>, results: &[CheckResult]) -> Alert 
             add_quiet_failures(&mut alert, result, scope);
         }
 
+        if let Some(note) = result.advice.as_ref().and_then(|it| it.closing_note) {
+            alert.closing_notes.insert(key(result, scope), note);
+        }
         if result.is_failed_profile() {
             alert.unchecked.push(origin_prefix(result, false, '/'));
         } else if result.state == CheckState::Unknown {
@@ -122,7 +125,6 @@ fn to_problem(result: &CheckResult, scope: &CheckedScope<'_>) -> AlertProblem {
     AlertProblem {
         key: Some(key),
         count,
-        closing_note: result.advice.as_ref().and_then(|it| it.closing_note),
         names: result.names().to_vec(),
         cause_search: result.failed_messages.map(|messages| CauseSearch {
             profile: profile.map(str::to_owned),

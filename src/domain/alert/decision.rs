@@ -92,7 +92,6 @@ struct Sighting {
     severity: Severity,
     patience: Patience,
     headline: String,
-    closing_note: Option<&'static str>,
     /// The errors, their recently failed types, and the names. `None` if some could not be read.
     causes: Option<BTreeSet<String>>,
 }
@@ -105,7 +104,6 @@ impl Sighting {
             let sighting = sightings.entry(key.clone()).or_insert_with(|| Self {
                 severity: Severity::default(),
                 patience: problem.patience,
-                closing_note: problem.closing_note,
                 headline: problem.headline().into_owned(),
                 causes: Some(BTreeSet::new()),
             });
@@ -282,12 +280,14 @@ fn observe(
 
     let no_causes = BTreeSet::new();
     for (key, tracked) in &mut history.tracked {
+        if let Some(&note) = alert.closing_notes.get(key) {
+            tracked.closing_note = Some(note.to_owned());
+        }
         let is_unchecked = alert.acknowledged.contains(key)
             || alert.unchecked.iter().any(|start| key.starts_with(start));
         match sightings.get(key) {
             Some(sighting) => {
                 tracked.last_seen = now;
-                tracked.closing_note = sighting.closing_note.map(str::to_owned);
                 start_tracking_types(tracked, sighting, now);
                 update_peak(tracked, sighting.severity, now);
                 update_causes(tracked, sighting.causes.as_ref(), now);

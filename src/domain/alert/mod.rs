@@ -6,6 +6,7 @@ mod history;
 mod tests;
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 pub use self::decision::{PostDecision, QUIET_TIME, decide};
 pub use self::history::AlertHistory;
@@ -38,6 +39,8 @@ pub struct Alert {
     pub quiet_failures: Vec<QuietFailures>,
     /// The headlines of the problems that have cleared since the last post.
     pub cleared: Vec<String>,
+    /// What the all-clear of a problem has to say, by its key. The problem may already be absent.
+    pub closing_notes: BTreeMap<String, &'static str>,
     /// Tenants with their number of unrecovered dead letters.
     pub tenants: Vec<(String, i64)>,
     pub notes: Vec<String>,
@@ -86,8 +89,6 @@ pub struct AlertProblem {
     pub cause_search: Option<CauseSearch>,
     /// The causes, new ones first and then the most frequent. `None` if they have not been read.
     pub causes: Option<Vec<AlertCause>>,
-    /// What its all-clear has to say.
-    pub closing_note: Option<&'static str>,
 }
 
 /// How long a problem has to last before it is posted, from the shortest time to the longest.
@@ -148,7 +149,6 @@ impl AlertProblem {
             command,
             cause_search: None,
             causes: None,
-            closing_note: None,
         }
     }
 

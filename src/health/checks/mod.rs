@@ -335,9 +335,9 @@ impl CheckReading {
         self
     }
 
-    fn with_closing_note(mut self, note: &'static str) -> Self {
+    fn with_closing_note(mut self, note: Option<&'static str>) -> Self {
         if let Some(advice) = &mut self.advice {
-            advice.closing_note = Some(note);
+            advice.closing_note = note;
         }
         self
     }

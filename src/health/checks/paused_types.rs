@@ -1,6 +1,6 @@
 //! Checks for types that a circuit breaker has paused.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckAdvice, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::sentences::{Sentences, list_in_prose};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::MeasuredValue;
@@ -43,11 +43,20 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     }
 
     let types = pauses::list_types(tx).await?;
+    let closing_note = if options.is_posted {
+        describe_lost_order(tx, &types).await?
+    } else {
+        None
+    };
     let attempts = types.first().map_or(0, |worst| worst.max_attempts);
     let values = [types.len() as i64, attempts.into()].map(MeasuredValue::from_count);
     let Some((worst, others)) = types.split_first() else {
         return Ok(CheckReading {
-            is_omitted: !options.requested_by_name,
+            is_omitted: !options.requested_by_name && closing_note.is_none(),
+            advice: closing_note.map(|_| CheckAdvice {
+                closing_note,
+                ..CheckAdvice::default()
+            }),
             ..CheckReading::new(values, "no type is paused".to_owned(), COMMAND)
         });
     };
@@ -73,28 +82,41 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         remedy.push("They run again by themselves when the pause ends.");
     }
 
-    let keeps_order = tx.capabilities().stops_stream_at_failure()
-        && types.iter().all(|paused| !paused.is_in_inbox);
-
     let pauses = Vec::from_iter(types.iter().map(|paused| describe_pause(paused, tx.now())));
     Ok(CheckReading::new(values, pauses.join("; "), COMMAND)
         .with_advice(&pause, None)
         .with_alert_text(format!("{pause}. {cause}"))
         .with_cause(cause)
         .with_remedy(&remedy.to_string())
-        .with_closing_note(describe_lost_order(keeps_order))
+        .with_closing_note(closing_note)
         .with_names(types.iter().flat_map(names_of)))
 }
 
-/// Says when the order of a stream may not have survived a pause (facts §18.1, §18.3).
-fn describe_lost_order(service_keeps_order: bool) -> &'static str {
-    if service_keeps_order {
-        "A later message may have overtaken a paused one if both were stored at the same moment, \
-         or if the paused one became a dead letter."
-    } else {
-        "Order may have been lost, because this service lets later messages of a stream overtake \
-         the ones that were paused."
+/// Says why the order of a stream may not have survived a pause (facts §18.1, §18.3).
+async fn describe_lost_order(
+    tx: &mut ReadTx<'_>,
+    types: &[PausedType],
+) -> Result<Option<&'static str>> {
+    let outbox_keeps_order = tx.capabilities().stops_stream_at_failure();
+    if types
+        .iter()
+        .any(|paused| paused.is_in_inbox || !outbox_keeps_order)
+    {
+        return Ok(Some(
+            "Order may have been lost, because this service lets later messages of a stream \
+             overtake the ones that were paused.",
+        ));
     }
+
+    let risks = pauses::find_order_risks(tx).await?;
+    Ok(if risks.has_dead_letter {
+        Some("Order may have been lost, because paused messages became dead letters.")
+    } else {
+        risks.has_tie.then_some(
+            "Order may have been lost, because messages that were stored at the same moment can \
+             overtake each other.",
+        )
+    })
 }
 
 /// Names what is paused, so that another type or tenant is news. Many tenants are only counted in

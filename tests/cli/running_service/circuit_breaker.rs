@@ -504,3 +504,40 @@ async fn the_undo_of_a_trial_says_how_to_end_the_rest_of_the_pause(db: TestDatab
 
     undone.assert_stdout_contains("unpark --paused --type ShipParcel");
 }
+
+#[suite::test(era(EPlus))]
+async fn the_all_clear_mentions_order_only_if_it_may_be_lost(db: TestDatabase) {
+    let tie = "UPDATE wh_outbox SET created_at = now(), stream_id = (SELECT gen_random_uuid())";
+    let die =
+        "SELECT move_to_dead_letters(gen_random_uuid(), 'wh_outbox', message_id, 5, 'e', NULL, 'g')
+               FROM wh_outbox";
+    let send = "DELETE FROM wh_outbox";
+
+    for (beginning, end, is_mentioned) in [
+        ("SELECT", send, false),
+        (tie, send, true),
+        ("SELECT", die, true),
+    ] {
+        let webhook = Webhook::start();
+        let post = || {
+            webhook
+                .run(Whizbang::new(&db), "json", &["check", "paused-types"])
+                .1
+        };
+        add_outage(&db).await;
+        db.execute(beginning).await;
+        pause_until(&db, "+15m").await;
+        assert_eq!(post().len(), 1);
+
+        db.execute(end).await;
+        webhook.pass_minutes(31);
+
+        let all_clear = &post()[0];
+        assert_eq!(all_clear["event"], "resolved");
+        assert_eq!(
+            all_clear.to_string().contains("Order may"),
+            is_mentioned,
+            "{all_clear}"
+        );
+    }
+}

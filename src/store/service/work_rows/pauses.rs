@@ -17,7 +17,7 @@ use crate::error::Result;
 use crate::store::column;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::query::Query;
-use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement_if};
 use crate::store::service::filters::bind_work_filter;
 use crate::store::service::filters::verdict_filter::AdmittedRows;
@@ -29,6 +29,8 @@ queries! {
         SELECT true FROM whizbang_operator.operations AS o
         WHERE o.service = $service AND is_pause(o) AND park_end_of(o) > now() - trial_time()
         LIMIT 1"];
+
+    ORDER_RISKS = [include_str!("pauses/order_risks.sql")], needs: ["wh_dead_letters"];
 
     ROWS = on_work_rows(concat!(
         include_str!("pauses/paused.sql"),
@@ -112,6 +114,26 @@ struct RenewableRow {
     is_blocked: bool,
     until: Instant,
     first_pause_end: Instant,
+}
+
+/// What may have cost the recently paused messages their order.
+#[derive(Default, FromRow)]
+pub struct OrderRisks {
+    pub has_dead_letter: bool,
+    /// Whether one was stored at the same moment as another message of its stream.
+    pub has_tie: bool,
+}
+
+pub async fn find_order_risks(tx: &mut ReadTx<'_>) -> Result<OrderRisks> {
+    let schema = tx.capabilities();
+    let query = statement_if(
+        schema.operations_readable && schema.has_dead_letters(),
+        ORDER_RISKS,
+    )
+    .param("service", tx.service())
+    .param("keeps_order", schema.stops_stream_at_failure());
+    let [risks] = tx.batch(ERROR_CONTEXT, [query]).await?;
+    Ok(read(ERROR_CONTEXT, &risks)?.pop().unwrap_or_default())
 }
 
 /// Whether any message may be paused.
