@@ -424,8 +424,11 @@ fn a_connection_string_given_as_the_schema_is_not_repeated() {
     }
 }
 
-#[suite::test(era(EPlus))]
-async fn a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup(db: TestDatabase) {
+#[suite::test]
+async fn a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup() {
+    // The transactions of other tests would count too.
+    let db = TestDatabase::on_private_server(Era::EPlus).await;
+
     // The role of an operator can't see when another role's transaction began.
     let find_bloat = || {
         [Whizbang::new(&db), Whizbang::new(&db).by_owner()].map(|program| {
@@ -434,7 +437,10 @@ async fn a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup(db
         })
     };
 
-    let mut old = db.connect().await;
+    let other_database = db.url().replace(db.name(), "postgres");
+    let mut old = <sqlx::PgConnection as sqlx::Connection>::connect(&other_database)
+        .await
+        .unwrap();
     let begin = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT txid_current()";
     old.execute(begin).await.unwrap();
     let pid = sqlx::query_scalar::<_, i32>("SELECT pg_backend_pid()");
@@ -452,15 +458,17 @@ async fn a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup(db
         .await;
     assert_eq!(find_bloat(), [None, None], "no vacuum has tried yet");
 
+    let mut recent = db.connect().await;
+    recent
+        .execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+        .await
+        .unwrap();
     db.execute("VACUUM ANALYZE wh_outbox").await;
-    for finding in find_bloat() {
-        let text = finding.unwrap().to_string();
-        assert!(
-            text.contains("wh_outbox") && text.contains(&session),
-            "{text}"
-        );
-    }
+    let [by_operator, by_owner] = find_bloat().map(|finding| finding.unwrap().to_string());
+    assert!(by_owner.contains(&session), "{by_owner}");
+    assert!(!by_operator.contains("session "), "{by_operator}");
 
+    recent.execute("COMMIT").await.unwrap();
     old.execute("COMMIT").await.unwrap();
     assert_eq!(find_bloat(), [None, None]);
 }

@@ -55,7 +55,7 @@ fn describe(queues: &[BloatedQueue], holder: &SnapshotHolder, now: Instant) -> D
     let counts = list_in_prose(&Vec::from_iter(queues.iter().map(describe_queue)));
     let finding = DoctorFinding::warning(
         CHECK,
-        format!("{counts}, which slows down the service. A vacuum can't remove them yet"),
+        format!("{counts}, which slows down the service. No vacuum has removed them yet"),
     );
 
     let name = &holder.name;
@@ -72,12 +72,13 @@ fn describe(queues: &[BloatedQueue], holder: &SnapshotHolder, now: Instant) -> D
             ),
             format!("SELECT state, query FROM pg_stat_activity WHERE pid = {name};"),
         ),
+        // It may have just begun.
         (HolderKind::Session, None) => (
-            format!(
-                "session {name} (role {role}) has the oldest snapshot. To see how old it is, run \
-                 this as that role or as a member of pg_monitor:"
-            ),
-            format!("SELECT xact_start, state, query FROM pg_stat_activity WHERE pid = {name};"),
+            "an old transaction may be the cause, but your role can't see when those of other roles \
+             began. Run this as a member of pg_monitor:"
+                .to_owned(),
+            "SELECT pid, datname, xact_start FROM pg_stat_activity ORDER BY xact_start LIMIT 5;"
+                .to_owned(),
         ),
         (HolderKind::Prepared, age) => (
             format!(
