@@ -21,7 +21,8 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
             "0",
             "",
             "Streams in which a bulk command or a rebuild has failed permanently, until the service \
-             deletes its run after a week. `check` runs it only if you name it.",
+             deletes its run after a week. It can't see a blue-green rebuild of a whole \
+             projection, which is the default kind. `check` runs it only if you name it.",
         ),
         MeasureDefinition::count(
             "bulk-commands-unfinished",
@@ -69,10 +70,15 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let overdue_count: i64 = runs.iter().map(|run| i64::from(run.is_overdue)).sum();
     let values = [failed_count, overdue_count].map(MeasuredValue::from_count);
     let Some(first) = runs.first() else {
-        let message = "no bulk command or rebuild has failed".to_owned();
+        let message = if bulk_runs::are_supported(tx) {
+            "no bulk command or in-place rebuild has failed. The default, blue-green rebuilds are \
+             not checked, so see the service's log for those"
+        } else {
+            "nothing was checked, because this service doesn't record bulk commands or rebuilds"
+        };
         return Ok(CheckReading {
             is_omitted: !options.requested_by_name,
-            ..CheckReading::new(values, message, COMMAND)
+            ..CheckReading::new(values, message.to_owned(), COMMAND)
         });
     };
 

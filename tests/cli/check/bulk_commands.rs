@@ -50,7 +50,7 @@ async fn failed_and_overdue_runs_are_reported(db: TestDatabase) {
     set_up(&db).await;
     add_run(&db, REPRICE, "3 days", &[DONE]).await;
     add_run(&db, REPRICE, "1 hour", &[DONE, PENDING]).await;
-    run(&db, "check bulk-commands").expect_status(0);
+    screens.add(&run(&db, "check bulk-commands").expect_status(0));
     assert!(!run(&db, "overview").stdout.contains("bulk"));
 
     add_run(&db, REPRICE, "3 hours", &[DONE, FAILED, FAILED]).await;
@@ -88,5 +88,5 @@ async fn a_role_with_released_grants_is_only_warned(db: TestDatabase) {
 
 #[suite::test(era(C))]
 async fn a_service_without_runs_has_no_failed_ones(db: TestDatabase) {
-    run(&db, "check bulk-commands").expect_status(0);
+    Screens::new().add(&run(&db, "check bulk-commands").expect_status(0));
 }
