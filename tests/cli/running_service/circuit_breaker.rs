@@ -518,6 +518,7 @@ async fn the_all_clear_mentions_order_only_if_it_may_be_lost(db: TestDatabase) {
         (tie, send, true),
         ("SELECT", die, true),
     ] {
+        let db = TestDatabase::new(db.era()).await;
         let webhook = Webhook::start();
         let post = || {
             webhook

@@ -110,6 +110,7 @@ impl PoisonListArgs {
             order: self.sort,
             shown: PoisonTotals::default(),
             broker_outage: None,
+            has_paused: false,
             is_unsupported: false,
         };
 
@@ -134,6 +135,7 @@ pub async fn fetch_candidates(
         order: CandidateOrder::Attempts,
         shown: PoisonTotals::default(),
         broker_outage: None,
+        has_paused: false,
         is_unsupported: false,
     };
     listing::fetch_first(store, &mut list, limit).await
@@ -150,6 +152,8 @@ struct PoisonListing {
     shown: PoisonTotals,
     /// Set if it explains the attempts of some messages.
     broker_outage: Option<BrokerOutage>,
+    /// Whether some messages are paused, so that promoting all of them would do harm.
+    has_paused: bool,
     /// Whether the service has no dead letters, and so no attempt limit.
     is_unsupported: bool,
 }
@@ -318,6 +322,7 @@ impl listing::PagedList for PoisonListing {
             broker_outage,
         } = read_obstacles(tx, &rows).await?;
         let has_dead_letters = tx.capabilities().has_dead_letters();
+        self.has_paused |= !paused.is_empty();
         self.is_unsupported |= !has_dead_letters;
         let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
         let needs_verdicts = columns.needs(ColumnLookup::Verdict)
@@ -416,7 +421,7 @@ impl listing::PagedList for PoisonListing {
 
     fn next_steps(&self, (key, _): &Self::Row, service: &str) -> Vec<NextStep> {
         let id = key.message_id;
-        if self.broker_outage.is_some() || self.shown.has_paused {
+        if self.broker_outage.is_some() || self.has_paused {
             let explain = command!("stream blocked {id}").for_service(service);
             return vec![NextStep::new(&explain, "see why the first one waits")];
         }

@@ -54,7 +54,6 @@ impl PoisonRow {
 #[derive(Default)]
 pub(super) struct PoisonTotals {
     has_unreadable: bool,
-    pub has_paused: bool,
     with_attempts_left: u64,
     used_up: u64,
     /// For each message without attempts left that the service will dead-letter, the time until it
@@ -78,7 +77,6 @@ impl PoisonTotals {
             return;
         }
 
-        self.has_paused |= row.is_paused;
         self.silent += u64::from(row.work.fails_silently());
         if row.has_attempts_left {
             self.with_attempts_left += 1;
