@@ -75,6 +75,11 @@ impl RowWait {
         self.due_since.and_then(|since| now.since(since)) > Some(wait)
     }
 
+    /// For how long the row has kept failing, if that is too long.
+    pub fn lasting_failure(&self, now: Instant) -> Option<Duration> {
+        now.since(self.failing_since.filter(|since| is_late(*since, now))?)
+    }
+
     pub fn is_late(&self, now: Instant) -> bool {
         self.due_since.is_some_and(|since| is_late(since, now))
     }

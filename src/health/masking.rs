@@ -1,6 +1,7 @@
 //! Shortens the errors that checks quote, and masks their values, since they may be posted.
 
 use crate::base::text::{first_line, truncate_width};
+use crate::domain::error_text::brief_headline;
 use crate::domain::redact::Redactor;
 use crate::domain::signature::normalize_error;
 use crate::output::format::short_error;
@@ -9,7 +10,14 @@ const MAX_ERROR_WIDTH: usize = 160;
 
 /// Returns one line, without a full stop.
 pub(super) fn mask_error(error: &str, redactor: &Redactor) -> String {
-    let masked = normalize_error(&redactor.redact_text(error));
+    let error = redactor.redact_text(error);
+    let masked = match brief_headline(&error).split_once(": ") {
+        // RabbitMQ quotes its reason, which would be masked as a value.
+        Some((code, reason)) if code.starts_with("AMQP ") => {
+            format!("{code}: {}", normalize_error(reason))
+        }
+        _ => normalize_error(&error),
+    };
     let error = truncate_width(short_error(first_line(&masked)), MAX_ERROR_WIDTH);
     error.trim_end_matches('.').to_owned()
 }

@@ -74,8 +74,8 @@ fn describe(queues: &[BloatedQueue], holder: &SnapshotHolder, now: Instant) -> D
         ),
         // It may have just begun.
         (HolderKind::Session, None) => (
-            "an old transaction may be the cause, but your role can't see when those of other roles \
-             began. Run this as a member of pg_monitor:"
+            "an old transaction may be the cause, but your role can't see when other roles' \
+             transactions began. Run this as a member of pg_monitor:"
                 .to_owned(),
             "SELECT pid, datname, xact_start FROM pg_stat_activity ORDER BY xact_start LIMIT 5;"
                 .to_owned(),

@@ -8,13 +8,13 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::cause::CountsByValue;
-use crate::domain::signature::SignatureCache;
+use crate::domain::signature::{ErrorSignature, SignatureCache};
 use crate::domain::work_row::WorkRow;
 
 /// Several streams whose messages keep failing.
 #[derive(Clone, Debug)]
 pub struct FailingStreams {
-    /// Since when more than one has. One stream alone may well have a poison message.
+    /// When the second stream began to fail. One stream alone may well have a poison message.
     pub since: Instant,
     pub count: usize,
     /// Whether there may be more than `count`.
@@ -22,6 +22,9 @@ pub struct FailingStreams {
     /// The most frequent error.
     pub error: Option<String>,
     pub has_other_errors: bool,
+    /// The errors that more than one of the streams has, with an example. The most frequent one
+    /// comes first.
+    pub shared_errors: Vec<(ErrorSignature, String)>,
     /// The message that has failed longest with that error.
     pub message_id: Uuid,
 }
@@ -41,9 +44,16 @@ impl FailingStreams {
         }
         let errors = errors.most_frequent_first();
         let &(main_error, _) = errors.first()?;
-        let (_, example) = rows
+        let mut example_of = |error| {
+            let mut rows = rows.iter().map(|(_, row)| row);
+            rows.find(|row| signatures.get(row.error.as_deref()) == error)
+        };
+        let example = example_of(main_error)?;
+        let shared_errors = errors
             .iter()
-            .find(|(_, row)| signatures.get(row.error.as_deref()) == main_error)?;
+            .filter(|(_, count)| *count > 1)
+            .filter_map(|&(error, _)| error.zip(example_of(error)?.error.clone()))
+            .collect();
 
         Some(Self {
             since,
@@ -51,6 +61,7 @@ impl FailingStreams {
             is_sample,
             error: example.error.clone(),
             has_other_errors: errors.len() > 1,
+            shared_errors,
             message_id: example.message_id,
         })
     }

@@ -127,6 +127,12 @@ impl LaneDiagnosis {
         self.subject.as_ref().map(|(facts, _)| &facts.row)
     }
 
+    pub fn is_paused(&self) -> bool {
+        self.subject
+            .as_ref()
+            .is_some_and(|(facts, _)| facts.wait.is_paused())
+    }
+
     /// Whether the diagnosis describes this message, as its subject or as the requested row.
     pub fn is_about(&self, id: Uuid) -> bool {
         self.requested_row_state.is_some()
@@ -146,11 +152,7 @@ impl LaneDiagnosis {
     pub fn advise_for(&mut self, class: Option<ErrorClass>) {
         let needs_fix = class.is_some_and(|class| class.cause == ErrorCause::NeedsAFix);
         self.suggests_park = self.can_be_overtaken && needs_fix;
-        let is_paused = self
-            .subject
-            .as_ref()
-            .is_some_and(|(it, _)| it.wait.is_paused());
-        if !is_paused {
+        if !self.is_paused() {
             self.rank_remedies(class.map(|class| class.verdict));
         }
     }

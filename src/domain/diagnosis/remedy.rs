@@ -266,6 +266,13 @@ impl RemedyInputs<'_> {
         has_no_attempts_left(self.facts, self.circumstances)
     }
 
+    fn keeps_failing(&self) -> bool {
+        self.facts
+            .wait
+            .lasting_failure(self.circumstances.now())
+            .is_some()
+    }
+
     /// Whether the row's lease and schedule allow a claim now.
     fn is_already_claimable(&self) -> bool {
         matches!(
@@ -545,6 +552,7 @@ impl RemedyInputs<'_> {
             _ if self.is_leased_to_live_instance() => "take it from its instance",
             _ if self.lane.standstill.is_some() => "run it as soon as the service works again",
             _ if is_untried(self.facts) => "run it now",
+            _ if self.keeps_failing() => "run it again, once the error is over",
             _ => "run it again now",
         }
     }
@@ -645,7 +653,7 @@ impl RemedyInputs<'_> {
         if self.facts.wait.is_paused() {
             return self.ineffective_remedy(
                 "promote",
-                "this would cost it the place in its stream that the pause keeps",
+                "it is paused, and would lose its place in its stream",
             );
         }
         if matches!(
@@ -679,6 +687,7 @@ impl RemedyInputs<'_> {
         let purpose = match (can_never_run, frees_others) {
             (true, true) => "give it up to free the others",
             (true, false) => "give it up",
+            _ if self.keeps_failing() => "dead-letter it, if no other stream fails",
             (false, true) => "dead-letter it to free the others",
             (false, false) => "move it to the dead letters",
         };

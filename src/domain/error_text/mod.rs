@@ -76,8 +76,8 @@ pub fn is_about_earlier_message(text: &str) -> bool {
 /// Warns about the loss that an error shows, if it [`is_about_earlier_message`].
 pub fn describe_earlier_loss(text: &str) -> Option<&'static str> {
     is_about_earlier_message(text).then_some(
-        "RabbitMQ reports this error for an earlier message, which was probably lost. Check what \
-         the receivers are missing.",
+        "RabbitMQ reports this error for an earlier message, which was probably lost. Check the \
+         receivers for missing messages.",
     )
 }
 

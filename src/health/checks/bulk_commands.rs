@@ -71,8 +71,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let values = [failed_count, overdue_count].map(MeasuredValue::from_count);
     let Some(first) = runs.first() else {
         let message = if bulk_runs::are_supported(tx) {
-            "no bulk command or in-place rebuild has failed. The default, blue-green rebuilds are \
-             not checked, so see the service's log for those"
+            "no bulk command or in-place rebuild has failed. Blue-green rebuilds (the default) \
+             aren't checked, so see the service's log for those"
         } else {
             "nothing was checked, because this service doesn't record bulk commands or rebuilds"
         };

@@ -318,13 +318,13 @@ impl CheckReading {
         self
     }
 
-    /// Marks the problem as an outage. That is urgent, and its `name` makes it news even if a wait
+    /// Marks the problem as an outage. That is urgent, and its `names` make it news even if a wait
     /// was already posted or acknowledged.
-    fn into_outage(mut self, name: &str) -> Self {
+    fn into_outage(mut self, names: impl IntoIterator<Item = String>) -> Self {
         if let Some(advice) = &mut self.advice {
             advice.is_explained = true;
         }
-        self.with_names([name.to_owned()]).ranking_with("instances")
+        self.with_names(names).ranking_with("instances")
     }
 
     /// Gives the problem the place of another check in the order of urgency.

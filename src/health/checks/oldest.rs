@@ -11,11 +11,11 @@ use crate::domain::diagnosis::{
     BROKER_IS_UNREACHABLE, BrokerOutage, FailingStreams, UnsentMessages,
 };
 use crate::domain::error_text::describe_earlier_loss;
-use crate::domain::redact::Redactor;
 use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
+use crate::health::CheckOptions;
 use crate::health::masking::mask_error;
 use crate::store::ReadTx;
 use crate::store::service::streams::delays;
@@ -49,6 +49,10 @@ const FAILING: MeasureDefinition = MeasureDefinition {
     ..DUE
 };
 
+const MAX_NAMED_ERRORS: usize = 3;
+/// Messages also leave the measure if the outage goes on.
+const END_OF_FAILURES: &str = "If failing messages were paused or ran out of attempts, they \
+                               haven't recovered, and other checks report them.";
 const COMMAND: &str = "overview";
 const EXPLAIN_OLDEST: &str = "stream blocked --oldest";
 
@@ -57,7 +61,9 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let min_attempts = cache.options.min_attempts;
     let mut reading = read_longest_wait(tx, cache).await?;
     let states = cache.states(tx).await?;
-    let Some(failing) = failing_streams::find(tx, states, min_attempts).await? else {
+    let failing = failing_streams::find(tx, states, min_attempts).await?;
+    // Messages that were just unparked still have their old errors.
+    let Some(failing) = failing.filter(|it| it.since.saturating_add(USUAL_WAIT) < now) else {
         reading.values.push(MeasuredValue::Known(0.0));
         return Ok(reading);
     };
@@ -67,7 +73,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let has_earlier_wait = waits.any(|since| since.saturating_add(USUAL_WAIT) < failing.since);
 
     let age = now.since(failing.since).unwrap_or_default();
-    let (failures, error) = describe_failures(&failing, &cache.options.redactor, now);
+    let (failures, error) = describe_failures(&failing, &cache.options, now);
     reading
         .values
         .push(MeasuredValue::Known(age.as_secs_f64().floor()));
@@ -77,17 +83,23 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     };
     reading.message += &format!(". {}", error.trim_end_matches('.'));
 
-    if !has_earlier_wait {
+    // Another error is another outage, which an acknowledgement must not cover.
+    let errors = failing.shared_errors.iter().map(|(it, _)| it.to_string());
+    let names = errors.chain([FAILING.label.to_owned()]);
+    let has_other_outage = reading.advice.as_ref().is_some_and(|it| it.is_explained);
+    if !has_earlier_wait && !has_other_outage {
         let explain = format!("stream blocked {}", failing.message_id);
-        let reading = reading.with_advice(failures, Some(&explain));
-        return Ok(reading.with_remedy(&error).into_outage(FAILING.label));
+        let reading = reading
+            .with_advice(failures, Some(&explain))
+            .with_closing_note(Some(END_OF_FAILURES));
+        return Ok(reading.with_remedy(&error).into_outage(names));
     }
     if is_late(failing.since, now)
         && let Some(advice) = &mut reading.advice
     {
         let sentences = advice.remedy.take().into_iter().chain([failures, error]);
         advice.remedy = Some(Sentences::from_iter(sentences).to_string());
-        advice.names.push(FAILING.label.to_owned());
+        advice.names.extend(names);
     }
     Ok(reading)
 }
@@ -95,20 +107,27 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 /// Returns a clause about the streams, and sentences about their error.
 fn describe_failures(
     failing: &FailingStreams,
-    redactor: &Redactor,
+    options: &CheckOptions,
     now: Instant,
 ) -> (String, String) {
     let at_least = if failing.is_sample { "at least " } else { "" };
     let failures = format!(
-        "messages of {at_least}{} streams have kept failing for up to {}",
+        "messages of {at_least}{} streams have kept failing, some for {}",
         failing.count,
         describe_wait(failing.since, now)
     );
-    let error = match failing.error.as_deref().map(|it| mask_error(it, redactor)) {
+    let mask = |error: &str| mask_error(error, &options.redactor);
+    let mut error = match failing.error.as_deref().map(mask) {
         None => "The service has recorded no error text.".to_owned(),
         Some(error) if failing.has_other_errors => format!("The most common error is {error}."),
         Some(error) => format!("They fail with {error}."),
     };
+    // A less common error may be the reason for a post. The overview has no room for it.
+    if !options.is_human_readable {
+        for (_, other) in failing.shared_errors.iter().take(MAX_NAMED_ERRORS).skip(1) {
+            error += &format!(" Others fail with {}.", mask(other));
+        }
+    }
     match failing.error.as_deref().and_then(describe_earlier_loss) {
         Some(loss) => (failures, format!("{error} {loss}")),
         None => (failures, error),
@@ -234,7 +253,7 @@ fn advise_on_outage(
     let reading = reading
         .with_advice(text, Some(&format!("stream blocked {}", outage.message_id)))
         .with_remedy(&outage.explain())
-        .into_outage("broker");
+        .into_outage(["broker".to_owned()]);
 
     if oldest_table == WorkTable::Outbox && outbox.oldest_due() == outbox.oldest_leased {
         reading.with_short_command(EXPLAIN_OLDEST)
@@ -262,7 +281,7 @@ fn advise_on_instance(
     reading
         .with_advice(text, Some(&format!("stream blocked {}", held.oldest_id)))
         .with_remedy(explanation)
-        .into_outage("instance")
+        .into_outage(["instance".to_owned()])
 }
 
 fn describe_wait(since: Instant, now: Instant) -> String {

@@ -114,3 +114,40 @@ async fn an_acknowledged_wait_does_not_hide_it(db: TestDatabase) {
     run(&db, "check oldest").expect_status(CRITICAL);
     Screens::new().add(&run(&db, "overview"));
 }
+
+#[suite::test(any_era)]
+async fn an_acknowledgement_covers_only_its_error(db: TestDatabase) {
+    add_outage(&db).await;
+    change(&db, "check --ack oldest --until +4h")
+        .run()
+        .expect_status(0);
+    let id = db.insert(failing("-20m", 6, "4m")).await;
+    run(&db, "check oldest").expect_status(OK);
+
+    let error = "AlreadyClosedException: Already closed: code=320, text='CONNECTION_FORCED - \
+                 password rotated', classId=0, methodId=0";
+    for _ in 0..5 {
+        db.insert(failing("-10m", 4, "4m").error(error)).await;
+    }
+
+    let check = run(&db, "check oldest").expect_status(CRITICAL);
+    check.assert_stdout_contains("BrokerUnreachable");
+    check.assert_stdout_contains("password rotated");
+    let mut screens = Screens::new();
+    screens.add(&run(&db, "overview"));
+    screens.add(&run(&db, &format!("stream blocked {id}")));
+}
+
+#[suite::test(any_era)]
+async fn running_out_of_attempts_is_not_posted_as_a_recovery(db: TestDatabase) {
+    let webhook = Webhook::start();
+    let post = || webhook.run(Whizbang::new(&db), "json", &["check"]).1;
+    add_outage(&db).await;
+    post();
+
+    db.execute("UPDATE wh_outbox SET attempts = 10").await;
+    webhook.pass_minutes(31);
+
+    let posts = json!(post()).to_string();
+    assert!(posts.contains("haven't recovered"), "{posts}");
+}

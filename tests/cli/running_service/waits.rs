@@ -2,11 +2,13 @@
 
 use uuid::Uuid;
 
-use super::{change, run};
+use super::{change, die, run, send_stream};
+use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::living_service::UNREACHABLE;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::support::worker::Worker;
 
 #[suite::test(any_era)]
 async fn an_unparked_message_and_its_follower_are_not_late(db: TestDatabase) {
@@ -109,4 +111,14 @@ async fn a_rejected_publish_is_not_blamed_on_the_next_message(db: TestDatabase) 
         screens.add(&run(&db, &format!("stream blocked {id}")));
         screens.add(&run(&db, &format!("classify {id}")));
     }
+}
+
+#[suite::test(era(EPlus))]
+async fn leased_followers_are_not_said_to_have_run(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [head, follower] = send_stream(&db).await;
+    let letter = die(&mut worker, &head).await;
+    assert_eq!(worker.claim(WorkTable::Outbox).await, [follower.id]);
+
+    Screens::new().add(&run(&db, &format!("replay {letter} --dry-run")));
 }

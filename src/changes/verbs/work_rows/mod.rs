@@ -147,7 +147,7 @@ async fn warn_about_postponed(
     Ok(())
 }
 
-/// Warns about the projection items whose projections have gone on without them.
+/// Warns about the projection items whose projections have already passed them.
 async fn warn_about_passed(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<PlannedRow>],

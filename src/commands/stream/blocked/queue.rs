@@ -10,7 +10,6 @@ use crate::domain::diagnosis::{
 };
 use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::judgement::ErrorCause;
-use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
@@ -50,7 +49,7 @@ pub fn describe_lane(name: &str, lane: &LaneDiagnosis) -> String {
         (LaneCondition::Bypassed, None) if has_stream => {
             format!("{name} is not blocked in {queue}. Other messages bypass one that waits.")
         }
-        (LaneCondition::Blocked | LaneCondition::Bypassed, None) if is_paused(lane) => {
+        (LaneCondition::Blocked | LaneCondition::Bypassed, None) if lane.is_paused() => {
             format!("{name} is waiting for a paused message in {queue}.")
         }
         (LaneCondition::Blocked | LaneCondition::Bypassed, None) if is_retrying => {
@@ -108,27 +107,22 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     let loss = facts.row.error.as_deref().and_then(describe_earlier_loss);
     screen.lines(loss);
     let error_cause = error_cause.and_then(|it| it.if_informative(facts.row.error.as_deref()));
-    let failing_since = facts
-        .wait
-        .failing_since
-        .filter(|since| is_late(*since, layout.now));
-    if let Some(time) = failing_since.and_then(|since| layout.now.since(since)) {
-        screen.line(format!(
-            "It has kept failing for {}.",
-            format_largest_unit(time)
-        ));
-    }
+    let lasting_failure = facts.wait.lasting_failure(layout.now);
+    let is_transient = error_cause == Some(ErrorCause::Transient);
     if facts.wait.is_paused() {
         screen.line(PAUSE_EXPLANATION);
+    } else if let Some(time) = lasting_failure.filter(|_| is_transient) {
+        screen.line(format!(
+            "It has kept failing for {}, which suggests an outage. Check the system that its error \
+             names, because each retry uses up an attempt.",
+            format_largest_unit(time)
+        ));
     } else if !matches!(cause, WaitCause::BrokerDown { .. }) {
         screen.lines(error_cause.map(ErrorCause::advice));
     }
     let may_pass = loss.is_none()
-        && failing_since.is_none()
-        && matches!(
-            error_cause,
-            None | Some(ErrorCause::Transient | ErrorCause::Unknown)
-        );
+        && lasting_failure.is_none()
+        && error_cause.is_none_or(|it| is_transient || it == ErrorCause::Unknown);
     screen.lines(advise_waiting(lane, cause, may_pass));
     screen.lines(deliberate_park(lane).map(|park| {
         let advice = format!(
@@ -319,8 +313,8 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause, may_pass: bool) -> Op
     match cause {
         _ if lost_park(lane).is_some() || lane.suggests_park => None,
         WaitCause::RetryScheduled(_) if deliberate_park(lane).is_some() => None,
-        WaitCause::RetryScheduled(_) if is_paused(lane) => Some(
-            "The breaker renews the pause while they fail, so fix the error and let them resume."
+        WaitCause::RetryScheduled(_) if lane.is_paused() => Some(
+            "The pause may be renewed until the error is over. They then resume automatically."
                 .to_owned(),
         ),
         WaitCause::RetryScheduled(_) if is_scheduled_by_application(lane) => Some(
@@ -334,12 +328,6 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause, may_pass: bool) -> Op
         _ if only_awaits_claim(lane) => None,
         _ => Some(wait.effect.clone()),
     }
-}
-
-pub fn is_paused(lane: &LaneDiagnosis) -> bool {
-    lane.subject
-        .as_ref()
-        .is_some_and(|(facts, _)| facts.wait.is_paused())
 }
 
 pub fn is_scheduled_by_application(lane: &LaneDiagnosis) -> bool {

@@ -58,7 +58,7 @@ pub struct WorkCounts {
     retrying: i64,
     /// Rows of any state with the Failed bit.
     pub failed: i64,
-    /// Rows that seem to keep failing, but are no poison candidates yet.
+    /// Rows that seem to keep failing, but aren't poison candidates yet.
     pub(super) failing: i64,
     /// Poison candidates of any state.
     pub poison: i64,

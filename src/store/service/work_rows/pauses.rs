@@ -166,8 +166,7 @@ pub async fn list_types(tx: &mut ReadTx<'_>) -> Result<Vec<PausedType>> {
     Ok(types)
 }
 
-/// Finds the types of which messages stay paused if `operation` is undone, provided that it is a
-/// pause.
+/// Finds the types of which messages stay paused if `operation` is undone.
 pub async fn find_left_by_undo(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<QueuedType>> {
     if !is_any_active(tx).await? {
         return Ok(Vec::new());

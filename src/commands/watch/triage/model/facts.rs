@@ -12,7 +12,7 @@ use crate::base::ids::IdSpace;
 use crate::commands::saga::list::SagaRow;
 use crate::commands::saga::show::SagaDetails;
 use crate::commands::stream::blocked::queue::{
-    at_most_once_row, deliberate_park, is_paused, is_scheduled_by_application,
+    at_most_once_row, deliberate_park, is_scheduled_by_application,
 };
 use crate::domain::diagnosis::LaneDiagnosis;
 use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
@@ -135,7 +135,7 @@ impl SelectionFacts {
                     _ if lane.and_then(deliberate_park).is_some() => &[],
                     _ if lane.and_then(at_most_once_row).is_some() => &[],
                     _ if lane
-                        .is_some_and(|it| is_paused(it) || is_scheduled_by_application(it)) =>
+                        .is_some_and(|it| it.is_paused() || is_scheduled_by_application(it)) =>
                     {
                         &[]
                     }

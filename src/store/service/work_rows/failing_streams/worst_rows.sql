@@ -1,4 +1,4 @@
--- For each of the streams that have failed most often, the row that has. The inner limit avoids sorting a whole outage,
+-- Each stream's row with the most attempts, the worst streams first. The inner limit avoids sorting a whole outage,
 -- and allows for the 100 rows of a stream that can fail together (facts §18.1).
 SELECT worst.message_id AS id
 FROM (
