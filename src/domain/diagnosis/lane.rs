@@ -96,6 +96,8 @@ pub struct LaneDiagnosis {
     pub is_blocked: bool,
     /// Whether the followers may run if the head's next attempt fails.
     pub can_be_overtaken: bool,
+    /// Whether the subject's next claim dead-letters it, with the default limit of attempts.
+    pub is_out_of_attempts: bool,
     /// Whether parking the head is worth suggesting, as the way to keep its stream in order.
     pub suggests_park: bool,
     /// The subject's state in a few words.
@@ -151,7 +153,8 @@ impl LaneDiagnosis {
     /// Chooses the remedies that suit the error of the subject.
     pub fn advise_for(&mut self, class: Option<ErrorClass>) {
         let needs_fix = class.is_some_and(|class| class.cause == ErrorCause::NeedsAFix);
-        self.suggests_park = self.can_be_overtaken && needs_fix;
+        self.suggests_park =
+            self.can_be_overtaken && needs_fix || self.is_paused() && self.is_out_of_attempts;
         if !self.is_paused() {
             self.rank_remedies(class.map(|class| class.verdict));
         }
@@ -218,10 +221,7 @@ pub fn diagnose(
     let mut notes = describe_lost_parks(&diagnosed_rows, circumstances.now());
     let can_be_overtaken =
         head.is_some_and(|head| can_be_overtaken(&diagnosed_rows[head].0, &counts, circumstances));
-    let mut later_blockers = match head {
-        Some(head) => diagnosed_rows.split_off(head + 1),
-        None => Vec::new(),
-    };
+    let mut later_blockers = head.map_or_else(Vec::new, |head| diagnosed_rows.split_off(head + 1));
     let first_followers = head
         .map(|head| list_followers(&diagnosed_rows[head].0.row, &later_blockers, circumstances))
         .unwrap_or_default();
@@ -263,6 +263,9 @@ pub fn diagnose(
         lane,
         status,
         condition: LaneCondition::of(status, subject.as_ref()),
+        is_out_of_attempts: subject
+            .as_ref()
+            .is_some_and(|(facts, _)| wording::has_no_attempts_left(facts, circumstances)),
         subject,
         is_blocked: head.is_some(),
         can_be_overtaken,

@@ -122,3 +122,17 @@ async fn leased_followers_are_not_said_to_have_run(db: TestDatabase) {
 
     Screens::new().add(&run(&db, &format!("replay {letter} --dry-run")));
 }
+
+#[suite::test(any_era)]
+async fn a_message_without_attempts_is_not_said_to_resume(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let row = Row::outbox().attempts(10).failed(UNREACHABLE);
+    let explain = format!("stream blocked {}", db.insert(row.scheduled_in("4m")).await);
+
+    let mut screens = Screens::new();
+    screens.add(&run(&db, &explain));
+    change(&db, "park --failing-types 1 --until +15m")
+        .run()
+        .expect_status(0);
+    screens.add(&run(&db, &explain));
+}

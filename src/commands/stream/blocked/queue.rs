@@ -311,6 +311,11 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause, may_pass: bool) -> Op
         .filter(|best| best.command.is_none())?;
 
     match cause {
+        WaitCause::RetryScheduled(_) if lane.is_out_of_attempts => lane.is_paused().then(|| {
+            "It has no attempts left, so it may not run when the pause ends. To keep it in its \
+             stream, park it, and reset its attempts once the error is over."
+                .to_owned()
+        }),
         _ if lost_park(lane).is_some() || lane.suggests_park => None,
         WaitCause::RetryScheduled(_) if deliberate_park(lane).is_some() => None,
         WaitCause::RetryScheduled(_) if lane.is_paused() => Some(
