@@ -10,6 +10,7 @@ use crate::cross_cutting::notify::Webhook;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
@@ -449,7 +450,7 @@ async fn nothing_hurries_a_paused_message_or_predicts_its_dead_letter(db: TestDa
     db.insert(Row::outbox().stream(stream).at("-1h")).await;
     pause_until(&db, "+15m").await;
 
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D]);
     for line in [
         &format!("stream blocked {stream}"),
         &format!("message show {head}"),
