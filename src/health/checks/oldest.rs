@@ -51,8 +51,8 @@ const FAILING: MeasureDefinition = MeasureDefinition {
 
 const MAX_NAMED_ERRORS: usize = 3;
 /// Messages also leave the measure if the outage goes on.
-const END_OF_FAILURES: &str = "If failing messages were paused or ran out of attempts, they \
-                               haven't recovered, and other checks report them.";
+const END_OF_FAILURES: &str = "This doesn't show that the error is over. The failing messages \
+                               may have been paused, parked or dead-lettered instead.";
 const COMMAND: &str = "overview";
 const EXPLAIN_OLDEST: &str = "stream blocked --oldest";
 

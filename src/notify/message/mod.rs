@@ -98,10 +98,12 @@ fn format_title(alert: &Alert, event: AlertEvent) -> String {
         AlertEvent::Problem | AlertEvent::Worse | AlertEvent::Reminder => {
             describe_news(alert, event)
         }
+        // This may be no improvement. Failing messages leave one check for another when they are
+        // paused, parked or dead-lettered.
         AlertEvent::Cleared => {
             let cleared = alert.cleared.first().map_or("", String::as_str);
-            let remaining = counted(alert.problems.len(), "problem remains", "problems remain");
-            format!("Partly resolved in {subject}, but {remaining}. No longer true: {cleared}")
+            let remaining = describe_news(alert, event);
+            format!("Still {remaining}. No longer reported: {cleared}")
         }
         AlertEvent::Acknowledged => {
             let silenced = counted(alert.acknowledged.len(), "problem", "problems");
@@ -174,7 +176,7 @@ fn build_blocks(alert: &Alert, limits: MessageLimits) -> Vec<MessageBlock> {
     }
 
     if !alert.cleared.is_empty() {
-        let text = format!("No longer true: {}.", alert.cleared.join("; "));
+        let text = format!("No longer reported: {}.", alert.cleared.join("; "));
         blocks.push(MessageBlock::Text(to_short_line(&text)));
     }
 

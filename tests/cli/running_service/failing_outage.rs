@@ -139,15 +139,44 @@ async fn an_acknowledgement_covers_only_its_error(db: TestDatabase) {
 }
 
 #[suite::test(any_era)]
-async fn running_out_of_attempts_is_not_posted_as_a_recovery(db: TestDatabase) {
+async fn messages_that_stop_running_are_not_posted_as_a_recovery(db: TestDatabase) {
     let webhook = Webhook::start();
-    let post = || webhook.run(Whizbang::new(&db), "json", &["check"]).1;
+    let titles_of_an_hour = || {
+        let mut titles = Vec::new();
+        for _ in 0..2 {
+            webhook.pass_minutes(31);
+            let (_, posts) = webhook.run(Whizbang::new(&db), "json", &["check"]);
+            titles.extend(posts.iter().map(|post| post["title"].to_string()));
+        }
+        titles.join("\n")
+    };
     add_outage(&db).await;
-    post();
+    titles_of_an_hour();
 
-    db.execute("UPDATE wh_outbox SET attempts = 10").await;
-    webhook.pass_minutes(31);
+    for stop in [
+        "park --failing-types 3 --until +2h",
+        "park --all",
+        "promote --all --let-service-recover",
+    ] {
+        change(&db, stop).run().expect_status(0);
 
-    let posts = json!(post()).to_string();
-    assert!(posts.contains("haven't recovered"), "{posts}");
+        let titles = titles_of_an_hour();
+        assert!(!titles.is_empty(), "{stop}");
+        assert!(!titles.to_lowercase().contains("resolved"), "{titles}");
+    }
+
+    db.execute("DELETE FROM wh_dead_letters").await;
+    assert!(titles_of_an_hour().contains("Resolved"));
+}
+
+#[suite::test(any_era)]
+async fn only_a_first_failure_needs_no_action(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let first = db.insert(failing("-10s", 1, "50s")).await;
+    let lasting = db.insert(failing("-31m", 8, "4m")).await;
+
+    let mut screens = Screens::new();
+    for id in [first, lasting] {
+        screens.add(&run(&db, &format!("stream blocked {id}")));
+    }
 }

@@ -111,10 +111,9 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     let is_transient = error_cause == Some(ErrorCause::Transient);
     if facts.wait.is_paused() {
         screen.line(PAUSE_EXPLANATION);
-    } else if let Some(time) = lasting_failure.filter(|_| is_transient) {
+    } else if is_transient && let Some(time) = lasting_failure {
         screen.line(format!(
-            "It has kept failing for {}, which suggests an outage. Check the system that its error \
-             names, because each retry uses up an attempt.",
+            "It has kept failing for {}, so a system that it needs may be down.",
             format_largest_unit(time)
         ));
     } else if !matches!(cause, WaitCause::BrokerDown { .. }) {
@@ -323,13 +322,16 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause, may_pass: bool) -> Op
                 .to_owned(),
         ),
         WaitCause::RetryScheduled(_) if is_scheduled_by_application(lane) => Some(
-            "It hasn't failed. The application scheduled it, and later messages of its stream wait \
-             until it has run."
+            "It hasn't failed. The application scheduled it, and later messages of its stream \
+             wait until it has run."
                 .to_owned(),
         ),
         WaitCause::RetryScheduled(_)
         | WaitCause::LiveLease { .. }
-        | WaitCause::InstanceStopped { .. } => (may_pass && lane.standstill.is_none()).then(|| "No action is needed yet.".to_owned()),
+        | WaitCause::InstanceStopped { .. } => {
+            let can_wait = may_pass && lane.standstill.is_none();
+            can_wait.then(|| "No action is needed yet.".to_owned())
+        }
         _ if only_awaits_claim(lane) => None,
         _ => Some(wait.effect.clone()),
     }
