@@ -192,8 +192,8 @@ async fn an_outage_of_twelve_hours_costs_no_message_its_place_and_posts_a_handfu
 ) {
     let posts = assert_outage_is_survived(&db, 12 * 60).await;
 
-    let notes = posts.last().unwrap()["notes"].to_string();
-    assert!(notes.contains("may have overtaken"), "{posts:#?}");
+    // No message has died or could overtake, so the all-clear has no warning about order.
+    assert_eq!(posts.last().unwrap()["notes"], json!([]), "{posts:#?}");
 }
 
 /// Returns what was posted.
