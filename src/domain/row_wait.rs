@@ -40,7 +40,11 @@ impl RowWait {
     pub fn new(row: &WorkRow, recorded: RecordedWait, now: Instant) -> Self {
         let queued_at = latest(row.created_at, recorded.returned_at);
         // A row that was claimed repeatedly hasn't just waited for its stream.
-        let freed_at = recorded.stream_freed_at.filter(|_| row.attempts <= 1);
+        let freed_at = if row.attempts <= 1 {
+            recorded.stream_freed_at
+        } else {
+            None
+        };
         let is_due = row.scheduled_for <= Some(now);
 
         let mut wait = Self {

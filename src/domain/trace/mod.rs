@@ -4,13 +4,14 @@ mod location;
 mod outlook;
 mod timeline;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
 use super::change::{ChangeAction, ItemResult};
 use super::incarnation::Incarnation;
 use super::row_wait::RowWait;
+use super::tables::WorkTable;
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
 
@@ -129,8 +130,8 @@ pub struct MessageTrace {
     pub message_id: Uuid,
     /// The message's work rows, including its projection items if it is an event.
     pub work_rows: Vec<WorkRow>,
-    /// The wait of each work row, in the same order.
-    pub waits: Vec<RowWait>,
+    /// The wait of each work row, by its table and id.
+    pub waits: BTreeMap<(WorkTable, Uuid), RowWait>,
     /// The message's dead letters, newest first, including those of its projection items if it is
     /// an event.
     pub dead_letters: Vec<Incarnation>,

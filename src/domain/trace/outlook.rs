@@ -87,8 +87,10 @@ impl MessageTrace {
     }
 
     pub fn queue_outlooks(&self, now: Instant) -> impl Iterator<Item = (&WorkRow, QueueOutlook)> {
-        let rows = self.work_rows.iter().zip(&self.waits);
-        rows.map(move |(row, wait)| (row, self.queue_outlook(row, wait, now)))
+        self.work_rows.iter().filter_map(move |row| {
+            let wait = self.waits.get(&(row.table, row.message_id))?;
+            Some((row, self.queue_outlook(row, wait, now)))
+        })
     }
 
     fn queue_outlook(&self, row: &WorkRow, wait: &RowWait, now: Instant) -> QueueOutlook {

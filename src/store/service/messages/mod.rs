@@ -11,7 +11,7 @@ pub mod short_ids;
 pub mod subjects;
 pub mod tenants;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
@@ -80,7 +80,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     let mut trace = MessageTrace {
         message_id: id,
         work_rows: Vec::new(),
-        waits: Vec::new(),
+        waits: BTreeMap::new(),
         dead_letters: Vec::new(),
         event: None,
         deduplication: None,
@@ -250,7 +250,10 @@ async fn find_projection_ids(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Resul
 async fn load_waits(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     let rows = Vec::from_iter(&trace.work_rows);
     let records = WaitRecords::fetch(tx, &rows, !trace.operations.is_empty()).await?;
-    trace.waits = Vec::from_iter(rows.iter().map(|row| records.wait_of(row, tx.now())));
+    for row in rows {
+        let wait = records.wait_of(row, tx.now());
+        trace.waits.insert((row.table, row.message_id), wait);
+    }
     Ok(())
 }
 

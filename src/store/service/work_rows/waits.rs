@@ -38,8 +38,11 @@ impl WaitRecords {
         may_be_changed: bool,
     ) -> Result<Self> {
         let mut records = Self::default();
-        let changed = rows.iter().filter(|_| may_be_changed);
-        let changed_ids = Vec::from_iter(changed.map(|row| row.message_id));
+        let changed_ids = if may_be_changed {
+            Vec::from_iter(rows.iter().map(|row| row.message_id))
+        } else {
+            Vec::new()
+        };
 
         // A change to a stream can only shorten a wait, so it doesn't matter for a short one.
         let now = tx.now();
