@@ -313,12 +313,11 @@ impl Worker {
 
     /// Finds the rows that have used up their attempts, and so are dead-lettered without running.
     ///
-    /// The outbox gives up at `MAX_ATTEMPTS`, and the other tables above it. Projections count
-    /// failures instead of attempts if that column exists.
+    /// Projections count failures instead of attempts if that column exists.
     pub async fn find_exhausted(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
         let sql = match table {
             WorkTable::Outbox => {
-                "SELECT message_id FROM wh_outbox WHERE message_id = ANY ($1) AND attempts >= $2"
+                "SELECT message_id FROM wh_outbox WHERE message_id = ANY ($1) AND attempts > $2"
             }
             WorkTable::Inbox if self.shape >= SchemaShape::D => {
                 "SELECT message_id FROM wh_inbox_state \

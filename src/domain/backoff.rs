@@ -6,7 +6,6 @@
 
 use std::time::Duration;
 
-use super::tables::WorkTable;
 use crate::base::instant::Instant;
 
 const BASE_SECONDS: u64 = 30;
@@ -48,11 +47,10 @@ pub enum RetryCounter {
 
 /// How many more tries a row gets before the claim that dead-letters it, with the service's cap.
 ///
-/// The outbox worker dead-letters a row when it claims it as attempt `cap`. The other workers do so
-/// at attempt `cap + 1`. [`RetryCounter::Failures`] is assumed to follow the same "more than cap"
-/// rule.
-pub fn tries_left(table: WorkTable, counter: RetryCounter, count: i32, cap: i32) -> i64 {
-    (last_try_count(table, counter, cap) - i64::from(count)).max(0)
+/// A worker dead-letters a row when it claims it as attempt `cap + 1`. [`RetryCounter::Failures`] is
+/// assumed to follow the same "more than cap" rule.
+pub fn tries_left(counter: RetryCounter, count: i32, cap: i32) -> i64 {
+    (last_try_count(counter, cap) - i64::from(count)).max(0)
 }
 
 /// The shortest time until the service can dead-letter a retrying row, after which its followers
@@ -61,7 +59,6 @@ pub fn tries_left(table: WorkTable, counter: RetryCounter, count: i32, cap: i32)
 /// This assumes that a worker claims the row as soon as it is due, that each try fails at once, and
 /// that the failure is reported. Returns `None` for a parked row, which is never tried.
 pub fn time_until_dead_lettered(
-    table: WorkTable,
     counter: RetryCounter,
     count: i32,
     cap: i32,
@@ -75,7 +72,7 @@ pub fn time_until_dead_lettered(
     };
 
     let next_try = i64::from(count.max(0)) + 1;
-    Some(wait.saturating_add(total_delay(next_try, last_try_count(table, counter, cap))))
+    Some(wait.saturating_add(total_delay(next_try, last_try_count(counter, cap))))
 }
 
 /// The sum of the delays that follow the tries from `first` to `last`.
@@ -90,12 +87,11 @@ pub fn total_delay(first: i64, last: i64) -> Duration {
 }
 
 /// The counter after the last try that still runs and fails.
-fn last_try_count(table: WorkTable, counter: RetryCounter, cap: i32) -> i64 {
+fn last_try_count(counter: RetryCounter, cap: i32) -> i64 {
     let cap = i64::from(cap);
-    match (counter, table) {
-        (RetryCounter::Failures, _) => cap + 1,
-        (RetryCounter::Attempts, WorkTable::Outbox) => cap - 1,
-        (RetryCounter::Attempts, WorkTable::Inbox | WorkTable::Perspective) => cap,
+    match counter {
+        RetryCounter::Failures => cap + 1,
+        RetryCounter::Attempts => cap,
     }
 }
 
@@ -119,50 +115,38 @@ mod tests {
     }
 
     #[test]
-    fn the_tenth_claim_dead_letters_an_outbox_row_and_the_eleventh_any_other() {
-        let left = |table, count| tries_left(table, RetryCounter::Attempts, count, 10);
-        assert_eq!(left(WorkTable::Outbox, 8), 1);
-        assert_eq!(left(WorkTable::Outbox, 9), 0);
-        assert_eq!(left(WorkTable::Inbox, 9), 1);
-        assert_eq!(left(WorkTable::Inbox, 10), 0);
-        assert_eq!(left(WorkTable::Inbox, 4_000), 0);
-        assert_eq!(
-            tries_left(WorkTable::Perspective, RetryCounter::Failures, 10, 10),
-            1
-        );
+    fn the_tenth_attempt_still_runs() {
+        let left = |count| tries_left(RetryCounter::Attempts, count, 10);
+        assert_eq!(left(9), 1);
+        assert_eq!(left(10), 0);
+        assert_eq!(left(4_000), 0);
+        assert_eq!(tries_left(RetryCounter::Failures, 10, 10), 1);
     }
 
     #[test]
     fn a_row_is_dead_lettered_after_the_remaining_delays() {
-        let time_left = |table, count, scheduled| {
-            time_until_dead_lettered(table, RetryCounter::Attempts, count, 10, scheduled, NOW)
+        let time_left = |count, scheduled| {
+            time_until_dead_lettered(RetryCounter::Attempts, count, 10, scheduled, NOW)
         };
 
         // At the cap, the next claim dead-letters the row as soon as it is due.
-        assert_eq!(time_left(WorkTable::Inbox, 10, None), Some(secs(0)));
+        assert_eq!(time_left(10, None), Some(secs(0)));
         assert_eq!(
-            time_left(WorkTable::Inbox, 10, Some(NOW.saturating_add(secs(100)))),
+            time_left(10, Some(NOW.saturating_add(secs(100)))),
             Some(secs(100))
         );
 
         // The 10th attempt fails, the row waits five minutes, and the 11th claim dead-letters it.
-        assert_eq!(time_left(WorkTable::Inbox, 9, None), Some(secs(300)));
-        assert_eq!(time_left(WorkTable::Outbox, 9, None), Some(secs(0)));
+        assert_eq!(time_left(9, None), Some(secs(300)));
 
-        // For a new row, attempts 1, 2 and 3 wait 60, 120 and 240 s, and attempts 4 to 9 wait five
+        // For a new row, attempts 1, 2 and 3 wait 60, 120 and 240 s, and attempts 4 to 10 wait five
         // minutes each.
+        assert_eq!(time_left(0, None), Some(secs(60 + 120 + 240 + 7 * 300)));
         assert_eq!(
-            time_left(WorkTable::Outbox, 0, None),
-            Some(secs(60 + 120 + 240 + 6 * 300))
+            time_left(0, Some(NOW.saturating_sub(secs(50)))),
+            Some(secs(2_520))
         );
-        assert_eq!(
-            time_left(WorkTable::Outbox, 0, Some(NOW.saturating_sub(secs(50)))),
-            Some(secs(2_220))
-        );
-        assert_eq!(
-            time_left(WorkTable::Outbox, 3, Some(Instant::Infinity)),
-            None
-        );
+        assert_eq!(time_left(3, Some(Instant::Infinity)), None);
     }
 
     #[test]
@@ -177,24 +161,19 @@ mod tests {
         fn no_numbers_make_it_panic(count: i32, cap: i32, at: i64, now: i64) {
             let at = Some(Instant::from_pg_micros(at));
             let now = Instant::from_pg_micros(now);
-            for table in WorkTable::ALL {
-                for counter in [RetryCounter::Attempts, RetryCounter::Failures] {
-                    let _ = tries_left(table, counter, count, cap);
-                    let _ = time_until_dead_lettered(table, counter, count, cap, at, now);
-                }
+            for counter in [RetryCounter::Attempts, RetryCounter::Failures] {
+                let _ = tries_left(counter, count, cap);
+                let _ = time_until_dead_lettered(counter, count, cap, at, now);
             }
         }
 
         #[test]
         fn the_time_left_is_the_sum_of_the_delays(count in 0_i32..15, cap in 1_i32..15) {
-            for table in WorkTable::ALL {
-                let last_attempt = if table == WorkTable::Outbox { cap - 1 } else { cap };
-                let total: Duration = (count + 1..=last_attempt).map(delay).sum();
-                prop_assert_eq!(
-                    time_until_dead_lettered(table, RetryCounter::Attempts, count, cap, None, NOW),
-                    Some(total)
-                );
-            }
+            let total: Duration = (count + 1..=cap).map(delay).sum();
+            prop_assert_eq!(
+                time_until_dead_lettered(RetryCounter::Attempts, count, cap, None, NOW),
+                Some(total)
+            );
         }
     }
 }

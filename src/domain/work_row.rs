@@ -114,7 +114,7 @@ impl WorkRow {
     /// Whether the next claim moves the row to the dead letters without running it, if the service
     /// allows `cap` tries.
     pub fn is_at_cap(&self, cap: i32) -> bool {
-        tries_left(self.table, self.retry_counter(), self.tries(), cap) == 0
+        tries_left(self.retry_counter(), self.tries(), cap) == 0
     }
 
     /// Whether it has had several attempts, and none of them reported an error.

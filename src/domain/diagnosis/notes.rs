@@ -133,7 +133,6 @@ fn forecast_dead_lettering(
     let row = &facts.row;
     let cap = backoff::DEFAULT_MAX_ATTEMPTS;
     let time_left = format_exact(backoff::time_until_dead_lettered(
-        row.table,
         row.retry_counter(),
         row.tries(),
         cap,

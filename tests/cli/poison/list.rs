@@ -270,10 +270,10 @@ async fn dies_in_is_the_time_until_the_service_gives_up(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let row = |attempts| Row::outbox().attempts(attempts).failed("boom");
 
-    // The outbox dead-letters a row when it claims it as attempt 10. After 8 attempts, one more
+    // The outbox dead-letters a row when it claims it as attempt 11. After 9 attempts, one more
     // runs, fails and waits 5 minutes.
-    let dies_next = db.insert(row(9).scheduled_in("5m")).await;
-    let dies_later = db.insert(row(8).scheduled_in("5m")).await;
+    let dies_next = db.insert(row(10).scheduled_in("5m")).await;
+    let dies_later = db.insert(row(9).scheduled_in("5m")).await;
     let parked = db.insert(row(9).parked()).await;
     let leased = db.insert(row(9).leased_by(instance, "5m")).await;
 

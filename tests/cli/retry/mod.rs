@@ -79,14 +79,12 @@ async fn a_retry_at_a_later_time_keeps_the_stream_waiting(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 }
 
-/// Builds a row that its next claim dead-letters. The outbox reaches this point one attempt earlier
-/// than the other tables.
+/// Builds a row that its next claim dead-letters.
 fn row_at_cap(table: WorkTable) -> Row {
-    let attempts = if table == WorkTable::Outbox { 9 } else { 10 };
     table
         .row()
         .failed("boom")
-        .attempts(attempts)
+        .attempts(10)
         .failures(11)
         .scheduled_in("5m")
 }

@@ -47,11 +47,11 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
 
-    // The outbox worker dead-letters the row that it claims as attempt 10.
+    // The outbox worker dead-letters the row that it claims as attempt 11.
     let head = Row::outbox()
         .stream(stream)
         .at("-9m")
-        .attempts(9)
+        .attempts(10)
         .failed("boom")
         .scheduled_in("4m");
     let head = db.insert(head).await;

@@ -519,7 +519,6 @@ fn time_to_dead_letter(row: &WorkRow, max_attempts: i32, now: Instant) -> Option
     match row.state(now) {
         WorkState::Waiting | WorkState::Retrying | WorkState::Scheduled => {
             time_until_dead_lettered(
-                row.table,
                 row.retry_counter(),
                 row.tries(),
                 max_attempts,
