@@ -150,7 +150,7 @@ impl PostponedArgs {
     /// Tells a filter whose postponements it may change: the operator's own, or everyone's.
     pub fn apply_to(self, context: &Context<'_>, items: &mut SelectedItems) -> Result<()> {
         if let Some(spared) = items.members.spared_mut() {
-            spared.actor = context.actor()?.name;
+            spared.operator = context.operator()?;
             if self.include_postponed {
                 spared.effect = None;
                 items.selection["include_postponed"] = true.into();
@@ -184,6 +184,11 @@ impl<F: ItemFilter> SelectionArgs<F> {
             [table] => Some(table),
             _ => None,
         }
+    }
+
+    /// Whether the selection is a filter without `--include-postponed`.
+    pub fn respects_postponements(&self) -> bool {
+        self.ids.is_empty() && !self.postponed.include_postponed
     }
 
     pub fn is_plan_only(&self) -> bool {

@@ -38,7 +38,12 @@ pub struct UnparkArgs {
 impl UnparkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let guards = self.guards.with_table(self.selection.table());
-        let verb = UnparkVerb::new(self.cap, self.retention, guards.with_rerun(self.rerun));
+        let verb = UnparkVerb::new(
+            context.operator()?,
+            self.cap,
+            self.retention,
+            guards.with_rerun(self.rerun),
+        );
 
         if self.paused {
             self.selection

@@ -11,6 +11,7 @@ use serde_json::{Map, Value};
 use uuid::Uuid;
 
 use super::failure_reason::FailureReason;
+use super::postponement::Postponement;
 use super::saga::repair::StepFacts;
 use crate::base::instant::Instant;
 
@@ -83,6 +84,30 @@ pub struct RecordedFollowers {
     /// Whether `followers` is complete and not empty.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_all_followers: bool,
+}
+
+/// The postponement that a hold has covered, or that an unhold has restored.
+#[derive(Serialize)]
+pub struct RecordedPostponement<'a> {
+    pub kind: &'static str,
+    pub until: Instant,
+    pub actor: Option<&'a str>,
+    pub role: Option<&'a str>,
+    pub reason: Option<&'a str>,
+    pub decided_at: Option<Instant>,
+}
+
+impl<'a> From<&'a Postponement> for RecordedPostponement<'a> {
+    fn from(postponement: &'a Postponement) -> Self {
+        Self {
+            kind: postponement.kind.name(),
+            until: postponement.until,
+            actor: postponement.actor.as_deref(),
+            role: postponement.role.as_deref(),
+            reason: postponement.reason.as_deref(),
+            decided_at: postponement.decided_at,
+        }
+    }
 }
 
 /// The columns of a work row that were assigned to park, unpark or retry it.
@@ -186,6 +211,10 @@ pub struct SharedFields<'a> {
     /// How many messages of the item's stream returned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub followers_returned: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub covered: Option<RecordedPostponement<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restored: Option<RecordedPostponement<'a>>,
 }
 
 impl SharedFields<'_> {

@@ -26,7 +26,7 @@ pub enum NoOp {
     Requeued,
     /// An operator has put it on hold. A promoted one is held too, but only until its replay.
     OnHold,
-    /// Held until an operator decides, and not merely reserved for an operation.
+    /// Held until an operator decides, and not merely promoted or reserved for an operation.
     HeldByOperator,
     /// Held in the way that the service holds a dead letter.
     HeldByService,
@@ -70,7 +70,6 @@ impl NoOp {
                 StatusFilter::Detached,
                 StatusFilter::Requeued,
             ]),
-            Self::HeldByOperator => has_any(&[StatusFilter::Promoted]),
             _ => false,
         }
     }

@@ -3,10 +3,11 @@
 //! Stream holds, leases and followers that are set aside are mechanisms, not postponements. The SQL
 //! macros in `postponements.sql` recognize the kinds, so that filters can select by them.
 
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, Serialize};
 use strum::VariantArray;
 
 use super::backoff::MAX_RETRY_WAIT;
+use super::change::ChangeAction;
 use super::objection::Warning;
 use super::tables::WorkTable;
 use super::work_row::WorkRow;
@@ -23,9 +24,79 @@ pub struct Postponement {
     pub until: Instant,
     /// The person or job that decided on it, if that is recorded.
     pub actor: Option<String>,
+    /// The actor's database role, if that is recorded and was looked up.
+    pub role: Option<String>,
     pub reason: Option<String>,
     #[serde(deserialize_with = "valid_time")]
     pub decided_at: Option<Instant>,
+}
+
+/// The person or job that runs a command, and may change its own postponements.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+pub struct Operator {
+    pub name: String,
+    pub role: OperatorRole,
+}
+
+/// The database role that an operator's own decisions have.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum OperatorRole {
+    /// The operator has chosen a name, so that is enough.
+    #[default]
+    Any,
+    /// The name is that of a login, which people may share.
+    Session,
+    /// The same, for a change that is made for this role by a runner, or from a stored plan.
+    Named(String),
+}
+
+impl Operator {
+    pub fn required_role<'r>(&'r self, session_role: &'r str) -> Option<&'r str> {
+        match &self.role {
+            OperatorRole::Any => None,
+            OperatorRole::Session => Some(session_role),
+            OperatorRole::Named(role) => Some(role),
+        }
+    }
+
+    /// The same operator, in a form that another session can use.
+    #[must_use]
+    pub fn for_any_session(self, session_role: &str) -> Self {
+        let role = self.required_role(session_role).map(str::to_owned);
+        Self {
+            role: role.map_or(OperatorRole::Any, OperatorRole::Named),
+            ..self
+        }
+    }
+
+    /// Whether the postponement is the operator's own. The SQL macro `is_own` has the same rule.
+    pub fn has_made(&self, postponement: &Postponement, session_role: &str) -> bool {
+        let required = self.required_role(session_role);
+        let roles = required.zip(postponement.role.as_deref());
+        postponement.actor.as_ref() == Some(&self.name)
+            && roles.is_none_or(|(required, recorded)| required == recorded)
+    }
+
+    /// Returns the postponement unless it is the operator's own. Adds the role if the names are the
+    /// same.
+    pub fn of_others(
+        &self,
+        postponement: &Postponement,
+        session_role: &str,
+    ) -> Option<Postponement> {
+        if self.has_made(postponement, session_role) {
+            return None;
+        }
+
+        let mut postponement = postponement.clone();
+        if let (Some(actor), Some(role)) = (&mut postponement.actor, &postponement.role)
+            && *actor == self.name
+        {
+            *actor = format!("{actor} (role {role})");
+        }
+        Some(postponement)
+    }
 }
 
 /// How a message was postponed.
@@ -148,6 +219,17 @@ impl PostponementKind {
         self.ending() == Ending::Unhold
     }
 
+    /// The action that creates this kind of postponement, if `unhold` can restore it. A reservation
+    /// is not restored, because its operation may have ended.
+    pub fn restorable_action(self) -> Option<ChangeAction> {
+        match self {
+            Self::Promoted => Some(ChangeAction::Promote),
+            Self::HeldUntilDeploy => Some(ChangeAction::Hold),
+            Self::Rescheduled => Some(ChangeAction::RetryByService),
+            _ => None,
+        }
+    }
+
     /// Whether `unpark` ends it. A repair parks the rows that it can't hold.
     pub fn is_park(self) -> bool {
         self.ending() == Ending::Unpark || self == Self::Compensated
@@ -220,9 +302,21 @@ impl Postponement {
             kind,
             until,
             actor: None,
+            role: None,
             reason: None,
             decided_at: None,
         }
+    }
+
+    /// The line that this decision has in the notes of a dead letter, if a hold can cover it.
+    pub fn to_note_line(&self) -> Option<String> {
+        Some(format!(
+            "{} {}: {}: {}",
+            self.decided_at?.rfc3339_seconds(),
+            self.actor.as_ref()?,
+            self.kind.restorable_action()?.name(),
+            self.reason.as_ref()?
+        ))
     }
 
     /// Names the person or the date that a change overrides. The service's own waits need no

@@ -68,6 +68,8 @@ pub struct RunnerSubmission {
     pub input: String,
     /// The name that the requester claims. Only their database role is known for certain.
     pub actor: Option<String>,
+    /// Whether that is the name of their login. Versions before 0.7 don't say.
+    pub has_default_actor: bool,
     /// The preview that the requester confirmed, or `None` if there was no prompt.
     pub confirmed: Option<ConfirmedPreview>,
     pub presentation: ReplyPresentation,

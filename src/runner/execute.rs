@@ -160,6 +160,7 @@ impl RequestAttempt {
         context.route = ChangeRoute::Delegated(Box::new(DelegatedChange {
             id: self.request.request_id,
             requester: Some(self.request.database_role.clone()),
+            has_default_actor: self.submission.has_default_actor,
             consent: PriorConsent {
                 preview: self.submission.confirmed.clone(),
                 is_continuation: self.is_continuation,

@@ -8,6 +8,7 @@ use crate::base::instant::Instant;
 use crate::domain::change::Actor;
 use crate::domain::consent::PriorConsent;
 use crate::domain::invariant::{BuiltInInvariant, Invariant};
+use crate::domain::postponement::{Operator, OperatorRole};
 use crate::domain::redact::redact_credentials;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
@@ -53,6 +54,8 @@ pub struct DelegatedChange {
     pub id: Uuid,
     /// The database role on whose behalf it is made, if that is not the session's.
     pub requester: Option<String>,
+    /// Whether the requester's name is that of their login, and not one that they chose.
+    pub has_default_actor: bool,
     pub consent: PriorConsent,
 }
 
@@ -235,6 +238,22 @@ impl Context<'_> {
             host,
             parent_operation,
             environment: self.settings.environment_name(),
+        })
+    }
+
+    /// Identifies the operator for telling their own postponements from those of others.
+    pub fn operator(&self) -> Result<Operator> {
+        let role = match &self.route {
+            ChangeRoute::Delegated(change) if change.has_default_actor => {
+                let requester = change.requester.clone();
+                requester.map_or(OperatorRole::Session, OperatorRole::Named)
+            }
+            _ if self.settings.actor.is_some() => OperatorRole::Any,
+            _ => OperatorRole::Session,
+        };
+        Ok(Operator {
+            name: self.actor()?.name,
+            role,
         })
     }
 

@@ -81,7 +81,12 @@ fn work_row_verb(
         ChangeAction::Unpark => {
             let attempt_limit = parse_options(parameters)?;
             let guards = WorkRowGuardArgs::from_recorded(parameters)?;
-            Box::new(UnparkVerb::new(attempt_limit, retention, guards))
+            Box::new(UnparkVerb::new(
+                context.operator()?,
+                attempt_limit,
+                retention,
+                guards,
+            ))
         }
         ChangeAction::Retry => {
             let at = parse_options::<RetryOptions>(parameters)?.into_future_time()?;
@@ -114,6 +119,7 @@ fn dead_letter_verb(
             author,
         }),
         ChangeAction::Unhold => Box::new(UnholdVerb {
+            options: parse_options(parameters)?,
             guard,
             handover,
             author,

@@ -43,7 +43,12 @@ impl StreamUnparkArgs {
     /// Unparks the stream. Messages that were parked individually stay parked.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let stream = resolve_stream(context, self.id).await?;
-        let verb = UnparkVerb::new(self.cap, self.retention, self.guards.with_rerun(self.rerun));
+        let verb = UnparkVerb::new(
+            context.operator()?,
+            self.cap,
+            self.retention,
+            self.guards.with_rerun(self.rerun),
+        );
         let items = SelectedItems::new(
             MemberSelection::Quarantined(stream),
             json!({"release": stream}),

@@ -67,6 +67,8 @@ pub struct ReplayDetails {
     /// The event that a projection item is about.
     pub event_id: Option<Uuid>,
     pub postponement: Option<Postponement>,
+    /// The postponement that a hold has covered.
+    pub covered: Option<Postponement>,
     /// The message that `dlq edit` sent in its place.
     pub edited_copy: Option<Uuid>,
     /// The message is in the work table already.

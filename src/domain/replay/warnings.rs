@@ -25,6 +25,7 @@ pub fn warnings(
     let mut warnings = Vec::new();
 
     warnings.extend(postponement_warning(details));
+    warnings.extend(details.covered.as_ref().and_then(|it| it.to_warning(None)));
     if is_kind_assumed {
         warnings.push(assumed_kind_warning(facts).minor());
     }

@@ -29,7 +29,8 @@ pub struct LaterChange {
     pub actor: String,
     /// Whether it came after the preview, and not only after the plan.
     pub is_after_preview: bool,
-    /// Whether it held, parked or gave up the row, perhaps by undoing a release.
+    /// Whether it held, parked or gave up the row, perhaps by undoing a release, and the plan
+    /// would override that.
     pub stops_item: bool,
     /// Whether it has the plan's actor and its database role. People may share either of these.
     pub is_by_planner: bool,

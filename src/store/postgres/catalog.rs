@@ -26,6 +26,8 @@ pub struct Capabilities {
     /// The server is a standby. It may lag, and it has none of the primary's sessions and advisory
     /// locks.
     pub is_standby: bool,
+    /// The role that has logged in, as the audit log records it.
+    pub session_role: String,
     /// Row-level security applies to this transaction, so any result may be incomplete.
     pub has_partial_view: bool,
     /// A policy would hide rows of the service's tables from this role.

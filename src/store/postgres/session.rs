@@ -531,6 +531,7 @@ pub(in crate::store) async fn probe_schema(
     let mut capabilities = (probe.choose_service)(relations, wanted)
         .map_err(|error| convert_error(error_context, error))?;
     capabilities.is_standby = start.standby;
+    capabilities.session_role = start.role;
 
     let now = Instant::from_unix_micros(start.now);
     let backend = Backend {
@@ -592,4 +593,5 @@ struct TransactionStart {
     now: i64,
     pid: i32,
     standby: bool,
+    role: String,
 }

@@ -363,3 +363,20 @@ async fn a_requester_can_acknowledge_a_check() {
         .expect_status(0);
     check().expect_status(0);
 }
+
+#[suite::test]
+async fn requesters_who_share_a_login_are_told_apart_by_their_roles() {
+    let team = Team::new().await;
+    let colleague = create_role(&team.db, "", &["--requester"]).await;
+    let ids = team.insert_dead_letters(2).await;
+    let _runner = team.start_runner().await;
+    let hold = ["dlq", "hold", &ids[0], "--reason", "legal", "--yes"];
+    team.command(&colleague, &hold).run().expect_status(0);
+    team.request(&["dlq", "hold", &ids[1]]).expect_status(0);
+
+    team.request(&["dlq", "give-up", "--all"]).expect_status(0);
+
+    let sql = "SELECT operator_notes FROM wh_dead_letters WHERE recovery_status = 2";
+    assert!(team.db.scalar::<String>(sql).await.ends_with("legal"));
+    assert_eq!(team.db.scalar::<i64>(super::HELD_COUNT_SQL).await, 1);
+}

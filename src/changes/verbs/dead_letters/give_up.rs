@@ -48,7 +48,7 @@ impl DeadLetterRule for GiveUpVerb {
         tx: &mut ReadTx<'_>,
         mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-        self.author.warn_about_postponed(&mut planned);
+        self.author.warn_about_postponed(tx, &mut planned);
         handover::warn_about_ownership(tx, &mut planned).await?;
         other_incarnations::warn(tx, &mut planned).await?;
 
@@ -99,6 +99,7 @@ impl DeadLetterRule for GiveUpVerb {
     ) -> Result<Vec<ItemOutcome>> {
         let decision = OperatorDecision::GiveUp;
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
-        dead_letters::apply_decision(tx, items, decision, disposition, &self.author, |_| None).await
+        let note = self.author.to_note(tx);
+        dead_letters::apply_decision(tx, items, decision, disposition, &note, |_| None).await
     }
 }

@@ -8,7 +8,8 @@ use super::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::changes::verbs::guards::other_incarnations;
-use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::audit_record::SharedFields;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, is_build, is_default_generation};
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
@@ -151,7 +152,7 @@ impl DeadLetterRule for HoldVerb {
             }
         }
 
-        self.author.warn_about_postponed(&mut planned);
+        self.author.warn_about_postponed(tx, &mut planned);
 
         // A deploy or a campaign ends such a hold without any checks, so run them now.
         if self.options.until_deploy {
@@ -184,7 +185,24 @@ impl DeadLetterRule for HoldVerb {
     ) -> Result<Vec<ItemOutcome>> {
         let disposition = self.disposition();
         let decision = OperatorDecision::Hold;
-        dead_letters::apply_decision(tx, items, decision, disposition, &self.author, |_| None).await
+        let note = self.author.to_note(tx);
+        let mut outcomes =
+            dead_letters::apply_decision(tx, items, decision, disposition, &note, |_| None).await?;
+
+        for ((_, item), outcome) in items.iter().zip(&mut outcomes) {
+            let earlier = item.facts.as_ref().and_then(|it| it.postponement.as_ref());
+            if let Some(covered) = earlier
+                && !self.options.until_deploy
+                && outcome.result == ItemResult::Done
+            {
+                let fields = SharedFields {
+                    covered: Some(covered.into()),
+                    ..SharedFields::default()
+                };
+                fields.add_to(&mut outcome.after);
+            }
+        }
+        Ok(outcomes)
     }
 }
 

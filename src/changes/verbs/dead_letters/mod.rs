@@ -25,6 +25,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::other_id::{OtherId, not_found_message};
+use crate::domain::postponement::Operator;
 use crate::domain::replay::choice::replay_table;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{WorkTable, short_table_name};
@@ -55,7 +56,7 @@ overrides! {
 
 /// The actor of a decision, and the line that is appended to the notes of its dead letters.
 pub struct NoteAuthor {
-    actor: String,
+    operator: Operator,
     /// `None` stands for the action and its reason, which may not be known until the prompt.
     text: Option<String>,
 }
@@ -64,7 +65,7 @@ impl NoteAuthor {
     /// Uses the action and the reason of the change as the note.
     pub fn with_reason(context: &Context<'_>) -> Result<Self> {
         Ok(Self {
-            actor: context.actor()?.name,
+            operator: context.operator()?,
             text: None,
         })
     }
@@ -83,21 +84,28 @@ impl NoteAuthor {
     }
 
     /// Names whoever else has postponed a dead letter, because the change overrides their decision.
-    fn warn_about_postponed<F: AsRef<ResolvedLetter>>(&self, planned: &mut [PlannedItem<F>]) {
+    fn warn_about_postponed<F: AsRef<ResolvedLetter>>(
+        &self,
+        tx: &ReadTx<'_>,
+        planned: &mut [PlannedItem<F>],
+    ) {
+        let role = &tx.capabilities().session_role;
         for item in planned {
-            if let Some(facts) = &item.facts
-                && let Some(postponement) = &facts.as_ref().postponement
-                && postponement.actor.as_ref() != Some(&self.actor)
-            {
-                item.warnings.extend(postponement.to_warning(None));
-            }
+            let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
+                continue;
+            };
+            let postponements = found.postponement.iter().chain(&found.covered);
+            let of_others = postponements.filter_map(|it| self.operator.of_others(it, role));
+            item.warnings
+                .extend(of_others.filter_map(|it| it.to_warning(None)));
         }
     }
 
     pub fn to_note(&self, tx: &AuditedTx<'_>) -> OperatorNote {
         OperatorNote {
-            actor: self.actor.clone(),
+            actor: self.operator.name.clone(),
             text: self.text.clone().unwrap_or_else(|| tx.summary()),
+            restored_lines: BTreeMap::new(),
         }
     }
 }
@@ -345,7 +353,7 @@ pub async fn apply_decision<F: AsRef<ResolvedLetter>>(
     items: &[(i32, &PlannedItem<F>)],
     decision: OperatorDecision,
     disposition: Disposition,
-    author: &NoteAuthor,
+    note: &OperatorNote,
     next_at: impl Fn(&F) -> Option<Instant>,
 ) -> Result<Vec<ItemOutcome>> {
     save_before_images(tx, items).await?;
@@ -354,8 +362,7 @@ pub async fn apply_decision<F: AsRef<ResolvedLetter>>(
         .filter_map(|(_, item)| item.facts.as_ref())
         .map(|facts| (&facts.as_ref().letter, next_at(facts)))
         .collect();
-    let changed =
-        dispositions::decide(tx, decision, &letters, disposition, &author.to_note(tx)).await?;
+    let changed = dispositions::decide(tx, decision, &letters, disposition, note).await?;
     verify_result(tx, items, &changed).await?;
 
     let status = match decision {

@@ -81,7 +81,7 @@ impl DeadLetterRule for ReleaseCohortVerb {
             ),
         };
 
-        self.author.warn_about_postponed(&mut planned);
+        self.author.warn_about_postponed(tx, &mut planned);
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
                 continue;

@@ -74,7 +74,7 @@ impl DeadLetterRule for RetryByServiceVerb {
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let at = self.at.at();
         let live_instance_count = instances::fetch_live_ids(tx).await?.len();
-        self.author.warn_about_postponed(&mut planned);
+        self.author.warn_about_postponed(tx, &mut planned);
 
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
@@ -146,9 +146,9 @@ impl DeadLetterRule for RetryByServiceVerb {
         let decision = OperatorDecision::Recover;
         let disposition = Disposition::RETRY_NOW;
         let at = self.at.at();
+        let note = self.author.to_note(tx);
         let outcomes =
-            dead_letters::apply_decision(tx, items, decision, disposition, &self.author, |_| at)
-                .await?;
+            dead_letters::apply_decision(tx, items, decision, disposition, &note, |_| at).await?;
 
         // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing
         // is due yet.

@@ -12,7 +12,7 @@ use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::saga::closed::MessageStop;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
-use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::dead_letters::{ResolvedLetter, add_recorded_decisions};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -107,11 +107,13 @@ impl<R: DeadLetterRule> Verb for R {
         batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<R::Facts>>> {
         self.check_options(tx.now())?;
-        let found = if R::ACCEPTS_RECOVERED {
+        let mut found = if R::ACCEPTS_RECOVERED {
             find(tx, batch.ids).await?
         } else {
             find_unrecovered(tx, batch.ids).await?
         };
+        let letters = found.iter_mut().filter_map(|item| item.facts.as_mut());
+        add_recorded_decisions(tx, letters).await?;
         DeadLetterRule::plan(self, tx, found).await
     }
 

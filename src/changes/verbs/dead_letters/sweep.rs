@@ -55,7 +55,7 @@ impl DeadLetterRule for SweepVerb {
         let sweepable =
             dispositions::find_sweepable(tx, &dead_letter_ids, &self.options.generation).await?;
 
-        self.author.warn_about_postponed(&mut planned);
+        self.author.warn_about_postponed(tx, &mut planned);
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
                 continue;

@@ -214,6 +214,7 @@ impl EditVerb {
                 self.edit.message_id,
                 tx.reason_with_ticket()
             ),
+            ..OperatorNote::default()
         };
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
         let given_up = dispositions::decide(

@@ -15,7 +15,7 @@ use crate::changes::verbs::work_rows::{self, followers};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
-use crate::domain::postponement::ChangeEffect;
+use crate::domain::postponement::{ChangeEffect, Operator};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::invocation::suggest::command;
@@ -26,6 +26,7 @@ use crate::store::{AuditedTx, ReadTx};
 pub type UnparkVerb = WorkRowVerb<UnparkRule>;
 
 pub struct UnparkRule {
+    operator: Operator,
     attempt_limit: AttemptLimitArgs,
     retention: RetentionFlag,
 }
@@ -40,6 +41,7 @@ struct RestoredSchedule {
 async fn fetch_restored_schedules(
     tx: &mut ReadTx<'_>,
     rows: impl Iterator<Item = &WorkRow>,
+    operator: &Operator,
 ) -> Result<BTreeMap<Uuid, RestoredSchedule>> {
     let rows: Vec<&WorkRow> = rows.filter(|row| row.scheduled_for.is_some()).collect();
     let ids: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
@@ -47,7 +49,7 @@ async fn fetch_restored_schedules(
 
     let mut schedules = BTreeMap::new();
     for row in rows {
-        if let Some(schedule) = restored_schedule(row, &history, tx.now()) {
+        if let Some(schedule) = restored_schedule(row, &history, operator, tx.now()) {
             schedules.insert(row.message_id, schedule);
         }
     }
@@ -58,10 +60,11 @@ async fn fetch_restored_schedules(
 fn restored_schedule(
     row: &WorkRow,
     history: &ScheduleHistory,
+    operator: &Operator,
     now: Instant,
 ) -> Option<RestoredSchedule> {
     let park = history.in_effect(row).filter(|change| change.is_park());
-    let scheduled_for = park.and_then(|park| history.schedule_before(row, park));
+    let scheduled_for = park.and_then(|park| history.schedule_before(row, park, operator));
 
     match park {
         Some(park) if scheduled_for != Some(Instant::Infinity) => {
@@ -85,11 +88,13 @@ fn restored_schedule(
 
 impl UnparkVerb {
     pub fn new(
+        operator: Operator,
         attempt_limit: AttemptLimitArgs,
         retention: RetentionFlag,
         guards: work_rows::WorkRowGuardArgs,
     ) -> Self {
         let rule = UnparkRule {
+            operator,
             attempt_limit,
             retention,
         };
@@ -123,7 +128,8 @@ impl WorkRowRule for UnparkRule {
         tx: &mut ReadTx<'_>,
         planned: &mut [PlannedItem<PlannedRow>],
     ) -> Result<()> {
-        let schedules = fetch_restored_schedules(tx, work_rows::rows(planned)).await?;
+        let schedules =
+            fetch_restored_schedules(tx, work_rows::rows(planned), &self.operator).await?;
         let retention = retention::fetch_inbox_retention(tx, planned).await?;
 
         for item in &mut *planned {

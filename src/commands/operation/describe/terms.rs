@@ -96,6 +96,13 @@ impl OperationTerms {
                 self.add("Selection", ids);
             }
             ("ids", ids) => self.add("IDs", format_value(ids)),
+            ("restores_below", operator) => {
+                let name = format_value(&operator["name"]);
+                self.add(
+                    "Restores",
+                    format!("what others decided before a hold by {name}"),
+                );
+            }
             ("found_unasked", _) => self.add("Except", "dead letters on hold"),
             ("includes_outage", _) => self.add(
                 "Includes",

@@ -3,12 +3,11 @@
 use strum::VariantArray;
 use uuid::Uuid;
 
-use crate::base::instant::Instant;
 use crate::domain::circuit_breaker::BreakerLimits;
 use crate::domain::exclusion::Exclusions;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::no_op::NoOp;
-use crate::domain::postponement::{ChangeEffect, PostponementKind};
+use crate::domain::postponement::{ChangeEffect, Operator, PostponementKind};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::query::Query;
@@ -200,25 +199,33 @@ pub struct SparedPostponements {
     /// What the change would do to them. `None` spares nothing.
     pub effect: Option<ChangeEffect>,
     /// The operator, who may change their own.
-    pub actor: String,
+    pub operator: Operator,
 }
 
 impl SparedPostponements {
-    fn bind(&self, statement: Statement) -> Statement {
+    fn bind(&self, tx: &ReadTx<'_>, statement: Statement) -> Statement {
         let kinds = self
             .effect
             .as_ref()
             .map(|effect| kind_names(effect.spared_kinds()));
+        let role = self.operator.required_role(&tx.capabilities().session_role);
+        let is_release = matches!(self.effect, Some(ChangeEffect::Release));
         statement
             .param("spared_kinds", kinds)
-            .param("actor", self.actor.clone())
+            .param("actor", self.operator.name.clone())
+            .param("role", role.map(str::to_owned))
+            .param("is_release", is_release)
     }
 
-    fn runs_at(&self, now: Instant) -> Instant {
-        match &self.effect {
-            Some(ChangeEffect::RunAt(time)) => time.resolve(now),
-            _ => now,
-        }
+    /// Binds the parameters of `spared_row.sql`.
+    pub(super) fn bind_for_rows(&self, tx: &ReadTx<'_>, statement: Statement) -> Statement {
+        let runs_at = match &self.effect {
+            Some(ChangeEffect::RunAt(time)) => time.resolve(tx.now()),
+            _ => tx.now(),
+        };
+        self.bind(tx, statement)
+            .param("runs_at", runs_at)
+            .param("service", tx.service())
     }
 }
 
@@ -251,7 +258,7 @@ impl MatchingDeadLetters {
         let lasting_holds = kinds.filter(|kind| kind.is_lasting_hold());
 
         self.spared
-            .bind(bind_filter(tx, query, &self.filter, admitted))
+            .bind(tx, bind_filter(tx, query, &self.filter, admitted))
             .param("no_op_states", no_op_names(&self.no_ops))
             .param("lasting_holds", kind_names(lasting_holds))
             .param("one_per_message", self.one_per_message)
@@ -291,20 +298,10 @@ impl MatchingRows {
 
     /// Binds the parameters of the filter, `work_row_no_op.sql` and `spared_row.sql`.
     pub(super) fn bind(&self, tx: &ReadTx<'_>, query: Query, admitted: &AdmittedRows) -> Statement {
+        let filtered = filters::bind_work_filter(query, &self.filter, admitted, tx.now());
         self.spared
-            .bind(filters::bind_work_filter(
-                query,
-                &self.filter,
-                admitted,
-                tx.now(),
-            ))
+            .bind_for_rows(tx, filtered)
             .param("no_op_states", no_op_names(&self.no_ops))
-            .param("runs_at", self.spared.runs_at(tx.now()))
-            .param(
-                "is_release",
-                matches!(self.spared.effect, Some(ChangeEffect::Release)),
-            )
-            .param("service", tx.service())
     }
 }
 

@@ -50,6 +50,7 @@ impl Store {
                 let note = OperatorNote {
                     actor: spec.actor.name.clone(),
                     text: format!("{NOTE_PREFIX} {}", spec.operation_id),
+                    ..OperatorNote::default()
                 };
                 let batch = reservations::reserve(tx, next_ordinal, BATCH_SIZE, &note).await?;
                 append_count_to_audit(tx, attribution, "reserved", batch.held_count).await?;

@@ -4,6 +4,8 @@
 -- Services can share their dead letters, but not their work rows.
 WITH plan AS (
     SELECT o.actor, o.database_role,
+           CASE WHEN o.action = 'park' THEN park_end_of(o) END AS parks_until,
+           o.action = 'hold' AND o.parameters -> 'until_deploy' IS DISTINCT FROM 'true' AS holds_indefinitely,
            (SELECT min(a.sequence) FROM whizbang_operator.audit AS a WHERE a.operation_id = o.operation_id) AS position
     FROM whizbang_operator.operations AS o
     WHERE o.operation_id = $plan::uuid
@@ -25,11 +27,16 @@ WITH plan AS (
            OR coalesce(undone.action, o.action) IN ('hold', 'unhold', 'give-up', 'park', 'unpark'))
 )
 SELECT DISTINCT ON (given.ordinal) given.ordinal - 1 AS index, later.operation_id, later.action, later.actor,
-       coalesce(later.sequence > $preview_position, false) AS is_after_preview, later.stops_item, later.is_by_planner
+       coalesce(later.sequence > $preview_position, false) AS is_after_preview, later.is_by_planner,
+       -- A plan that postpones the row for at least as long leaves the later decision in effect.
+       later.stops_item AND NOT EXISTS (
+           SELECT FROM plan
+           WHERE item.scheduled_for <= plan.parks_until OR plan.holds_indefinitely AND later.action <> 'give-up'
+       ) AS stops_item
 FROM unnest($messages::uuid[], $source_tables::text[], $dead_letters::uuid[]) WITH ORDINALITY
     AS given (message_id, source_table, dead_letter_id, ordinal)
 CROSS JOIN LATERAL (
-    SELECT i.operation_id, i.chunk, i.source_table, i.dead_letter_id
+    SELECT i.operation_id, i.chunk, i.source_table, i.dead_letter_id, schedule_after(i) AS scheduled_for
     FROM whizbang_operator.items AS i
     WHERE i.message_id = given.message_id AND i.result = 'done'
     OFFSET 0

@@ -42,6 +42,14 @@ use crate::store::postgres::read::{DecodedRow, ReadTx, UnreadableRow};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
+    POSTPONEMENTS = ["
+        SELECT d.dead_letter_id, found.is_top, to_jsonb(found)
+        FROM wh_dead_letters AS d
+        CROSS JOIN LATERAL letter_postponement_of(d) AS top
+        CROSS JOIN LATERAL letter_postponements_of(d, top) AS found
+        WHERE d.dead_letter_id = ANY ($ids)"],
+        needs: ["wh_dead_letters"];
+
     LIST = [FILTERED_DEAD_LETTERS, include_str!("list.sql")], needs: ["wh_dead_letters"];
     BY_ID = [include_str!("by_id.sql")], needs: ["wh_dead_letters"];
     CANDIDATES = [REQUESTED_MESSAGES, include_str!("candidates.sql")], needs: ["wh_dead_letters"];
@@ -137,6 +145,8 @@ pub struct ResolvedLetter {
     /// The service's recovery doesn't find them.
     pub has_scope_only_in_hops: bool,
     pub postponement: Option<Postponement>,
+    /// The postponement that a hold has covered, once [`add_recorded_decisions`] has looked it up.
+    pub covered: Option<Postponement>,
     /// The message that `dlq edit` sent in its place.
     pub edited_copy: Option<Uuid>,
 }
@@ -383,6 +393,7 @@ impl FromRow<'_, PgRow> for ResolvedLetter {
             was_parked: row.try_get("parked")?,
             has_scope_only_in_hops: row.try_get("scope_only_in_hops")?,
             postponement: decode_postponement(row)?,
+            covered: None,
             edited_copy: row.try_get("edited_copy")?,
         })
     }
@@ -417,6 +428,32 @@ pub async fn fetch_postponements(
     Ok(letters
         .filter_map(|found| Some((found.letter.dead_letter_id, found.postponement?)))
         .collect())
+}
+
+/// Adds what only the audit log knows about the postponements of dead letters: the role behind each,
+/// and the one that a hold has covered.
+pub async fn add_recorded_decisions(
+    tx: &mut ReadTx<'_>,
+    letters: impl Iterator<Item = &mut ResolvedLetter>,
+) -> Result<()> {
+    let postponed = letters.filter(|found| found.postponement.is_some());
+    let mut by_id =
+        BTreeMap::from_iter(postponed.map(|found| (found.letter.dead_letter_id, found)));
+    if by_id.is_empty() {
+        return Ok(());
+    }
+
+    let query = statement(POSTPONEMENTS).param("ids", Vec::from_iter(by_id.keys().copied()));
+    let layers: Vec<(Uuid, bool, Json<Postponement>)> =
+        tx.fetch_all("look up who postponed them", query).await?;
+    for (id, is_top, Json(postponement)) in layers {
+        match by_id.get_mut(&id) {
+            Some(found) if is_top => found.postponement = Some(postponement),
+            Some(found) => found.covered = Some(postponement),
+            None => {}
+        }
+    }
+    Ok(())
 }
 
 /// Decodes the `postponement` column.

@@ -92,6 +92,7 @@ struct DetailsRow {
     has_hops: bool,
     was_tried: bool,
     postponement: Option<Json<Postponement>>,
+    covered: Option<Json<Postponement>>,
     edited_copy: Option<Uuid>,
 }
 
@@ -183,6 +184,7 @@ impl DetailsRow {
             overlong_column: self.too_long,
             event_id,
             postponement: self.postponement.map(|json| json.0),
+            covered: self.covered.map(|json| json.0),
             edited_copy: self.edited_copy,
             is_in_work_table: self.is_in_work_table,
             refused_row_remains: self.refused_row_remains,

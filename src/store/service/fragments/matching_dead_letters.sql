@@ -29,7 +29,7 @@
             WHEN 'on-hold' = ANY ($no_op_states) AND is_held_indefinitely(d) AND postponed.kind = ANY ($lasting_holds::text[])
                 THEN 'on-hold'
             WHEN 'held-by-operator' = ANY ($no_op_states) AND is_held_indefinitely(d)
-                 AND postponed.kind IS DISTINCT FROM 'reserved' THEN 'held-by-operator'
+                 AND (postponed.kind IN ('reserved', 'promoted')) IS NOT TRUE THEN 'held-by-operator'
             WHEN 'held-by-service' = ANY ($no_op_states) AND has_status(d, 'held') AND has_disposition(d, 'none')
                 THEN 'held-by-service'
             WHEN 'not-held' = ANY ($no_op_states) AND awaits_service(d) THEN 'not-held'
@@ -37,9 +37,14 @@
         OFFSET 0
     ) AS state (no_op)
     LEFT JOIN LATERAL (
-        SELECT postponed.*
+        SELECT found.kind, postponer_name(found, note_author($actor::text)) AS actor, found.reason
+        FROM letter_postponements_of(d, postponed) AS found
         WHERE state.no_op IS NULL AND postponed.kind = ANY ($spared_kinds)
-          AND postponed.actor IS DISTINCT FROM note_author($actor::text)
+          AND found.kind = ANY ($spared_kinds) AND NOT is_own(found, note_author($actor), $role::text)
+          -- A release ends only the last postponement.
+          AND (found.is_top OR NOT $is_release::boolean)
+        ORDER BY found.is_top DESC
+        LIMIT 1
     ) AS spared ON true
     CROSS JOIN LATERAL (
         -- The service holds a dead letter when a newer one of its message arrives (facts §6.32).

@@ -146,6 +146,10 @@ fn audit_shape(name: &str, schema: &Capabilities) -> Option<String> {
             subquery(include_str!("shapes/schedule_changes.sql"))
         }
         "schedule_changes" => subquery(NO_SCHEDULE_CHANGES),
+        "letter_decisions" if schema.operations_readable => {
+            subquery(include_str!("shapes/letter_decisions.sql"))
+        }
+        "letter_decisions" => subquery(NO_LETTER_DECISIONS),
         "releases" if schema.operations_readable => subquery(include_str!("shapes/releases.sql")),
         "releases" => subquery(NO_RELEASES),
         "job_states" if schema.job_states_readable => "whizbang_operator.notifications".to_owned(),
@@ -207,10 +211,14 @@ const NO_ITEMS: &str = "
     WHERE false";
 const NO_SCHEDULE_CHANGES: &str = "
     SELECT NULL::uuid AS message_id, NULL::text AS service, NULL::text AS source_table,
-           NULL::uuid AS operation_id, NULL::text AS actor, NULL::text AS reason,
+           NULL::uuid AS operation_id, NULL::text AS actor, NULL::text AS role, NULL::text AS reason,
            NULL::text AS kind, NULL::timestamptz AS until, NULL::int AS attempts,
            NULL::timestamptz AS scheduled_before, NULL::bigint AS recency,
            NULL::boolean AS is_standing, NULL::timestamptz AS application_schedule
+    WHERE false";
+const NO_LETTER_DECISIONS: &str = "
+    SELECT NULL::uuid AS dead_letter_id, NULL::int AS position, NULL::text AS actor,
+           NULL::text AS role, NULL::jsonb AS covered
     WHERE false";
 const NO_RELEASES: &str = "
     SELECT NULL::uuid AS message_id, NULL::uuid AS stream_id, NULL::text AS action,
@@ -219,7 +227,7 @@ const NO_RELEASES: &str = "
 const NO_OPERATIONS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service,
            NULL::jsonb AS parameters, NULL::timestamptz AS started_at,
-           NULL::timestamptz AS settled_at, NULL::uuid AS parent_id
+           NULL::timestamptz AS settled_at, NULL::uuid AS parent_id, NULL::text AS database_role
     WHERE false";
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,

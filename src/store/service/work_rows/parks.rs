@@ -9,7 +9,7 @@ use crate::base::instant::Instant;
 use crate::domain::backoff::MAX_DELAY;
 use crate::domain::circuit_breaker::renewal::is_renewed;
 use crate::domain::diagnosis::ParkedBy;
-use crate::domain::postponement::{Postponement, PostponementKind};
+use crate::domain::postponement::{Operator, OperatorRole, Postponement, PostponementKind};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, read};
@@ -32,6 +32,7 @@ pub struct RecordedSchedule {
     pub source_table: String,
     pub operation_id: Uuid,
     pub actor: String,
+    role: String,
     pub reason: String,
     pub started_at: Instant,
     #[sqlx(try_from = "String")]
@@ -94,6 +95,7 @@ impl RecordedSchedule {
             kind: self.kind,
             until: self.until.unwrap_or(self.started_at),
             actor: Some(self.actor.clone()),
+            role: Some(self.role.clone()),
             reason: Some(self.reason.clone()),
             decided_at: Some(self.started_at),
         }
@@ -146,15 +148,24 @@ impl ScheduleHistory {
     }
 
     /// The schedule that the row had before `park`, and before any parks of the same person that
-    /// this one has extended or shortened.
-    pub fn schedule_before(&self, row: &WorkRow, park: &RecordedSchedule) -> Option<Instant> {
+    /// this one has extended or shortened. `operator` decides whether roles tell people apart.
+    pub fn schedule_before(
+        &self,
+        row: &WorkRow,
+        park: &RecordedSchedule,
+        operator: &Operator,
+    ) -> Option<Instant> {
+        let is_by_same_person = |other: &RecordedSchedule| {
+            let ignores_roles = matches!(operator.role, OperatorRole::Any);
+            other.actor == park.actor && (ignores_roles || other.role == park.role)
+        };
         let from_park = self
             .of(row)
             .skip_while(|it| it.operation_id != park.operation_id);
 
         let mut before = park.scheduled_before;
         for earlier in from_park.skip(1) {
-            if !earlier.is_park() || earlier.actor != park.actor || earlier.until != before {
+            if !earlier.is_park() || !is_by_same_person(earlier) || earlier.until != before {
                 break;
             }
             before = earlier.scheduled_before;

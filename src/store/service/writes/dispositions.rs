@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
@@ -66,11 +66,14 @@ impl OperatorDecision {
 }
 
 /// A line to append to a dead letter's notes, and its author.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct OperatorNote {
     pub actor: String,
     /// The text, without time and actor.
     pub text: String,
+    /// The lines of earlier decisions that apply again, by dead letter. [`decide`] repeats them
+    /// below the new line, because the last decision in the notes is the one in effect.
+    pub restored_lines: BTreeMap<Uuid, String>,
 }
 
 /// The state of a dead letter after a decision or note.
@@ -111,6 +114,7 @@ pub async fn decide(
         .param("ids", called.clone())
         .param("status", decision.status().as_i32())
         .param("disposition", disposition.as_i32())
+        .param("restored_lines", json!(note.restored_lines))
         .param("actor", note.actor.clone())
         .param("note", note.text.clone());
     let changed =

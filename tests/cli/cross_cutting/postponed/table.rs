@@ -189,15 +189,7 @@ impl Case for Dead {
             // These leave out only what needs no change.
             (
                 "dlq hold FILTER",
-                &[
-                    OwnHold,
-                    OwnPromotion,
-                    OthersHold,
-                    OthersPromotion,
-                    HeldWithSql,
-                    Imported,
-                    Compensated,
-                ],
+                &[OwnHold, OthersHold, HeldWithSql, Imported, Compensated],
             ),
             (
                 "dlq unhold FILTER",

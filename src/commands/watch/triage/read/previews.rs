@@ -73,7 +73,12 @@ pub async fn for_messages(
         guards(),
     );
 
-    let unpark = UnparkVerb::new(AttemptLimitArgs::default(), retention, guards());
+    let unpark = UnparkVerb::new(
+        context.operator()?,
+        AttemptLimitArgs::default(),
+        retention,
+        guards(),
+    );
     let pause: &dyn AnyVerb = if are_all_parked(messages) {
         &unpark
     } else {

@@ -15,6 +15,8 @@ SELECT
     CASE WHEN has_saved_row(d) THEN (d.envelope ->> 'is_event')::boolean END AS saved_is_event,
     was_tried(d) AS was_tried,
     postponement_as_json(d) AS postponement,
+    CASE WHEN is_held_indefinitely(d) AND NOT is_promoted(d)
+         THEN (SELECT hold.covered FROM last_decision_on(d) AS hold) END AS covered,
     edited_copy_of(d) AS edited_copy,
 
     -- The keys that describe a schedule, from all copies of the metadata.

@@ -88,6 +88,44 @@ letter_postponement_of($letter) :=
 -- The same as one JSON value, or null.
 postponement_as_json($letter) := SELECT to_jsonb(found) FROM letter_postponement_of($letter) AS found;
 
+-- Returns the latest of a dead letter's `letter_decisions`, if it has any.
+last_decision_on($letter) :=
+    SELECT decision.*
+    FROM (SELECT * FROM letter_decisions AS decision WHERE decision.dead_letter_id = $letter.dead_letter_id OFFSET 0) AS decision
+    ORDER BY decision.position DESC
+    LIMIT 1;
+
+-- Returns `$top`, which is the result of letter_postponement_of, with its role, and the postponement that it covers.
+letter_postponements_of($letter, $top) :=
+    SELECT layer.*
+    FROM (SELECT) AS one_row
+    LEFT JOIN LATERAL last_decision_on($letter) AS recorded ON true
+    CROSS JOIN LATERAL (
+        SELECT true AS is_top, $top.kind, $top.actor,
+               CASE
+                   WHEN $top.kind = 'reserved' THEN (
+                       SELECT plan.database_role FROM readable_operations AS plan
+                       WHERE plan.operation_id = try_uuid(substring(
+                           $letter.operator_notes COLLATE "default" FROM '^.*: reserved for operation ([0-9a-f-]{36})'))
+                   )
+                   WHEN note_author(recorded.actor) = $top.actor THEN recorded.role
+               END AS role,
+               $top.reason, $top.decided_at, $top.until
+        UNION ALL
+        SELECT false, covered.*
+        FROM jsonb_to_record(recorded.covered)
+            AS covered (kind text, actor text, role text, reason text, decided_at text, until timestamptz)
+        WHERE $top.kind = 'held' AND recorded.covered IS NOT NULL
+    ) AS layer;
+
+-- Whether a postponement is the operator's own, as in `Operator::has_made`. A null role matches any.
+is_own($postponement, $name, $required_role) :=
+    ($postponement.actor = $name AND ($postponement.role = $required_role) IS NOT FALSE) IS TRUE;
+
+-- Names the actor of a postponement that isn't the operator's own. Only the role tells a namesake apart.
+postponer_name($postponement, $own_name) :=
+    $postponement.actor || CASE WHEN $postponement.actor = $own_name THEN ' (role ' || $postponement.role || ')' ELSE '' END;
+
 -- The id of the message that `dlq edit` sent in place of a dead letter's, or null.
 edited_copy_of($letter) :=
     CASE WHEN strpos($letter.operator_notes COLLATE "C", 'edit: superseded') > 0
@@ -104,9 +142,9 @@ row_postponements_of($row, $service_name) :=
           AND wh_table_name(c.source_table) = $row.source_table AND c.kind IS NOT NULL AND c.is_standing
           AND c.until <= $row.scheduled_for
     )
-    SELECT kind, actor, reason, until FROM standing
+    SELECT kind, actor, role, reason, until FROM standing
     UNION ALL
-    SELECT 'scheduled', NULL, NULL, application_schedule FROM standing WHERE application_schedule <= $row.scheduled_for
+    SELECT 'scheduled', NULL, NULL, NULL, application_schedule FROM standing WHERE application_schedule <= $row.scheduled_for
     UNION ALL
     SELECT CASE
                WHEN is_parked($row) AND has_failed($row) AND may_be_occurrence($row.metadata) THEN 'stopped'
@@ -114,7 +152,7 @@ row_postponements_of($row, $service_name) :=
                WHEN has_retry_wait($row) AND $row.source_table <> 'wh_outbox' THEN 'backing-off'
                ELSE wait_kind_of($row)
            END,
-           NULL, NULL, $row.scheduled_for
+           NULL, NULL, NULL, $row.scheduled_for
     WHERE has_own_wait($row) AND $row.coalesce_group IS NULL
       AND NOT EXISTS (SELECT FROM standing WHERE keeps_schedule($row.scheduled_for, until) AND attempts = $row.attempts);
 

@@ -1,6 +1,6 @@
 -- The changes of the audit log to the schedule of each message in each table. `kind` is null unless a change can have
 -- postponed the message. Broker dead letters return to the inbox.
-SELECT i.message_id, o.service, place.source_table, o.operation_id, o.actor, o.reason,
+SELECT i.message_id, o.service, place.source_table, o.operation_id, o.actor, o.database_role AS role, o.reason,
        CASE
            WHEN o.action = 'retry' THEN 'rescheduled'
            WHEN o.action <> 'park' THEN NULL

@@ -7,7 +7,7 @@ WITH given AS MATERIALIZED (
             AND is_received(d) THEN 0 ELSE d.recovery_attempts END,
         'operator_disposition', $disposition::int,
         'operator_actor', $actor::text,
-        'operator_notes', append_note(d, $actor, $note::text)
+        'operator_notes', concat_ws(E'\n', append_note(d, $actor, $note::text), $restored_lines::jsonb ->> d.dead_letter_id::text)
     ) AS image
     FROM wh_dead_letters AS d
     WHERE d.dead_letter_id = ANY ($ids)
