@@ -319,7 +319,7 @@ impl SelectionArgs<WorkFilterArgs> {
         changes::run(context, verb, &items, change_args, &bulk).await
     }
 
-    /// Runs the verb on the named rows and all their followers, as one operation.
+    /// Runs the verb on the named rows and their followers, as one operation.
     ///
     /// Fails with a conflict (exit code 6) if no id names a row.
     pub async fn run_with_followers<V: Verb>(
@@ -333,8 +333,8 @@ impl SelectionArgs<WorkFilterArgs> {
             ids,
             filter,
             all,
+            postponed,
             bulk,
-            ..
         } = self;
         check_id_arguments(context, &ids)?;
 
@@ -351,8 +351,9 @@ impl SelectionArgs<WorkFilterArgs> {
         }
 
         let audit_json = json!({"ids": named_ids.ids.len(), "with_followers": true});
-        let selection = MemberSelection::WithFollowers(named_ids.ids, table);
-        let items = SelectedItems::new(selection, audit_json);
+        let selection = MemberSelection::with_followers(named_ids.ids, table);
+        let mut items = SelectedItems::new(verb.adjust_selection(selection), audit_json);
+        postponed.apply_to(context, &mut items)?;
         changes::run(context, verb, &items, change_args, &bulk).await
     }
 }

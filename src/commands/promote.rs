@@ -54,7 +54,7 @@ pub struct PromoteArgs {
     /// in no particular order, and versions before Whizbang 0.2626 also drop columns
     #[arg(long)]
     let_service_recover: bool,
-    /// Also move all later messages in their streams, in reverse order so none can run meanwhile
+    /// Also move later messages in their streams, except those that others have postponed
     #[arg(long)]
     with_followers: bool,
     /// Print a bug report for the messages afterwards

@@ -103,6 +103,8 @@ pub struct NoOpCounts {
     pub by_state: Vec<(NoOp, u64)>,
     /// Those that someone else has postponed, the largest group first.
     pub postponed: Vec<PostponedMatches>,
+    /// Whether they are the followers of promoted messages.
+    pub are_followers: bool,
 }
 
 impl NoOpCounts {
@@ -149,11 +151,18 @@ impl NoOpCounts {
     }
 
     fn describe_postponed(&self) -> Option<String> {
+        let (one, many, consequence) = if self.are_followers {
+            let risk = " Followers that stay may run before the promoted messages are replayed.";
+            ("follower", "followers", risk)
+        } else {
+            ("match", "matches", "")
+        };
+
         let mut parts = Vec::new();
         let mut unnamed_count = self.postponed_count();
         for group in self.postponed.iter().take(MAX_NAMED_POSTPONERS) {
             let matches = if parts.is_empty() {
-                counted(group.count, "match", "matches")
+                counted(group.count, one, many)
             } else {
                 group.count.to_string()
             };
@@ -168,7 +177,7 @@ impl NoOpCounts {
 
         (!parts.is_empty()).then(|| {
             format!(
-                "Leaving out {}. See {INCLUDE_POSTPONED}.",
+                "Leaving out {}.{consequence} See {INCLUDE_POSTPONED}.",
                 list_in_prose(&parts)
             )
         })

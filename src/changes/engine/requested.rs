@@ -21,7 +21,10 @@ impl ChangeRun<'_> {
     ) -> Result<Conclusion> {
         let mut additions = RequestAdditions::default();
         match &self.selected.members {
-            MemberSelection::Ids(ids) | MemberSelection::WithFollowers(ids, _) => {
+            MemberSelection::WithFollowers(tails) => {
+                additions.ids = tails.heads.iter().map(Uuid::to_string).collect();
+            }
+            MemberSelection::Ids(ids) => {
                 additions.ids = ids
                     .iter()
                     .map(Uuid::to_string)

@@ -32,9 +32,13 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     let mut screen = TriageScreen::open(demo.command(&["--profile", "demo"]));
     screen.expect_number("Stuck sagas", Some(10));
 
-    // A colleague's note is the rarest of the warnings, and the most important.
+    // The colleague's park is left out at first, and then shown with its note.
     screen.select_problem("Stuck streams");
-    screen.use_offer("d promote 2");
+    screen.use_offer("d promote 1");
+    screen.confirm("it has been paid");
+    screen.expect_number("Stuck streams", Some(1));
+    screen.select_problem("Stuck streams");
+    screen.use_offer("d promote");
     screen.expect_screen("finance has");
     screen.confirm("finance has decided");
     screen.expect_number("Stuck streams", None);

@@ -12,7 +12,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::Statement;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::filters::verdict_filter::AdmittedRows;
 use crate::store::service::filters::{self, FilterContext, verdict_filter};
 use crate::store::service::work_rows::{failing_types, pauses};
@@ -36,7 +36,7 @@ pub enum MemberSelection {
         includes_projections: bool,
     },
     /// Work rows, in one table or any, and their followers.
-    WithFollowers(Vec<Uuid>, Option<WorkTable>),
+    WithFollowers(Box<HeadsWithFollowers>),
     /// Explicit ids, each judged when its turn comes.
     Ids(Vec<Uuid>),
     /// The items that another operation changed.
@@ -66,6 +66,14 @@ impl MemberSelection {
             no_ops: Vec::new(),
             spared: SparedPostponements::default(),
             breaker_rows: None,
+        }))
+    }
+
+    pub fn with_followers(heads: Vec<Uuid>, table: Option<WorkTable>) -> Self {
+        Self::WithFollowers(Box::new(HeadsWithFollowers {
+            heads,
+            table,
+            spared: SparedPostponements::default(),
         }))
     }
 
@@ -136,6 +144,7 @@ impl MemberSelection {
         match self {
             Self::DeadLetters(matching) => Some(&mut matching.spared),
             Self::WorkRows(rows) => Some(&mut rows.spared),
+            Self::WithFollowers(tails) => Some(&mut tails.spared),
             _ => None,
         }
     }
@@ -145,6 +154,7 @@ impl MemberSelection {
         let spared = match self {
             Self::DeadLetters(matching) => &matching.spared,
             Self::WorkRows(rows) => &rows.spared,
+            Self::WithFollowers(tails) => &tails.spared,
             _ => return false,
         };
         spared.effect.is_some() || !self.no_ops().is_empty()
@@ -203,7 +213,8 @@ pub struct SparedPostponements {
 }
 
 impl SparedPostponements {
-    fn bind(&self, tx: &ReadTx<'_>, statement: Statement) -> Statement {
+    /// Binds the parameters of the macro `spared_postponement_of`.
+    pub(super) fn bind(&self, tx: &ReadTx<'_>, statement: Statement) -> Statement {
         let kinds = self
             .effect
             .as_ref()
@@ -264,6 +275,24 @@ impl MatchingDeadLetters {
             .param("one_per_message", self.one_per_message)
             .param("include_recovered", self.include_recovered)
             .param("sweep_generation", self.sweep_generation.clone())
+    }
+}
+
+/// Named work rows and their followers, which are treated like the matches of a filter.
+#[derive(Clone, Debug)]
+pub struct HeadsWithFollowers {
+    pub heads: Vec<Uuid>,
+    table: Option<WorkTable>,
+    spared: SparedPostponements,
+}
+
+impl HeadsWithFollowers {
+    /// Binds the parameters of `spared::TAILS`.
+    pub(super) fn bind(&self, tx: &ReadTx<'_>, query: Query) -> Statement {
+        self.spared
+            .bind_for_rows(tx, statement(query))
+            .param("heads", self.heads.clone())
+            .param("tables", self.table.map(|table| vec![table.wh_name()]))
     }
 }
 

@@ -13,6 +13,7 @@ mod no_ops;
 mod progress;
 mod reserve;
 mod selection;
+mod spared;
 mod summary;
 mod warnings;
 
@@ -26,7 +27,7 @@ pub use self::canary::{
 };
 pub use self::cancel::require_no_effect;
 pub use self::member_list::MemberList;
-pub use self::members::{BreakerRows, MemberSelection};
+pub use self::members::{BreakerRows, MemberSelection, SparedPostponements};
 pub use self::no_ops::count_no_ops;
 pub use self::progress::{
     OperationProgress, OperationStanding, ResultGroup, fetch_changed_paces, fetch_middle_ordinal,
@@ -34,6 +35,7 @@ pub use self::progress::{
 };
 pub use self::reserve::count_reserved;
 pub use self::selection::{drop_members, keep_members, list_members, select_members};
+pub use self::spared::find_spared;
 pub use self::summary::{GroupSpan, MemberKinds, group_alike, summarize};
 pub use self::warnings::{fetch_old_instances_warning, fetch_poison_warning, status_warnings};
 use super::operations::{self, OperationTotals};

@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use sqlx::FromRow;
 
 use super::MemberSelection;
+use super::spared::TAILS;
 use crate::domain::no_op::NoOpCounts;
 use crate::domain::postponement::{PostponedMatches, PostponementKind};
 use crate::error::Result;
@@ -21,6 +22,11 @@ queries! {
         WHERE d.no_op IS NOT NULL OR d.spared_kind IS NOT NULL
         GROUP BY 1, 2, 3"],
         needs: ["wh_dead_letters"];
+
+    FOLLOWERS = [TAILS, "
+        SELECT NULL::text AS no_op, s.kind, s.actor, shared_value(s.reason) AS reason, count(*)
+        FROM spared AS s
+        GROUP BY s.kind, s.actor"];
 
     WORK_ROWS = around_work_rows(
         "SELECT no_op, kind, actor, shared_value(reason) AS reason, count(*) FROM (",
@@ -52,6 +58,7 @@ pub async fn count_no_ops(
     let query = match members {
         MemberSelection::DeadLetters(matching) => matching.bind(tx, DEAD_LETTERS, admitted),
         MemberSelection::WorkRows(rows) => rows.bind(tx, WORK_ROWS, admitted),
+        MemberSelection::WithFollowers(tails) => tails.bind(tx, FOLLOWERS),
         _ => return Ok(NoOpCounts::default()),
     };
     let mut groups: Vec<LeftOutGroup> = tx
@@ -82,5 +89,6 @@ pub async fn count_no_ops(
     Ok(NoOpCounts {
         by_state: states.collect(),
         postponed: postponed.collect(),
+        are_followers: matches!(members, MemberSelection::WithFollowers(_)),
     })
 }

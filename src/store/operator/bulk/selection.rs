@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use super::members::bind_filter;
+use super::spared::TAILS;
 use super::{MemberList, MemberSelection};
 use crate::domain::change::ChangeAction;
 use crate::domain::tables::WorkTable;
@@ -84,8 +85,8 @@ queries! {
     SELECT_CROWDING = [CROWDING];
     STORE_CROWDING = [INSERT_MEMBERS, CROWDING];
 
-    SELECT_WITH_FOLLOWERS = [WITH_FOLLOWERS];
-    STORE_WITH_FOLLOWERS = [INSERT_MEMBERS, WITH_FOLLOWERS];
+    SELECT_WITH_FOLLOWERS = [TAILS, WITH_FOLLOWERS];
+    STORE_WITH_FOLLOWERS = [TAILS, INSERT_MEMBERS, WITH_FOLLOWERS];
 
     SELECT_DONE = [DONE];
     STORE_DONE = [INSERT_MEMBERS, DONE];
@@ -296,12 +297,9 @@ async fn selection_statement(
                 .param("includes_projections", *includes_projections)
                 .param("stream", *stream)
         }
-        MemberSelection::WithFollowers(heads, table) => {
+        MemberSelection::WithFollowers(tails) => {
             let query = mode.pick(SELECT_WITH_FOLLOWERS, STORE_WITH_FOLLOWERS);
-            statement(query)
-                .param("operation", operation)
-                .param("heads", heads.clone())
-                .param("tables", table.map(|table| vec![table.wh_name()]))
+            tails.bind(tx, query).param("operation", operation)
         }
         MemberSelection::DoneBy {
             operation: undone,

@@ -36,16 +36,7 @@
         END
         OFFSET 0
     ) AS state (no_op)
-    LEFT JOIN LATERAL (
-        SELECT found.kind, postponer_name(found, note_author($actor::text)) AS actor, found.reason
-        FROM letter_postponements_of(d, postponed) AS found
-        WHERE state.no_op IS NULL AND postponed.kind = ANY ($spared_kinds)
-          AND found.kind = ANY ($spared_kinds) AND NOT is_own(found, note_author($actor), $role::text)
-          -- A release ends only the last postponement.
-          AND (found.is_top OR NOT $is_release::boolean)
-        ORDER BY found.is_top DESC
-        LIMIT 1
-    ) AS spared ON true
+    LEFT JOIN LATERAL spared_postponement_of(d, postponed, state.no_op IS NULL) AS spared ON true
     CROSS JOIN LATERAL (
         -- The service holds a dead letter when a newer one of its message arrives (facts §6.32).
         SELECT is_recovered(d)

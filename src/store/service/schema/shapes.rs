@@ -101,6 +101,7 @@ fn shape_definition(
         "stateful_inbox" => table("wh_inbox"),
         "stateless_inbox" => format!("(SELECT * FROM {} AS t WHERE false)", table("wh_inbox")),
         "work" => subquery(include_str!("shapes/work.sql")),
+        "scheduled_rows" => subquery(include_str!("shapes/scheduled_rows.sql")),
         "outbox_queue" => subquery(include_str!("shapes/outbox_queue.sql")),
         "projection_queue" => subquery(include_str!("shapes/projection_queue.sql")),
         "events" if schema.has_event_body_table() => {

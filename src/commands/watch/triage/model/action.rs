@@ -124,12 +124,32 @@ impl ActionKey {
             }
             _ => match selection.single() {
                 Some(Item::Operation(operation)) => self.for_operation(operation, access),
-                _ => self
-                    .for_messages(selection)
-                    .or_else(|| self.for_dead_letters(selection, access)),
+                _ => return self.for_items(selection, access),
             },
         };
         command.ok_or_else(|| self.not_applicable())
+    }
+
+    /// Whether the key could override a postponement. A park or a hold only extends one, and a
+    /// filter unparks everyone's messages too.
+    pub fn spares_postponed(self) -> bool {
+        self != Self::Pause
+    }
+
+    /// Builds the command for messages or dead letters.
+    fn for_items(self, selection: &Selection, access: &RoleAccess) -> KeyResult {
+        let build = |selection| {
+            let command = self.for_messages(selection);
+            command.or_else(|| self.for_dead_letters(selection, access))
+        };
+        let for_all = build(selection).ok_or_else(|| self.not_applicable())?;
+        if !self.spares_postponed() {
+            return Ok(for_all);
+        }
+
+        build(&selection.without_spared()).ok_or_else(|| {
+            "Others have postponed all of these. Select one to change it.".to_owned()
+        })
     }
 
     fn not_applicable(self) -> String {

@@ -117,6 +117,8 @@ pub struct QueuedMessage {
     pub dead_lettered_in: Option<Duration>,
     /// Whether it has had several attempts without reporting an error.
     pub fails_silently: bool,
+    /// Whether a filter would leave it out, because someone else has postponed it.
+    pub is_spared: bool,
 }
 
 impl QueuedMessage {
@@ -127,6 +129,7 @@ impl QueuedMessage {
             followers: None,
             dead_lettered_in: None,
             fails_silently: false,
+            is_spared: false,
         }
     }
 
@@ -142,6 +145,8 @@ impl QueuedMessage {
 pub struct ListedLetter {
     pub letter: DeadLetter,
     pub tenant: Option<String>,
+    /// Whether a filter would leave it out, because someone else has postponed it.
+    pub is_spared: bool,
 }
 
 impl ListedLetter {
@@ -239,6 +244,14 @@ impl ListedSaga {
 }
 
 impl Item {
+    pub fn is_spared(&self) -> bool {
+        match self {
+            Self::Message(message) => message.is_spared,
+            Self::DeadLetter(listed) => listed.is_spared,
+            _ => false,
+        }
+    }
+
     pub fn key(&self) -> ItemKey {
         match self {
             Self::Message(message) => ItemKey::Message(RowKey {

@@ -69,6 +69,16 @@ impl Selection {
         )
     }
 
+    /// The selection without the items that a filter would leave out of a change. That applies
+    /// only to a problem with several items, because the screen shows a single one in full.
+    pub fn without_spared(&self) -> Self {
+        let mut rest = self.clone();
+        if self.is_problem() && self.single().is_none() {
+            rest.items.retain(|item| !item.is_spared());
+        }
+        rest
+    }
+
     pub fn is_problem(&self) -> bool {
         self.extent >= SelectionExtent::ListedItems
     }

@@ -10,7 +10,9 @@ use crate::base::ids::IdSpace;
 use crate::commands::operation::show::fetch_operation;
 use crate::commands::saga::sources::SagaWithDefinition;
 use crate::commands::stream::blocked::explain;
-use crate::commands::watch::triage::model::facts::{SelectionBackground, SelectionFacts};
+use crate::commands::watch::triage::model::facts::{
+    KeyPreview, SelectionBackground, SelectionFacts,
+};
 use crate::commands::watch::triage::model::item::{
     Item, ListedGroup, ListedLetter, ListedSaga, QueuedMessage,
 };
@@ -30,12 +32,46 @@ use crate::store::{DecodedRow, ReadTx};
 /// Reads as many facts as it can. An error ends the reading, and is reported with them.
 pub async fn fetch(context: &mut Context<'_>, selection: &Selection) -> SelectionFacts {
     let mut facts = SelectionFacts::default();
-    if let Err(error) = add_facts(context, selection, &mut facts).await {
+    let read = async {
+        add_facts(context, selection, &mut facts).await?;
+        preview_without_spared(context, selection, &mut facts).await
+    };
+    if let Err(error) = read.await {
         facts.error = Some(error.message_with_causes());
     }
 
     facts.ids = context.console.layout().ids.declared().collect();
     facts
+}
+
+/// Previews the keys that leave out what others have postponed again, with only the other items.
+async fn preview_without_spared(
+    context: &mut Context<'_>,
+    selection: &Selection,
+    facts: &mut SelectionFacts,
+) -> Result<()> {
+    let rest = selection.without_spared();
+    let left_out = selection.count() - rest.count();
+    if left_out == 0 {
+        return Ok(());
+    }
+
+    facts.previews.retain(|key, _| !key.spares_postponed());
+    let mut of_rest = SelectionFacts::default();
+    add_facts(context, &rest, &mut of_rest).await?;
+
+    let note = format!("This leaves out {left_out} that others have postponed.");
+    for (key, preview) in of_rest.previews {
+        let preview = match preview {
+            KeyPreview::Works(_) => KeyPreview::WorksOnSome(rest.count(), note.clone()),
+            KeyPreview::WorksOnSome(count, _) => KeyPreview::WorksOnSome(count, note.clone()),
+            refusal => refusal,
+        };
+        if key.spares_postponed() {
+            facts.previews.insert(key, preview);
+        }
+    }
+    Ok(())
 }
 
 async fn add_facts(

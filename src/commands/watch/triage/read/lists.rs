@@ -1,6 +1,6 @@
 //! Reads the items of a problem.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -16,6 +16,7 @@ use crate::commands::{dlq, finding, poison, stream};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
+use crate::domain::postponement::ChangeEffect;
 use crate::domain::saga::SagaStatus;
 use crate::domain::signature::{ErrorGroupKey, GroupSelector, signature};
 use crate::domain::status_filter::StatusFilter;
@@ -23,6 +24,7 @@ use crate::error::{ExitStatus, Result};
 use crate::reporting::listing::FirstLines;
 use crate::session::context::Context;
 use crate::store::ReadTx;
+use crate::store::operator::bulk::{self, SparedPostponements};
 use crate::store::operator::repairs;
 use crate::store::service::dead_letters::groups::{self, GroupDetails};
 use crate::store::service::filters::verdict_filter::VerdictCounting;
@@ -84,9 +86,13 @@ async fn stream_heads(context: &mut Context<'_>, kind: StreamKind) -> Result<Ite
     };
     let heads = stream::blocked::fetch_heads(&mut context.store, filter, MAX_ITEMS).await?;
 
+    let ids = heads.lines.iter().map(|head| head.facts.row.message_id);
+    let spared = find_spared(context, ids).await?;
+
     Ok(to_list(heads, |head| {
         let status = head.wait_cell();
         let message = QueuedMessage {
+            is_spared: spared.contains(&head.facts.row.message_id),
             followers: head.followers,
             ..QueuedMessage::new(head.facts.row, status)
         };
@@ -98,14 +104,32 @@ async fn failing_messages(context: &mut Context<'_>, min_attempts: i32) -> Resul
     let store = &mut context.store;
     let candidates = poison::list::fetch_candidates(store, min_attempts, MAX_ITEMS).await?;
 
+    let ids = candidates.lines.iter().map(|it| it.work.message_id);
+    let spared = find_spared(context, ids).await?;
+
     Ok(to_list(candidates, |candidate| {
         let status = candidate.status_cell();
         Some(Item::Message(QueuedMessage {
             dead_lettered_in: candidate.dead_lettered_in,
             fails_silently: candidate.work.fails_silently(),
+            is_spared: spared.contains(&candidate.work.message_id),
             ..QueuedMessage::new(candidate.work, status)
         }))
     }))
+}
+
+/// Finds the messages and dead letters among `ids` that a change by filter would leave out.
+async fn find_spared(
+    context: &mut Context<'_>,
+    ids: impl Iterator<Item = Uuid>,
+) -> Result<BTreeSet<Uuid>> {
+    let ids = Vec::from_iter(ids);
+    let spared = SparedPostponements {
+        effect: Some(ChangeEffect::Override),
+        operator: context.operator()?,
+    };
+    let find = async |tx: &mut ReadTx<'_>| bulk::find_spared(tx, &ids, &spared).await;
+    context.store.read(find).await
 }
 
 async fn automatic_retries(context: &mut Context<'_>) -> Result<ItemList> {
@@ -117,7 +141,10 @@ async fn automatic_retries(context: &mut Context<'_>) -> Result<ItemList> {
         Err(error) if error.status() == ExitStatus::Schema => return Ok(list),
         letters => letters?,
     };
-    let retried = to_list(letters, |listed| {
+    let ids = letters.lines.iter().map(|it| it.letter.dead_letter_id);
+    let spared = find_spared(context, ids).await?;
+    let retried = to_list(letters, |mut listed| {
+        listed.is_spared = spared.contains(&listed.letter.dead_letter_id);
         matches!(listed.letter.state, DeadLetterState::WillBeRetried(_))
             .then_some(Item::DeadLetter(listed))
     });
@@ -138,6 +165,7 @@ async fn stream_entries(context: &mut Context<'_>, message: Uuid) -> Result<Item
             EntryContent::DeadLetter(letter) => Item::DeadLetter(ListedLetter {
                 letter: DeadLetter::clone(letter),
                 tenant: None,
+                is_spared: false,
             }),
         })
     }))
@@ -169,6 +197,7 @@ async fn newest_letters(
     let letters = newest.lines.into_iter().map(|row| ListedLetter {
         tenant: tenants.remove(&row.letter.dead_letter_id),
         letter: row.letter,
+        is_spared: false,
     });
     Ok(FirstLines {
         lines: letters.collect(),

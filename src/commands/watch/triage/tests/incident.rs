@@ -200,6 +200,7 @@ fn member(number: u128, message_type: &str, error: Option<&str>) -> ListedLetter
     };
 
     ListedLetter {
+        is_spared: false,
         letter,
         tenant: Some("nordwind".to_owned()),
     }

@@ -118,6 +118,16 @@ letter_postponements_of($letter, $top) :=
         WHERE $top.kind = 'held' AND recorded.covered IS NOT NULL
     ) AS layer;
 
+-- Returns a row if a change must leave out a dead letter, because someone other than $actor has postponed it in one of
+-- the ways of $spared_kinds. A release ends only the last postponement. Unless `$is_selected`, nothing is looked up.
+spared_postponement_of($letter, $top, $is_selected) :=
+    SELECT found.kind, postponer_name(found, note_author($actor::text)) AS actor, found.reason
+    FROM letter_postponements_of($letter, $top) AS found
+    WHERE $is_selected AND $top.kind = ANY ($spared_kinds::text[]) AND found.kind = ANY ($spared_kinds)
+      AND NOT is_own(found, note_author($actor), $role::text) AND (found.is_top OR NOT $is_release::boolean)
+    ORDER BY found.is_top DESC
+    LIMIT 1;
+
 -- Whether a postponement is the operator's own, as in `Operator::has_made`. A null role matches any.
 is_own($postponement, $name, $required_role) :=
     ($postponement.actor = $name AND ($postponement.role = $required_role) IS NOT FALSE) IS TRUE;
