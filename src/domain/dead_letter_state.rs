@@ -1,7 +1,9 @@
 //! The states of a dead letter as people see them. Every screen uses these words and counts.
 
-use super::dead_letter::{DeadLetter, NextRecovery};
+use super::dead_letter::{DeadLetter, NextRecovery, is_build, is_default_generation};
+use super::recovery_policy::{PolicyStep, next_step};
 use super::status::Disposition;
+use super::tables::SourceTable;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 
@@ -12,6 +14,9 @@ pub enum DeadLetterState {
     NeedsDecision,
     /// The service retries it at this time, or else at its next scan.
     WillBeRetried(Option<Instant>),
+    /// An operator has left it to the next version of the service. Released fields and `check`
+    /// count it among those that need a decision.
+    HeldUntilDeploy,
     /// An operator has put it on hold, which also keeps it out of a replay by filter.
     OnHold,
     /// An operator has moved it out of its queue. The service won't retry it, but a replay by
@@ -30,6 +35,21 @@ impl DeadLetter {
             NextRecovery::Service(_) => matches!(self.state, DeadLetterState::WillBeRetried(_)),
             next => next.may_be_recovered(),
         }
+    }
+
+    /// Whether the next ordinary deploy retries it, if it is held until then.
+    pub fn is_released_by_deploy(&self) -> bool {
+        let step = next_step(self.failure_reason, self.recovery_attempts);
+        self.next_recovery == NextRecovery::HeldUntilDeploy
+            && matches!(step, PolicyStep::Recover { .. })
+            && !self.shows_default_generation()
+    }
+
+    /// Whether it shows that its service has no generation of its own. An import can have the
+    /// default in any service (facts §15.5).
+    pub fn shows_default_generation(&self) -> bool {
+        let is_import = SourceTable::from_wh_name(&self.source_table) == Some(SourceTable::Broker);
+        !is_import && is_build(&self.generation) && is_default_generation(&self.generation)
     }
 
     /// When the service is due to retry it by itself, if it will.
@@ -56,6 +76,7 @@ impl TryFrom<String> for DeadLetterState {
         Ok(match name.as_str() {
             "needs-decision" => Self::NeedsDecision,
             "will-be-retried" => Self::WillBeRetried(None),
+            "held-until-deploy" => Self::HeldUntilDeploy,
             "on-hold" => Self::OnHold,
             "promoted" => Self::Promoted,
             "requeued" => Self::Requeued,
@@ -81,6 +102,7 @@ impl DeadLetterState {
         match self {
             Self::NeedsDecision => "needs a decision",
             Self::WillBeRetried(_) => "retry",
+            Self::HeldUntilDeploy => "held until deploy",
             Self::OnHold => "on hold",
             Self::Promoted => "promoted",
             Self::Requeued => "requeued",
@@ -91,7 +113,7 @@ impl DeadLetterState {
 
     /// Whether an operator has decided that the service must not retry it for now.
     pub fn is_postponed(self) -> bool {
-        matches!(self, Self::OnHold | Self::Promoted)
+        matches!(self, Self::HeldUntilDeploy | Self::OnHold | Self::Promoted)
     }
 
     /// Whether nobody has to act on the dead letter any more.
@@ -105,6 +127,7 @@ impl DeadLetterState {
 pub struct DeadLetterTotals {
     pub needs_decision: u64,
     pub will_be_retried: u64,
+    pub held_until_deploy: u64,
     pub on_hold: u64,
     pub promoted: u64,
     /// Requeued, replaced or given up.
@@ -120,6 +143,7 @@ impl DeadLetterTotals {
         *match state {
             DeadLetterState::NeedsDecision => &mut self.needs_decision,
             DeadLetterState::WillBeRetried(_) => &mut self.will_be_retried,
+            DeadLetterState::HeldUntilDeploy => &mut self.held_until_deploy,
             DeadLetterState::OnHold => &mut self.on_hold,
             DeadLetterState::Promoted => &mut self.promoted,
             DeadLetterState::Requeued | DeadLetterState::Replaced | DeadLetterState::GivenUp => {
@@ -131,13 +155,15 @@ impl DeadLetterTotals {
     pub fn merge(&mut self, other: Self) {
         self.needs_decision += other.needs_decision;
         self.will_be_retried += other.will_be_retried;
+        self.held_until_deploy += other.held_until_deploy;
         self.on_hold += other.on_hold;
         self.promoted += other.promoted;
         self.closed += other.closed;
     }
 
     pub fn total(self) -> u64 {
-        self.needs_decision + self.will_be_retried + self.on_hold + self.promoted + self.closed
+        let postponed = self.held_until_deploy + self.on_hold + self.promoted;
+        self.needs_decision + self.will_be_retried + postponed + self.closed
     }
 
     /// Gives the total and its parts: `12 dead letters: 10 need a decision, 2 on hold.`
@@ -145,6 +171,11 @@ impl DeadLetterTotals {
         let parts = [
             (self.needs_decision, "needs a decision", "need a decision"),
             (self.will_be_retried, "will be retried", "will be retried"),
+            (
+                self.held_until_deploy,
+                "is held until deploy",
+                "are held until deploy",
+            ),
             (self.on_hold, "is on hold", "are on hold"),
             (self.promoted, "is promoted", "are promoted"),
             (self.closed, "is closed", "are closed"),

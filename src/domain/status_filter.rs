@@ -6,14 +6,18 @@ use std::str::FromStr;
 use super::named_codes::{UnknownName, normalize};
 use super::status::RecoveryStatus;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum StatusFilter {
     /// The service's own `recovery_status`.
     Stored(RecoveryStatus),
 
     // The states that screens show, as in `DeadLetterState`.
+    /// Also selects those that are held until a deploy, as it did before they had a state.
     NeedsDecision,
+    /// Only those that need a decision.
+    ToDecide,
     WillBeRetried,
+    HeldUntilDeploy,
     /// On hold or promoted.
     OnHold,
     Promoted,
@@ -35,7 +39,7 @@ pub enum StatusFilter {
 }
 
 /// The first name of a value is the one that is printed.
-const NAMES: [(&str, StatusFilter); 18] = [
+const NAMES: [(&str, StatusFilter); 20] = [
     ("pending", StatusFilter::Stored(RecoveryStatus::PENDING)),
     (
         "recovering",
@@ -46,6 +50,8 @@ const NAMES: [(&str, StatusFilter); 18] = [
     ("given-up", StatusFilter::GivenUp),
     ("undecided", StatusFilter::Undecided),
     ("needs-decision", StatusFilter::NeedsDecision),
+    ("to-decide", StatusFilter::ToDecide),
+    ("held-until-deploy", StatusFilter::HeldUntilDeploy),
     ("held-by-operator", StatusFilter::HeldByOperator),
     ("on-hold", StatusFilter::OnHold),
     ("promoted", StatusFilter::Promoted),
@@ -73,7 +79,16 @@ impl StatusFilter {
     /// Whether it asks for dead letters that nobody has decided about. It can still match one that
     /// is held until the next deploy, because that is stored like the service's own hold.
     pub fn means_undecided(self) -> bool {
-        matches!(self, Self::Undecided | Self::NeedsDecision)
+        matches!(self, Self::Undecided | Self::NeedsDecision | Self::ToDecide)
+    }
+
+    /// The status that selects exactly the dead letters that need a decision.
+    pub fn for_decisions(has_holds_until_deploy: bool) -> Self {
+        if has_holds_until_deploy {
+            Self::ToDecide
+        } else {
+            Self::NeedsDecision
+        }
     }
 
     /// The stored status that this selects, if any.
@@ -87,18 +102,15 @@ impl StatusFilter {
 
     /// What else this selects, in the words of the SQL macro `has_named_status`.
     pub fn sql_names(self) -> Vec<&'static str> {
-        match self {
-            Self::Stored(_) => Vec::new(),
-            Self::Closed => [Self::Requeued, Self::Replaced, Self::GivenUp]
-                .into_iter()
-                .filter_map(Self::name)
-                .collect(),
-            Self::OnHold => [self, Self::Promoted]
-                .into_iter()
-                .filter_map(Self::name)
-                .collect(),
-            _ => Vec::from_iter(self.name()),
-        }
+        let states: &[Self] = match self {
+            Self::Stored(_) => &[],
+            Self::Closed => &[Self::Requeued, Self::Replaced, Self::GivenUp],
+            Self::OnHold => &[Self::OnHold, Self::Promoted],
+            Self::NeedsDecision => &[Self::NeedsDecision, Self::HeldUntilDeploy],
+            Self::ToDecide => &[Self::NeedsDecision],
+            _ => &[self],
+        };
+        states.iter().copied().filter_map(Self::name).collect()
     }
 }
 

@@ -324,8 +324,9 @@ pub struct DeadLetterFilterArgs {
     /// Status: needs-decision, will-be-retried, undecided (either of those), on-hold, promoted,
     /// requeued, replaced, given-up or closed
     ///
-    /// Also held-by-operator, detached (which counts as undecided), sent-damaged, and the service's
-    /// own pending, recovering, held and recovered.
+    /// needs-decision includes both to-decide and held-until-deploy. There are also held-by-operator,
+    /// detached (which counts as undecided), sent-damaged, and the service's own pending,
+    /// recovering, held and recovered.
     #[arg(
         long = "status",
         value_name = "STATUS",

@@ -176,6 +176,33 @@ pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
     postponed
 }
 
+/// Returns a clause that counts the dead letters that are held until a deploy, and a sentence about
+/// those that it won't release.
+pub fn describe_holds_until_deploy(vitals: &ServiceVitals) -> Option<(String, Option<String>)> {
+    let totals = vitals.dead_letters.as_ref()?;
+    let count = totals.held_until_deploy_count();
+    if count == 0 {
+        return None;
+    }
+
+    let staying = match totals.held_beyond_deploy_count() {
+        0 => None,
+        _ if count == 1 => Some("it".to_owned()),
+        staying if staying == count => Some("them".to_owned()),
+        staying => Some(format!("{staying} of them")),
+    };
+    let caveat = staying.map(|them| {
+        format!("An ordinary deploy won't release {them}. A replay is needed after the fix.")
+    });
+    let at_least = if vitals.partial_tables.contains(&TablePart::DeadLetters) {
+        "at least "
+    } else {
+        ""
+    };
+    let letters = counted(count, "dead letter is", "dead letters are");
+    Some((format!("{at_least}{letters} held until deploy"), caveat))
+}
+
 pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {
     let sagas = vitals.postponed_sagas;
     if sagas.count == 0 {

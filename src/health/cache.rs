@@ -30,6 +30,8 @@ pub struct CheckOptions {
     pub requested_by_name: bool,
     /// Whether the results are for a human-readable report, rather than for a monitoring system.
     pub is_human_readable: bool,
+    /// Whether the output is a screen or a document, and not the released fields.
+    pub shows_prose: bool,
     /// Whether the results may be posted.
     pub is_posted: bool,
     /// Whether this is the demo, whose messages run only during `demo work`.
@@ -66,6 +68,7 @@ impl CheckOptions {
             new_within: None,
             requested_by_name: false,
             is_human_readable: false,
+            shows_prose: context.console.layout().shows_prose(),
             is_posted: false,
             is_demo: context.settings.is_demo(),
             ends_acknowledgements: false,

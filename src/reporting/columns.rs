@@ -42,7 +42,9 @@ pub fn dead_letter_state_cell(state: DeadLetterState) -> Cell {
             label,
             at: Some(at.unwrap_or(Instant::NegInfinity)),
         }),
-        DeadLetterState::OnHold | DeadLetterState::Promoted => Cell::text(label),
+        DeadLetterState::HeldUntilDeploy | DeadLetterState::OnHold | DeadLetterState::Promoted => {
+            Cell::text(label)
+        }
         DeadLetterState::Requeued | DeadLetterState::Replaced | DeadLetterState::GivenUp => {
             Cell::text(label).toned(Tone::Muted)
         }

@@ -10,7 +10,6 @@ use super::any_verb::AnyVerb;
 use crate::changes::engine::preview::PreviewDetail;
 use crate::changes::engine::preview::{Preview, PreviewOptions};
 use crate::changes::engine::trial::Trial;
-use crate::changes::report;
 use crate::domain::change::ChangeAction;
 use crate::error::Result;
 use crate::session::context::Context;
@@ -82,7 +81,7 @@ impl<'a> ChangeRun<'a> {
 
     /// What the preview needs to show.
     pub(super) fn choose_detail(&self, context: &Context<'_>) -> PreviewDetail {
-        if self.applies_now || report::is_default_human_layout(context.console.layout()) {
+        if self.applies_now || context.console.layout().is_default_for_people() {
             PreviewDetail::for_people(self.action(), &context.settings)
         } else {
             PreviewDetail::PlanGroups

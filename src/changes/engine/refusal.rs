@@ -225,7 +225,12 @@ async fn show_first_hold(context: &mut Context<'_>, ids: &[Uuid]) -> Result<Opti
     let letters = context.store.read(read).await?;
 
     let mut letters = letters.values().flat_map(|matches| &matches.resolved);
-    let held = letters.find(|found| found.letter.state == DeadLetterState::OnHold);
+    let held = letters.find(|found| {
+        matches!(
+            found.letter.state,
+            DeadLetterState::OnHold | DeadLetterState::HeldUntilDeploy
+        )
+    });
     Ok(held.map(|found| {
         let show = command!("dlq show {}", found.letter.dead_letter_id);
         NextStep::new(&show, "see why this one is on hold")

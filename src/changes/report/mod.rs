@@ -63,16 +63,11 @@ fn should_list_items(preview: &Preview, wide: bool) -> bool {
 /// Machine-readable formats and `--columns` keep the reports of version 0.1.0, which differ between
 /// a selection by ids and one by a filter.
 fn should_list_results(layout: &Layout, selected_by_ids: bool, item_count: usize) -> bool {
-    if is_default_human_layout(layout) {
+    if layout.is_default_for_people() {
         item_count <= MAX_LISTED_ITEMS
     } else {
         selected_by_ids
     }
-}
-
-/// Whether the output is human-readable and has the default columns.
-pub(super) fn is_default_human_layout(layout: &Layout) -> bool {
-    layout.is_human_readable() && layout.columns.is_none()
 }
 
 /// Whether to repeat the totals on standard error. Only a screen on a terminal makes that
@@ -468,7 +463,7 @@ fn print_groups(
     let tally = count_handed_over_as_pending(&mut groups, stored_tally);
     let totals = format_totals(action, tally, sum_subtotals(&groups), ReportStage::Result);
 
-    let shows_screen = is_default_human_layout(context.console.layout());
+    let shows_screen = context.console.layout().is_default_for_people();
     let write_result = if shows_screen {
         context.console.show(&result_screen::draw_groups(
             ActionWording::of_recorded(action),

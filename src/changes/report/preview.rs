@@ -5,10 +5,7 @@ use uuid::Uuid;
 
 use super::kinds::{PLAN, PlanRow};
 use super::preview_screen::show_dry_run;
-use super::{
-    ItemReport, ReportStage, is_default_human_layout, needs_totals_line, preview_counts,
-    should_list_items,
-};
+use super::{ItemReport, ReportStage, needs_totals_line, preview_counts, should_list_items};
 use crate::changes::engine::preview::Preview;
 use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::conclusion::Conclusion;
@@ -39,7 +36,7 @@ impl PreviewReport<'_> {
         } = self.preview;
 
         let layout = context.console.layout();
-        let is_for_people = is_default_human_layout(layout);
+        let is_for_people = layout.is_default_for_people();
         let lists_each_item = if is_for_people {
             layout.wide && should_list_items(self.preview, layout.wide)
         } else {

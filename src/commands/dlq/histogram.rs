@@ -247,6 +247,7 @@ fn to_histogram_group(
         example,
         count: counted.count,
         needs_decision: Some(counted.needs_decision),
+        held_until_deploy: counted.held_until_deploy,
         oldest: counted.oldest,
         newest: counted.newest,
     }

@@ -40,6 +40,8 @@ impl DlqHoldArgs {
             author,
         };
 
-        self.selection.run(context, &verb, &self.change).await
+        let conclusion = self.selection.run(context, &verb, &self.change).await;
+        verb.options.suggest_list(context.console);
+        conclusion
     }
 }

@@ -185,6 +185,10 @@ fn dead_letter_place(
                 format!("The service will retry it {when}."),
             )
         }
+        DeadLetterState::HeldUntilDeploy => (
+            PlaceUrgency::Failed,
+            "It is held until the next deploy.".to_owned(),
+        ),
         DeadLetterState::OnHold => (
             PlaceUrgency::Failed,
             "It is on hold until someone replays it or gives it up.".to_owned(),

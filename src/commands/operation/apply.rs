@@ -15,8 +15,10 @@ use crate::changes::engine::bulk::{self, PlanOptions};
 use crate::changes::engine::interference::{self, GuardedVerb};
 use crate::changes::engine::preview::Preview;
 use crate::changes::report::preview_screen::PreviewScreen;
+use crate::changes::verbs::dead_letters::hold::HoldOptions;
 use crate::changes::{OneStepChange, report, verbs, warn_about_unused_flags};
 use crate::commands::saga;
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::{AuditPosition, Baseline};
 use crate::domain::operation::OLD_PLAN_AGE;
@@ -177,7 +179,7 @@ impl OperationApplyArgs {
             context.console.note(&note);
         }
 
-        bulk::apply(
+        let conclusion = bulk::apply(
             context,
             &verb,
             &verb.overrides(),
@@ -186,7 +188,11 @@ impl OperationApplyArgs {
             run.pace,
             &[],
         )
-        .await
+        .await;
+        if spec.action == ChangeAction::Hold {
+            recorded::parse_options::<HoldOptions>(&spec.parameters)?.suggest_list(context.console);
+        }
+        conclusion
     }
 }
 

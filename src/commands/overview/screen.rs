@@ -89,15 +89,15 @@ fn draw_problems(service: &ServiceVitals) -> Screen {
     let mut screen = Screen::default();
     if problems.is_empty() {
         let is_certain = unknowns.is_empty() && service.is_complete();
-        screen.line(
-            if is_certain && !attention::list_postponed(service).is_empty() {
-                Text::from("Nothing is urgent, but some work has only been postponed.")
-            } else if is_certain {
-                Text::from("Nothing needs attention.").toned(Tone::Good)
-            } else {
-                Text::from("No problems were found, but not everything was checked.")
-            },
-        );
+        let has_postponed = !attention::list_postponed(service).is_empty()
+            || attention::describe_holds_until_deploy(service).is_some();
+        screen.line(if is_certain && has_postponed {
+            Text::from("Nothing is urgent, but some work has only been postponed.")
+        } else if is_certain {
+            Text::from("Nothing needs attention.").toned(Tone::Good)
+        } else {
+            Text::from("No problems were found, but not everything was checked.")
+        });
     }
 
     let entries = starved_inbox_entry(service)
@@ -216,6 +216,13 @@ fn describe_postponed(service: &ServiceVitals, layout: &Layout) -> Vec<String> {
             let list = command!("dlq list --status on-hold").for_service(service.service.as_str());
             sentences.push(format!("They won't run until someone decides. See {list}."));
         }
+    }
+
+    if let Some((held, caveat)) = attention::describe_holds_until_deploy(service) {
+        let list = command!("dlq list --status held-until-deploy");
+        let list = list.for_service(service.service.as_str());
+        sentences.push(format!("{} See {list}.", as_sentence(&held)));
+        sentences.extend(caveat);
     }
 
     sentences.extend(attention::describe_postponed_sagas(service).map(|text| as_sentence(&text)));

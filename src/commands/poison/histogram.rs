@@ -238,6 +238,7 @@ fn to_histogram_group(
         example,
         count: counted.count,
         needs_decision: None,
+        held_until_deploy: 0,
         oldest: Some(counted.oldest),
         newest: Some(counted.newest),
     }

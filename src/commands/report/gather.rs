@@ -23,6 +23,7 @@ use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::redact::Redactor;
 use crate::domain::signature::{mask_variable_parts, normalize_error};
 use crate::domain::sort_order::TimeOrder;
+use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::parse_bound;
@@ -97,6 +98,7 @@ impl ReportArgs {
                 read_at,
                 window,
                 redactor,
+                shows_prose: options.shows_prose,
                 gaps: Vec::new(),
             };
             let mut incident = self
@@ -180,6 +182,7 @@ pub(super) struct IncidentReader<'r> {
     /// Redacts error texts. This must precede normalizing, which breaks up tokens and checksums.
     redactor: &'r Redactor,
     gaps: Vec<ReportGap>,
+    shows_prose: bool,
 }
 
 impl IncidentReader<'_> {
@@ -375,6 +378,7 @@ impl IncidentReader<'_> {
             error: normalize_error(&self.redactor.redact_text(&group.error.unwrap_or_default())),
             count: group.count,
             needs_decision: group.needs_decision,
+            held_until_deploy: group.held_until_deploy,
             first_seen: group.oldest,
             last_seen: group.newest,
             command: command!("dlq show {}", group.sample_id)
@@ -452,9 +456,15 @@ impl IncidentReader<'_> {
     /// Lists held dead letters, parked messages and acknowledged checks.
     async fn read_holds(&mut self, vitals: &Result<Vec<ServiceVitals>>) -> Vec<ReportedHold> {
         let service = self.service;
+        // The released fields count a hold until a deploy among the problems instead.
+        let mut statuses = vec![StatusFilter::OnHold];
+        if self.shows_prose {
+            statuses.push(StatusFilter::HeldUntilDeploy);
+        }
+
         let held = self
             .read(ReportPart::OnHold, "the held dead letters", async |tx| {
-                incident::count_held(tx, MAX_LISTED + 1).await
+                incident::count_held(tx, &statuses, MAX_LISTED + 1).await
             })
             .await;
         let parked = self
@@ -534,12 +544,16 @@ fn describe_held_dead_letters(service: &str, hold: &Postponement, count: i64) ->
     } else {
         format_count(count, "held dead letter", "held dead letters")
     };
+    let status = match hold.kind {
+        PostponementKind::HeldUntilDeploy => StatusFilter::HeldUntilDeploy,
+        _ => StatusFilter::OnHold,
+    };
     ReportedHold {
         description,
         actor: hold.actor.clone(),
         since: hold.decided_at,
         reason: hold.reason.clone().unwrap_or_default(),
-        command: command!("dlq list --status on-hold")
+        command: command!("dlq list --status {status}")
             .for_service(service)
             .line(),
     }

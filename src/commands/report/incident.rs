@@ -61,6 +61,7 @@ pub struct ErrorGroup {
     pub error: String,
     pub count: i64,
     pub needs_decision: i64,
+    pub held_until_deploy: i64,
     pub first_seen: Instant,
     pub last_seen: Instant,
     pub command: String,

@@ -140,7 +140,7 @@ const ERROR_COLUMNS: &[Field<ErrorGroup>] = &[
     .with_cell(|row| row.signature.clone().into()),
     Column::new("count", "dead letters").with_cell(|row| row.count.into()),
     Column::new("needs_you", "how many of them need a decision")
-        .with_cell(|row| row.needs_decision.into()),
+        .with_cell(|row| (row.needs_decision + row.held_until_deploy).into()),
     Column::new("first_seen", "when the first was dead-lettered")
         .with_cell(|row| row.first_seen.into()),
     Column::new("last_seen", "when the latest was dead-lettered")

@@ -277,5 +277,5 @@ fn failed_messages(check: &str) -> Option<FailedMessages> {
 
 /// Whether standard output gets the report's fields rather than a summary or Markdown.
 fn prints_fields(layout: &Layout) -> bool {
-    !layout.shows_screen() && layout.format != Format::Markdown
+    !layout.shows_prose()
 }

@@ -68,9 +68,12 @@ impl SagaMessageState {
             (DeadLetterState::Requeued | DeadLetterState::Replaced, _)
             | (_, Some(PostponementKind::Compensated)) => Self::Settled,
             (_, Some(kind)) => Self::Postponed(kind),
-            (DeadLetterState::OnHold | DeadLetterState::Promoted, None) => {
-                Self::Postponed(PostponementKind::Held)
-            }
+            (
+                DeadLetterState::HeldUntilDeploy
+                | DeadLetterState::OnHold
+                | DeadLetterState::Promoted,
+                None,
+            ) => Self::Postponed(PostponementKind::Held),
             (DeadLetterState::WillBeRetried(_), None) => Self::WillBeRetried,
             (DeadLetterState::NeedsDecision, None) => Self::Undecided,
         }

@@ -3,6 +3,7 @@
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration;
 use crate::domain::check::MeasuredValue;
+use crate::domain::status_filter::StatusFilter;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::totals;
@@ -35,9 +36,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         period_suffix = format!(" in the last {within}");
     }
 
+    let is_for_screen = cache.options.is_human_readable && cache.options.shows_prose;
     let totals = cache.dead_letters(tx).await?;
     let total = totals.undecided_count();
-    let to_decide = totals.needs_decision_count();
+    let until_deploy = totals.held_until_deploy_count();
+    let to_decide = totals.needs_decision_count() + until_deploy;
 
     let open = counted(total, "open dead letter", "open dead letters");
     let share = match to_decide {
@@ -60,6 +63,13 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         format!("{message}{held}"),
         command,
     );
+
+    // A screen reports the holds until a deploy separately.
+    let (to_decide, status) = if is_for_screen && until_deploy > 0 {
+        (to_decide - until_deploy, StatusFilter::ToDecide)
+    } else {
+        (to_decide, StatusFilter::NeedsDecision)
+    };
     if to_decide == 0 {
         return Ok(reading);
     }
@@ -70,7 +80,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         "dead letters need a decision",
     );
     Ok(reading
-        .with_advice(advice, Some("dlq groups --status needs-decision"))
+        .with_advice(advice, Some(&format!("dlq groups --status {status}")))
         .with_short_command("dlq groups")
         .with_alert_text(message))
 }

@@ -129,6 +129,11 @@ impl Layout {
         self.format == Format::Table
     }
 
+    /// Whether the output is human-readable and has the default columns.
+    pub fn is_default_for_people(&self) -> bool {
+        self.is_human_readable() && self.columns.is_none()
+    }
+
     /// Whether `--wide` or `--columns` asks for the fields of a report.
     pub fn shows_fields(&self) -> bool {
         self.wide && !self.keeps_table || self.columns.is_some()
@@ -147,6 +152,11 @@ impl Layout {
     /// Whether to draw the screen that is designed for people, rather than the fields of a report.
     pub fn shows_screen(&self) -> bool {
         self.is_human_readable() && !self.shows_fields()
+    }
+
+    /// Whether people read the output, as a screen or as a document.
+    pub fn shows_prose(&self) -> bool {
+        self.shows_screen() || self.format == Format::Markdown
     }
 
     /// Formats the time of an event: `5m 10s ago`.

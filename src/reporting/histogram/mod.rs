@@ -121,7 +121,10 @@ const COLUMNS: &[Field<InService<HistogramBar>>] = &[
          them automatically",
     )
     .align_right()
-    .with_cell(|bar| bar.group.needs_decision.into()),
+    .with_cell(|bar| {
+        let held = bar.group.held_until_deploy;
+        bar.group.needs_decision.map(|count| count + held).into()
+    }),
 ];
 
 const SUMMARY: &[(&str, &str)] = &[

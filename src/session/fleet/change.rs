@@ -53,7 +53,7 @@ impl Fleet<'_> {
         self.console.layout().select_columns(&KIND)?;
         self.share_standard_input()?;
 
-        let is_human_readable = self.layout.is_human_readable() && self.layout.columns.is_none();
+        let is_human_readable = self.layout.is_default_for_people();
         let width = if is_human_readable {
             self.layout.width
         } else {

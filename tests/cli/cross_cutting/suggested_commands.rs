@@ -177,6 +177,7 @@ fn fill_placeholders(command: &str) -> String {
             Some("--cause") => "transient",
             Some("--group" | "--signature") => "f330e5307ef2f8c2",
             Some("--since" | "--within") => "30s",
+            Some("--status") => "on-hold",
             Some("--table") => "inbox",
             Some(_) if name == "id_flags" => "--id=x",
             Some(_) if name == "filter" => "--type x",

@@ -10,15 +10,17 @@ use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttem
 use crate::changes::verbs::guards::other_incarnations;
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
-use crate::domain::dead_letter::{DeadLetter, is_build, is_default_generation};
+use crate::domain::dead_letter::DeadLetter;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::ChangeEffect;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::tables::SourceTable;
 use crate::error::Result;
+use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
+use crate::output::terminal::Console;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::dispositions::OperatorDecision;
@@ -28,6 +30,17 @@ use crate::store::{AuditedTx, ReadTx};
 pub struct HoldOptions {
     #[serde(default)]
     pub until_deploy: bool,
+}
+
+impl HoldOptions {
+    /// Corrects the list that the result suggests, which `--status on-hold` would leave empty.
+    pub fn suggest_list(&self, console: &mut Console) {
+        if self.until_deploy {
+            let list = command!("dlq list --status held-until-deploy");
+            let step = NextStep::new(&list, "list all such holds");
+            console.replace_suggestion(&command!("dlq list --status on-hold"), step);
+        }
+    }
 }
 
 pub struct HoldVerb {
@@ -142,7 +155,7 @@ impl DeadLetterRule for HoldVerb {
                     "This service doesn't release held dead letters on deploy, so they stay held \
                      until an operator or a canary campaign releases them.",
                 ));
-            } else if self.options.until_deploy && shows_default_generation(letter) {
+            } else if self.options.until_deploy && letter.shows_default_generation() {
                 item.warnings.push(Warning::new(
                     "An ordinary deploy won't release it, because this service counts only an \
                      upgrade of Whizbang as a new version.",
@@ -215,11 +228,4 @@ fn warn_if_handed_over(letter: &DeadLetter) -> Option<Warning> {
              that request.",
         )
     })
-}
-
-/// Whether a dead letter shows that its service has no generation of its own. An import can have
-/// the default in any service (facts §15.5).
-fn shows_default_generation(letter: &DeadLetter) -> bool {
-    let is_import = SourceTable::from_wh_name(&letter.source_table) == Some(SourceTable::Broker);
-    !is_import && is_build(&letter.generation) && is_default_generation(&letter.generation)
 }

@@ -71,7 +71,7 @@ pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
             "ran, failed again, waiting, parked, needs a decision, will be retried, on hold, \
              promoted, given up, deleted, undone or unknown; or its result, if it wasn't changed",
         )
-        .with_cell(|row| row.outcome().into()),
+        .with_cell(|row| row.released_outcome().into()),
         Column::new(
             "possibly_late",
             "whether it was replayed although newer messages of its stream may have run; null if \

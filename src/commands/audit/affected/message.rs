@@ -85,17 +85,21 @@ impl AffectedMessage {
     /// The state of a changed message now. Where it is counts for more than how it got there, so
     /// that all operations on a message agree.
     pub(super) fn plain_outcome(&self) -> Option<PlainOutcome> {
+        self.outcome_in(self.place)
+    }
+
+    fn outcome_in(&self, place: MessagePlace) -> Option<PlainOutcome> {
         use DeadLetterState as State;
         use MessagePlace::{DeadLetter, Discarded, Gone, NotLookedUp, Parked, Queued};
 
         let fate = self.fate.as_ref().map(ItemFate::plain_outcome);
-        Some(match (self.place, fate) {
+        Some(match (place, fate) {
             _ if !self.is_in_effect() => return None,
             (NotLookedUp, _) => return None,
             (Discarded, _) => PlainOutcome::Deleted,
             (Parked, _) => PlainOutcome::Parked,
             (DeadLetter(State::GivenUp), _) => PlainOutcome::GivenUp,
-            (DeadLetter(State::OnHold), _) => PlainOutcome::OnHold,
+            (DeadLetter(State::OnHold | State::HeldUntilDeploy), _) => PlainOutcome::OnHold,
             (DeadLetter(State::Promoted), _) => PlainOutcome::Promoted,
             (_, Some(PlainOutcome::FailedAgain)) => PlainOutcome::FailedAgain,
             (Queued, _) | (_, Some(PlainOutcome::Waiting)) => PlainOutcome::Waiting,
@@ -114,6 +118,15 @@ impl AffectedMessage {
             None if !self.is_done() => &self.recorded.result,
             None if self.recorded.was_undone => "undone",
             None => "unknown",
+        }
+    }
+
+    /// The same as a released field, in which a hold until a deploy is no decision.
+    pub(super) fn released_outcome(&self) -> &str {
+        let undecided = MessagePlace::DeadLetter(DeadLetterState::NeedsDecision);
+        match (self.place, self.outcome_in(undecided)) {
+            (MessagePlace::DeadLetter(DeadLetterState::HeldUntilDeploy), Some(it)) => it.label(),
+            _ => self.outcome(),
         }
     }
 

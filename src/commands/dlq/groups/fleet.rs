@@ -293,7 +293,10 @@ pub static KIND: ReportKind<FleetGroup> = ReportKind {
             .with_cell(|group| group.count().into()),
         Column::new("needs_you", "number of dead letters that need a decision")
             .align_right()
-            .with_cell(|group| group.needs_decision().into()),
+            .with_cell(|group| {
+                let counts = group.dead_letters().map(SignatureGroup::needs_operator);
+                counts.sum::<i64>().into()
+            }),
         Column::new(
             "work_rows",
             "number of failed work rows with this error (requires --work)",

@@ -113,7 +113,7 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
              service won't recover them automatically",
         )
         .align_right()
-        .with_cell(|line| line.dead_letters_cell(|group| group.needs_decision)),
+        .with_cell(|line| line.dead_letters_cell(SignatureGroup::needs_operator)),
         Column::new(
             "headline",
             "the exception and message that explain the newest error, with its real values",

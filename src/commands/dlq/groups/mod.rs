@@ -312,6 +312,11 @@ fn describe_others(totals: Option<DeadLetterTotals>) -> Option<String> {
 
     let parts = [
         (totals.will_be_retried, "will be retried", "will be retried"),
+        (
+            totals.held_until_deploy,
+            "is held until deploy",
+            "are held until deploy",
+        ),
         (totals.on_hold, "is on hold", "are on hold"),
         (totals.promoted, "is promoted", "are promoted"),
         (totals.closed, "is closed", "are closed"),

@@ -13,6 +13,7 @@ use crate::changes::verbs::replay::{ReplayPreview, harmless_flag, preview_replay
 use crate::domain::judgement::ErrorCause;
 use crate::domain::objection::SuggestedFlags;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
+use crate::domain::status_filter::StatusFilter;
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{InService, NextStep};
@@ -267,12 +268,12 @@ impl<'a> GroupAdvisor<'a> {
         if is_transient && will_prompt && !is_sample && are_all_in_doubt {
             // The guide's advice for someone in doubt is to hold them.
             let status = if self.flags.conditions_by_flag().contains_key("status") {
-                ""
+                String::new()
             } else if previews.values().any(|preview| preview.is_redundant) {
                 // A replay may have handed those to the service, and a hold would cancel that.
-                " --status needs-decision"
+                self.select_decisions()
             } else {
-                " --status undecided"
+                " --status undecided".to_owned()
             };
             let hold = "hold them until you know whether their order matters";
             let replay = "see which types may arrive late, and decide";
@@ -341,12 +342,12 @@ impl<'a> GroupAdvisor<'a> {
             selection += &format!(" --cause {cause}");
         }
         // Another attempt by the service would fail too, so a hold until the fix prevents it.
-        let is_retried = group.needs_decision < group.count && self.is_count_exact;
-        selection += if cause == ErrorCause::NeedsAFix && is_retried {
-            " --status undecided"
+        let is_retried = group.needs_operator() < group.count && self.is_count_exact;
+        if cause == ErrorCause::NeedsAFix && is_retried {
+            selection += " --status undecided";
         } else {
-            " --status needs-decision"
-        };
+            selection += &self.select_decisions();
+        }
 
         let letters = if group.needs_decision == group.count {
             count.to_string()
@@ -380,8 +381,14 @@ impl<'a> GroupAdvisor<'a> {
         }
 
         let other_flags = self.flags.format_flags(&["--status", "--cause"]);
-        let hold = command!("dlq hold --cause needs-a-fix{other_flags} --status needs-decision");
+        let status = self.select_decisions();
+        let hold = command!("dlq hold --cause needs-a-fix{other_flags}{status}");
         Some((hold, "hold all that need a fix".to_owned()))
+    }
+
+    fn select_decisions(&self) -> String {
+        let has_holds = self.groups.iter().any(|(_, it)| it.held_until_deploy > 0);
+        format!(" --status {}", StatusFilter::for_decisions(has_holds))
     }
 
     fn select_group(&self, line: &ErrorLine) -> String {

@@ -108,7 +108,10 @@ fn advise_on_replay(replay: &ReplayPreview, state: DeadLetterState) -> Option<&'
 
     Some(if state.is_postponed() && is_order_unknown {
         "Replay it when you are ready. It may run after newer messages."
-    } else if state == DeadLetterState::OnHold {
+    } else if matches!(
+        state,
+        DeadLetterState::OnHold | DeadLetterState::HeldUntilDeploy
+    ) {
         "Replay it when the hold is no longer needed."
     } else if state == DeadLetterState::Promoted {
         "Check why it was promoted before you replay it."

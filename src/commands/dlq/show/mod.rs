@@ -510,8 +510,10 @@ impl DeadLetterDetails {
 
     fn is_back_in_queue(&self) -> bool {
         let replay = self.replay.as_ref();
-        self.state == DeadLetterState::NeedsDecision
-            && replay.is_some_and(|replay| replay.is_back_in_queue)
+        matches!(
+            self.state,
+            DeadLetterState::NeedsDecision | DeadLetterState::HeldUntilDeploy
+        ) && replay.is_some_and(|replay| replay.is_back_in_queue)
     }
 
     fn letter(&self) -> &DeadLetter {

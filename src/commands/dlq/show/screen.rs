@@ -172,6 +172,16 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
                 format!("{forecast} {BUSY_SERVICE_NOTE}")
             }
         }
+        DeadLetterState::HeldUntilDeploy if letter.is_released_by_deploy() => {
+            "It is held until the next deploy.".to_owned()
+        }
+        DeadLetterState::HeldUntilDeploy if letter.shows_default_generation() => {
+            "It is held until the next deploy, but an ordinary deploy won't retry it.".to_owned()
+        }
+        DeadLetterState::HeldUntilDeploy => {
+            let obstacle = explain_decision(details, layout);
+            format!("It is held until the next deploy, but no deploy will retry it. {obstacle}")
+        }
         DeadLetterState::OnHold => "It is on hold. The service won't retry it.".to_owned(),
         DeadLetterState::Promoted => "It was promoted. The service won't retry it.".to_owned(),
         DeadLetterState::Replaced => describe_replacement(details),

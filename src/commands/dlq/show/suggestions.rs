@@ -123,6 +123,9 @@ fn replay_step(
     // A filter leaves out the dead letters on hold, unless it asks for them.
     let flags = match details.state {
         DeadLetterState::OnHold => format!(" --status on-hold --status undecided{flags}"),
+        DeadLetterState::HeldUntilDeploy => {
+            format!(" --status held-until-deploy --status undecided{flags}")
+        }
         _ => flags,
     };
     Some((

@@ -51,6 +51,7 @@ pub struct DeadLetterCount {
     pub count: i64,
     /// How many need a decision: they are undecided, and the service will not recover them.
     pub needs_decision: i64,
+    pub held_until_deploy: i64,
     pub oldest: Option<Instant>,
     pub newest: Option<Instant>,
     /// The number of groups, including those beyond the limit.

@@ -37,11 +37,17 @@ struct TotalsBucket {
     source_table: String,
     hours_ago: Option<usize>,
     count: i64,
+    /// How many of them an ordinary deploy wouldn't retry.
+    outlasts_deploy: i64,
     oldest: Instant,
     newest: Instant,
 }
 
 impl TotalsBucket {
+    fn is_held_until_deploy(&self) -> bool {
+        self.state == DeadLetterState::HeldUntilDeploy
+    }
+
     fn will_be_retried(&self) -> bool {
         matches!(self.state, DeadLetterState::WillBeRetried(_))
     }
@@ -159,6 +165,16 @@ impl DeadLetterVitals {
         self.sum(|bucket| bucket.state == DeadLetterState::NeedsDecision)
     }
 
+    pub fn held_until_deploy_count(&self) -> i64 {
+        self.sum(TotalsBucket::is_held_until_deploy)
+    }
+
+    /// Counts the dead letters that are held until the next deploy, which won't retry them.
+    pub fn held_beyond_deploy_count(&self) -> i64 {
+        let held = self.buckets.iter().filter(|it| it.is_held_until_deploy());
+        held.map(|bucket| bucket.outlasts_deploy).sum()
+    }
+
     /// Counts the dead letters that `--status detached` matches.
     pub fn detached_count(&self) -> i64 {
         self.sum(|bucket| bucket.could_run_again)
@@ -167,7 +183,8 @@ impl DeadLetterVitals {
     /// Returns how many dead letters are on hold or promoted, and when the oldest of them was
     /// dead-lettered.
     pub fn on_hold(&self) -> Option<(i64, Instant)> {
-        let is_held = |bucket: &TotalsBucket| bucket.state.is_postponed();
+        let is_held =
+            |bucket: &TotalsBucket| bucket.state.is_postponed() && !bucket.is_held_until_deploy();
         let oldest = self
             .buckets
             .iter()
@@ -236,6 +253,7 @@ impl FromRow<'_, PgRow> for TotalsBucket {
             source_table: row.try_get("source_table")?,
             hours_ago: hours_ago.and_then(|ago| usize::try_from(ago).ok()),
             count: row.try_get("count")?,
+            outlasts_deploy: row.try_get("outlasts_deploy")?,
             oldest: row.try_get("oldest")?,
             newest: row.try_get("newest")?,
         })

@@ -124,10 +124,14 @@ pub async fn list_affected_customers(
 
 /// Counts the dead letters that operators hold, by the decision to hold them. The latest comes
 /// first.
-pub async fn count_held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(Postponement, i64)>> {
+pub async fn count_held(
+    tx: &mut ReadTx<'_>,
+    statuses: &[StatusFilter],
+    limit: i64,
+) -> Result<Vec<(Postponement, i64)>> {
     tx.capabilities().require_dead_letters()?;
     let filter = DeadLetterFilter {
-        statuses: vec![StatusFilter::OnHold],
+        statuses: statuses.to_vec(),
         ..DeadLetterFilter::default()
     };
     let count = filters::bind_dead_letter_filter(

@@ -62,7 +62,7 @@ impl Board {
             // work.
             _ if is_mixed && has_transient => false,
             ActionKey::Run | ActionKey::Abandon if is_all_dead_letters => {
-                !is_mixed && selection.problem.id != ProblemId::OnHold
+                !is_mixed && !selection.problem.id.is_hold()
             }
             // These two don't act on the selected items.
             ActionKey::Acknowledge => {

@@ -115,6 +115,12 @@ impl ActionKey {
             Self::Pause if selection.problem.id == ProblemId::OnHold => {
                 return Err("These dead letters are already on hold.".to_owned());
             }
+            // Its status would select everyone's holds.
+            Self::Run | Self::Abandon
+                if selection.problem.id == ProblemId::HeldUntilDeploy && selection.is_problem() =>
+            {
+                return Err("Someone has decided about these. Select a group first.".to_owned());
+            }
             Self::Report => report(selection),
             Self::Run if selection.problem.id == ProblemId::QUEUE_DELAY => {
                 run_demo_worker(selection)
@@ -276,7 +282,7 @@ fn group_filter(
     extent: SelectionExtent,
 ) -> Option<String> {
     let first = groups.first()?;
-    let mut flags = vec![format!("--status {}", first.letters.status())];
+    let mut flags = vec![format!("--status {}", first.letters)];
     if extent != SelectionExtent::WholeProblem {
         flags.extend(
             groups

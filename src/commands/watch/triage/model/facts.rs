@@ -127,7 +127,8 @@ impl SelectionFacts {
             selection.items.first().map(|item| &**item),
         ) {
             _ if selection.is_about_invariants() => &[Compensate, Run],
-            (ProblemId::OnHold | ProblemId::AutomaticRetries, _) | (_, None) => &[],
+            (ProblemId::OnHold | ProblemId::HeldUntilDeploy | ProblemId::AutomaticRetries, _)
+            | (_, None) => &[],
             (_, Some(Item::Message(message))) => {
                 let lane = self.lane_led_by(message.row.message_id);
                 match lane.and_then(|lane| lane.remedies.first()) {

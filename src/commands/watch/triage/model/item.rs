@@ -36,7 +36,7 @@ pub enum ListSource {
     WaitingStreams,
     /// Those heads, and the dead letters that the service will retry.
     AutomaticRetries,
-    ErrorGroups(GroupedLetters),
+    ErrorGroups(StatusFilter),
     Findings,
     /// The dead letters of an error group.
     GroupMembers(GroupId),
@@ -44,25 +44,9 @@ pub enum ListSource {
     Stream(Uuid),
 }
 
-/// The dead letters that a list of error groups is about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum GroupedLetters {
-    NeedingDecision,
-    OnHold,
-}
-
-impl GroupedLetters {
-    pub const fn status(self) -> StatusFilter {
-        match self {
-            Self::NeedingDecision => StatusFilter::NeedsDecision,
-            Self::OnHold => StatusFilter::OnHold,
-        }
-    }
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct GroupId {
-    pub letters: GroupedLetters,
+    pub letters: StatusFilter,
     pub signature: Option<ErrorSignature>,
 }
 
@@ -163,7 +147,7 @@ impl ListedLetter {
 }
 
 pub struct ListedGroup {
-    pub letters: GroupedLetters,
+    pub letters: StatusFilter,
     pub group: SignatureGroup,
     /// Its newest dead letters, which may be fewer than it has.
     pub members: Vec<ListedLetter>,

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use super::item::{GroupedLetters, ListSource};
+use super::item::ListSource;
 use crate::base::sentences::capitalize;
 use crate::base::text::counted;
 use crate::commands::watch::sample::Sample;
 use crate::domain::change::ChangeAction;
 use crate::domain::check::{CheckState, MeasuredValue, MeasurementUnit};
 use crate::domain::operation::OperationState;
+use crate::domain::status_filter::StatusFilter;
 use crate::health::vitals::ServiceVitals;
 use crate::health::{CheckResult, attention};
 use crate::invocation::suggest::{SuggestedCommand, command};
@@ -40,6 +41,7 @@ pub enum ProblemId {
     UnconfirmedRepairs,
     OpenOperations,
     OnHold,
+    HeldUntilDeploy,
     AutomaticRetries,
     YourChanges,
 }
@@ -49,6 +51,10 @@ impl ProblemId {
     pub const LIBRARY_SAGAS: Self = Self::Check("library-sagas");
     pub const QUEUE_DELAY: Self = Self::Check("oldest");
     pub const RUNNER: Self = Self::Check("runner");
+
+    pub fn is_hold(self) -> bool {
+        matches!(self, Self::OnHold | Self::HeldUntilDeploy)
+    }
 }
 
 /// How urgent a problem is. The pane lists them in this order.
@@ -128,7 +134,7 @@ impl Problem {
 
     /// Whether an operator has put it off, so that it must not be forgotten.
     pub fn is_postponed(&self) -> bool {
-        self.standing == ProblemStanding::Acknowledged || self.id == ProblemId::OnHold
+        self.standing == ProblemStanding::Acknowledged || self.id.is_hold()
     }
 }
 
@@ -154,6 +160,7 @@ pub fn list_problems(sample: &Sample) -> Vec<Problem> {
     problems.extend(unchecked_invariants(vitals));
     add_operations(&mut problems, sample.operations.as_deref().unwrap_or(&[]));
     problems.extend(on_hold(vitals));
+    problems.extend(held_until_deploy(vitals));
     problems.extend(automatic_retries(vitals));
 
     problems.sort_by_key(|problem| problem.standing);
@@ -239,7 +246,10 @@ fn list_of_check(check: &str, vitals: &ServiceVitals) -> Option<ListSource> {
         "blocked-streams" if vitals.survey()?.streams.stuck == 0 => ListSource::WaitingStreams,
         "blocked-streams" => ListSource::StuckStreams,
         "compensation-failed" => ListSource::FailedCompensations,
-        "dead-letters" => ListSource::ErrorGroups(GroupedLetters::NeedingDecision),
+        "dead-letters" => {
+            let has_holds = vitals.dead_letters.as_ref()?.held_until_deploy_count() > 0;
+            ListSource::ErrorGroups(StatusFilter::for_decisions(has_holds))
+        }
         "invariants" => ListSource::Findings,
         "library-sagas" => ListSource::LibrarySagas,
         "poison" => ListSource::FailingMessages,
@@ -408,6 +418,25 @@ fn unconfirmed_repairs(repairs: Vec<OpenOperation>) -> Option<Problem> {
     })
 }
 
+fn held_until_deploy(vitals: &ServiceVitals) -> Option<Problem> {
+    let (headline, caveat) = attention::describe_holds_until_deploy(vitals)?;
+    let count = vitals.dead_letters.as_ref()?.held_until_deploy_count();
+    let is_partial = vitals.partial_tables.contains(&TablePart::DeadLetters);
+
+    Some(Problem {
+        figure: ProblemFigure::count(count, is_partial),
+        explanation: Vec::from_iter(caveat),
+        command: Some(command!("dlq list --status held-until-deploy")),
+        source: ItemSource::List(ListSource::ErrorGroups(StatusFilter::HeldUntilDeploy)),
+        ..Problem::new(
+            ProblemId::HeldUntilDeploy,
+            ProblemStanding::Informational,
+            "Held until deploy",
+            &headline,
+        )
+    })
+}
+
 fn on_hold(vitals: &ServiceVitals) -> Option<Problem> {
     let totals = vitals.dead_letters.as_ref()?;
     let (count, oldest) = totals.on_hold()?;
@@ -421,7 +450,7 @@ fn on_hold(vitals: &ServiceVitals) -> Option<Problem> {
             oldest.ago(vitals.now)
         )],
         command: Some(command!("dlq list --status on-hold")),
-        source: ItemSource::List(ListSource::ErrorGroups(GroupedLetters::OnHold)),
+        source: ItemSource::List(ListSource::ErrorGroups(StatusFilter::OnHold)),
         ..Problem::new(
             ProblemId::OnHold,
             ProblemStanding::Informational,

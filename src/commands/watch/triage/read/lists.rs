@@ -9,8 +9,7 @@ use uuid::Uuid;
 use crate::commands::saga::sources::{self, SagaFlags, SagaSource};
 use crate::commands::saga::stuck::{StuckSaga, add_needs};
 use crate::commands::watch::triage::model::item::{
-    GroupId, GroupedLetters, Item, ItemList, ListSource, ListedGroup, ListedLetter, ListedSaga,
-    QueuedMessage,
+    GroupId, Item, ItemList, ListSource, ListedGroup, ListedLetter, ListedSaga, QueuedMessage,
 };
 use crate::commands::{dlq, finding, poison, stream};
 use crate::domain::dead_letter::DeadLetter;
@@ -209,17 +208,17 @@ pub async fn group_members(
     context: &mut Context<'_>,
     group: GroupId,
 ) -> Result<FirstLines<ListedLetter>> {
-    let mut filter = letter_filter(context, group.letters.status());
+    let mut filter = letter_filter(context, group.letters);
     filter.messages.groups = vec![GroupSelector::Whole(ErrorGroupKey(group.signature))];
     newest_letters(context, filter, MAX_ITEMS).await
 }
 
-async fn error_groups(context: &mut Context<'_>, letters: GroupedLetters) -> Result<ItemList> {
-    let filter = letter_filter(context, letters.status());
+async fn error_groups(context: &mut Context<'_>, letters: StatusFilter) -> Result<ItemList> {
+    let filter = letter_filter(context, letters);
     let details = GroupDetails {
         activity: false,
         verdicts: VerdictCounting::Exact,
-        first_appearance: letters == GroupedLetters::NeedingDecision,
+        first_appearance: letters.means_undecided(),
         for_people: false,
     };
     let read_groups = async |tx: &mut ReadTx<'_>| {

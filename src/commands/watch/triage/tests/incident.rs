@@ -11,7 +11,7 @@ use crate::base::instant::Instant;
 use crate::commands::watch::triage::board::{Board, BoardSettings};
 use crate::commands::watch::triage::model::access::RoleAccess;
 use crate::commands::watch::triage::model::item::{
-    GroupedLetters, Item, ItemList, ListSource, ListedGroup, ListedLetter, QueuedMessage,
+    Item, ItemList, ListSource, ListedGroup, ListedLetter, QueuedMessage,
 };
 use crate::commands::watch::triage::model::problem::{
     ItemSource, Problem, ProblemFigure, ProblemId, ProblemStanding,
@@ -23,6 +23,7 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{ErrorClass, Verdict};
 use crate::domain::signature::signature;
 use crate::domain::status::{Disposition, MessageStatus, RecoveryStatus};
+use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::short_ids::IdAbbreviations;
@@ -30,7 +31,7 @@ use crate::output::format::Layout;
 use crate::store::service::dead_letters::groups::SignatureGroup;
 
 const NOW: Instant = Instant::from_unix_micros(1_800_000_000_000_000);
-pub const GROUPS: ListSource = ListSource::ErrorGroups(GroupedLetters::NeedingDecision);
+pub const GROUPS: ListSource = ListSource::ErrorGroups(StatusFilter::NeedsDecision);
 
 const JSON_ERROR: &str = "System.Text.Json.JsonException: The JSON value could not be converted to \
     Money.\n   at Shop.MoneyConverter.Read() in /src/MoneyConverter.cs:line 29";
@@ -215,6 +216,7 @@ fn group(verdict: Verdict, members: Vec<ListedLetter>) -> Item {
         signature: newest.error_text.as_deref().and_then(signature),
         count,
         needs_decision: count,
+        held_until_deploy: 0,
         streams: count,
         oldest: members[members.len() - 1].letter.dead_lettered_at,
         newest: newest.dead_lettered_at,
@@ -230,7 +232,7 @@ fn group(verdict: Verdict, members: Vec<ListedLetter>) -> Item {
     };
 
     Item::Group(ListedGroup {
-        letters: GroupedLetters::NeedingDecision,
+        letters: StatusFilter::NeedsDecision,
         group,
         members,
         counted_at: NOW,

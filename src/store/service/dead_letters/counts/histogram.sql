@@ -2,15 +2,16 @@
 -- key slows the grouping down.
 SELECT CASE WHEN NOT $by_error THEN coalesce(g.number::text, g.word) END AS key, CASE
     WHEN $by_error THEN g.word END AS error,
-       g.count, g.needs_decision, g.oldest, g.newest,
+       g.count, g.needs_decision, g.held_until_deploy, g.oldest, g.newest,
        count(*) OVER () AS groups, (sum(g.count) OVER ())::bigint AS total
 FROM (
     SELECT k.number, k.word,
-           count(*) AS count, count(*) FILTER (WHERE k.needs_decision) AS needs_decision,
+           count(*) AS count, count(*) FILTER (WHERE k.state = 'needs-decision') AS needs_decision,
+           count(*) FILTER (WHERE k.state = 'held-until-deploy') AS held_until_deploy,
            min(k.dead_lettered_at) AS oldest, max(k.dead_lettered_at) AS newest
     FROM (
         SELECT
-            d.dead_lettered_at, state_of(d) = 'needs-decision' AS needs_decision,
+            d.dead_lettered_at, state_of(d) AS state,
             CASE $group_by
                 WHEN 'reason' THEN d.failure_reason
                 WHEN 'status' THEN d.recovery_status

@@ -2,6 +2,12 @@
 -- time, those of the last day are also counted by the hour in which they were dead-lettered.
 SELECT state_of(d) AS state, is_undecided(d) AS is_undecided, could_run_again(d) AS could_run_again,
        d.recovery_status, d.failure_reason, d.source_table, hour.ago AS hours_ago,
+       -- As in `DeadLetter::is_released_by_deploy`.
+       count(*) FILTER (
+           WHERE sweep_keeps_held() OR NOT has_retries_left(d)
+              OR d.source_table <> 'broker' AND starts_with(d.generation COLLATE "C", 'whizbang/')
+                 AND d.generation <> 'whizbang/event-store-copy'
+       ) AS outlasts_deploy,
        count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
 FROM dead_letters_part AS d
 CROSS JOIN LATERAL (

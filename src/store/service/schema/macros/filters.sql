@@ -39,7 +39,7 @@ has_named_status($letter, $names) :=
     OR 'detached' = ANY ($names) AND could_run_again($letter)
     OR 'sent-damaged' = ANY ($names)
        AND $letter.dead_letter_id IN (SELECT sent.dead_letter_id FROM damaged_deliveries AS sent)
-    OR $names && '{needs-decision,will-be-retried,on-hold,promoted,requeued,replaced,given-up}'
+    OR $names && '{needs-decision,will-be-retried,held-until-deploy,on-hold,promoted,requeued,replaced,given-up}'
        AND coalesce(state_of($letter) = ANY ($names), false);
 
 -- Whether any value of `--status` selects a dead letter. Either list may be null.

@@ -42,6 +42,19 @@ is_promoted($letter) :=
          ELSE false
     END;
 
+-- The actions that decide when the service retries a dead letter, as a regular expression.
+retry_actions() := '(?:hold|unhold|retry-by-service|sweep|release-cohort): ';
+
+-- Whether an operator holds it until the next deploy, and the service hasn't tried it since. The service's own hold differs
+-- only in the notes. Like is_promoted, this has no subquery.
+is_held_until_deploy($letter) :=
+    CASE WHEN has_status($letter, 'held') AND has_disposition($letter, 'none')
+          AND strpos($letter.operator_notes COLLATE "C", ': hold: ') > 0
+         THEN substring($letter.operator_notes COLLATE "default"
+                        FROM '(?:^|\n)(' || note_start() || ')hold: (?!.*\n' || note_start() || retry_actions() || ')')
+              COLLATE "C" >= coalesce(to_char($letter.last_recovery_at AT TIME ZONE 'UTC', note_time_format()), '')
+    END IS TRUE;
+
 -- Returns a row with the columns of a `Postponement` if someone has postponed a dead letter.
 letter_postponement_of($letter) :=
     SELECT postponed.kind,
@@ -57,7 +70,7 @@ letter_postponement_of($letter) :=
     FROM (
         SELECT CASE WHEN has_disposition($letter, 'hold-indefinitely')
             THEN coalesce(last_note_of($letter, note_start() || hold_actions()), last_note_of($letter, note_start() || 'import: '))
-            ELSE last_note_of($letter, note_start() || '(?:hold|unhold|retry-by-service|sweep|release-cohort): ')
+            ELSE last_note_of($letter, note_start() || retry_actions())
         END
         WHERE is_open($letter) AND NOT is_replaced($letter)
           AND ($letter.operator_notes IS NOT NULL OR has_disposition($letter, 'hold-indefinitely'))
@@ -73,11 +86,10 @@ letter_postponement_of($letter) :=
                 WHEN decision.action = 'import' THEN 'imported'
                 ELSE 'held'
             END
+            WHEN is_held_until_deploy($letter) THEN 'held-until-deploy'
             -- The service has tried it since, so it is the service that makes it wait.
             WHEN to_char($letter.last_recovery_at AT TIME ZONE 'UTC', note_time_format()) COLLATE "C" > left(note.line, 20)
                 THEN NULL
-            WHEN decision.action = 'hold' AND has_status($letter, 'held') AND has_disposition($letter, 'none')
-                THEN 'held-until-deploy'
             WHEN decision.action = 'retry-by-service' AND has_status($letter, 'pending') AND $letter.next_recovery_at > now()
                 THEN 'rescheduled'
         END

@@ -28,6 +28,7 @@ state_of($letter) :=
         WHEN is_given_up($letter) THEN 'given-up'
         WHEN has_disposition($letter, 'hold-indefinitely') THEN
             CASE WHEN is_promoted($letter) THEN 'promoted' ELSE 'on-hold' END
+        WHEN is_held_until_deploy($letter) THEN 'held-until-deploy'
         ELSE 'needs-decision'
     END;
 

@@ -40,6 +40,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
         DeadLetterState::WillBeRetried(_) => {
             format!("The service will retry it {AT_NEXT_SCAN}.")
         }
+        DeadLetterState::HeldUntilDeploy => "It is held until the next deploy.".to_owned(),
         DeadLetterState::OnHold => "It is on hold.".to_owned(),
         DeadLetterState::Promoted => "It was promoted.".to_owned(),
         DeadLetterState::Requeued => "It was requeued.".to_owned(),
