@@ -468,7 +468,7 @@ fn print_groups(
         context.console.show(&result_screen::draw_groups(
             ActionWording::of_recorded(action),
             &groups,
-            remarks.map(|remarks| &remarks.skips),
+            remarks,
         ))
     } else {
         let warnings = remarks.map(|remarks| &remarks.warnings);

@@ -1,6 +1,7 @@
 //! Draws what a change did.
 
 use super::preview_screen::reason_entry;
+use super::remarks::RunRemarks;
 use super::wording::{ActionWording, about_each};
 use crate::base::sentences::Sentences;
 use crate::changes::engine::outcome::HANDED_OVER;
@@ -121,30 +122,54 @@ pub(super) fn draw_items(
 
 /// Draws the results of many items, with a line for each reason why some were not changed.
 ///
-/// `skips` has more exact reasons than the groups, but only for the items of this run.
+/// The groups cover the whole operation. `run` says which changes are those of this run, and has
+/// more exact reasons for its skips.
 pub(super) fn draw_groups(
     wording: ActionWording,
     groups: &[ResultGroup],
-    skips: Option<&SkipReasons>,
+    run: Option<&RunRemarks>,
 ) -> Screen {
+    let groups_in = |section| {
+        let is_in = move |group: &&ResultGroup| {
+            ResultSection::of(&group.result, group.code.as_deref()) == section
+        };
+        groups.iter().filter(is_in)
+    };
+    let total_of = |section| -> u64 { groups_in(section).map(|it| it.count.unsigned_abs()).sum() };
+
     let mut screen = begin(wording, groups.is_empty());
+    if let Some(run) = run {
+        let own_count = run.done_count + run.handed_over_count;
+        let total = total_of(ResultSection::Done) + total_of(ResultSection::HandedOver);
+        if total > own_count {
+            let others = wording.count(total - own_count);
+            screen.line(match own_count {
+                0 => format!("This run changed nothing. Other runs had already changed {others}."),
+                _ => format!("Other runs had already changed {others}."),
+            });
+        }
+    }
+
     for &section in ResultSection::ALL {
-        let groups = groups
-            .iter()
-            .filter(|group| ResultSection::of(&group.result, group.code.as_deref()) == section);
-        let count: i64 = groups.clone().map(|group| group.count).sum();
+        let count = match (section, run) {
+            (ResultSection::Done, Some(run)) => run.done_count,
+            (ResultSection::HandedOver, Some(run)) => run.handed_over_count,
+            _ => total_of(section),
+        };
         if count == 0 {
             continue;
         }
 
-        section.begin(&mut screen, wording, &wording.count(count.unsigned_abs()));
+        section.begin(&mut screen, wording, &wording.count(count));
         if !section.is_change() {
             let is_complete = |skips: &&SkipReasons| {
-                section == ResultSection::Skipped && skips.item_count() == count.unsigned_abs()
+                section == ResultSection::Skipped && skips.item_count() == count
             };
-            let reasons: Vec<Entry> = match skips.filter(is_complete) {
+            let reasons: Vec<Entry> = match run.map(|run| &run.skips).filter(is_complete) {
                 Some(skips) => skips.list().into_iter().filter_map(reason_entry).collect(),
-                None => groups.filter_map(recorded_reason_entry).collect(),
+                None => groups_in(section)
+                    .filter_map(recorded_reason_entry)
+                    .collect(),
             };
             screen.indented(|details| {
                 details.entries(reasons);

@@ -8,7 +8,6 @@ use uuid::Uuid;
 use super::remaining;
 use super::show::{fetch_open_operation, inherit_reason, repeat_warnings};
 use crate::base::ids::parse_uuid;
-use crate::base::text::counted;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::bulk::pace::{BulkPace, PaceArgs};
 use crate::changes::engine::bulk::{self, PlanOptions};
@@ -171,12 +170,6 @@ impl OperationApplyArgs {
         // The dead letters could not be reserved until the plan was approved.
         if run.options.reserve && run.operation.decision.is_some() {
             bulk::reserve(context, spec).await?;
-        }
-
-        if tally.done > 0 && context.console.is_interactive() {
-            let items = counted(tally.done, "item", "items");
-            let note = format!("Earlier runs changed {items}, which the result includes.");
-            context.console.note(&note);
         }
 
         let conclusion = bulk::apply(

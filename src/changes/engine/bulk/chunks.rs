@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::flags::DEFAULT_CHUNK_SIZE;
 use super::pace::BulkPace;
-use super::pacer::{ChunkLimits, EarlyStop, Pacer, PacerStep};
+use super::pacer::{ChunkLimits, EarlyStop, Pacer, PacerStep, Resumption};
 use super::second_connection::SecondConnection;
 use crate::changes::SagaGuard;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
@@ -144,10 +144,10 @@ async fn apply_on_all_connections(
 
 /// Suggests how to continue an operation that the pacer has stopped.
 fn suggest_after_stop(console: &mut Console, operation: Uuid, stop: &EarlyStop) {
-    let resume = if stop.at_canary {
-        "continue with a new canary"
-    } else {
-        "continue"
+    let resume = match stop.resumption {
+        Resumption::NextChunk => "continue",
+        Resumption::NewCanary => "continue with a new canary",
+        Resumption::SameCanary => "wait for the canary again",
     };
 
     for (command, purpose) in [

@@ -113,6 +113,26 @@ async fn a_canary_that_nobody_runs_stops_the_rest(db: TestDatabase) {
 }
 
 #[suite::test(any_era)]
+async fn a_resumed_run_reports_only_its_own_changes(db: TestDatabase) {
+    let mut screens = Screens::new();
+    insert_dead_letters(&db, 30).await;
+    let flags = ["--yes", "--canary", "5", "--canary-wait", "1s"];
+    let first = replay_command(&db, &flags).run().expect_status(3).json();
+    let operation = first["summary"]["operation_id"].as_str().unwrap();
+    let resume = || {
+        let args = ["operation", "resume", operation, "--yes"];
+        Whizbang::new(&db).args(args).run()
+    };
+
+    screens.add(&resume().expect_status(3));
+    assert_eq!(count_requeued(&db).await, (5, 5));
+
+    db.execute("DELETE FROM wh_outbox").await;
+    let last = resume().expect_status(0);
+    screens.add_part(&last, "result", &last.stdout);
+}
+
+#[suite::test(any_era)]
 async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
     insert_dead_letters(&db, 60).await;
     db.execute(

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::pause::PauseEnd;
-use super::{EarlyStop, Pacer};
+use super::{EarlyStop, Pacer, Resumption};
 use crate::domain::operation::OperationWait;
 use crate::domain::outcome::FateEvidence;
 use crate::domain::recovery_policy::longest_wait;
@@ -112,7 +112,10 @@ impl Pacer {
                 ));
                 return Ok(None);
             }
-            return Ok(Some(CanaryStatus::Failed(stop)));
+            return Ok(Some(CanaryStatus::Failed(EarlyStop {
+                resumption: Resumption::NewCanary,
+                ..stop
+            })));
         }
 
         // Messages that were handed to the service run only when it gets to them.
@@ -130,9 +133,13 @@ impl Pacer {
 
         let timeout = humantime::format_duration(wait.timeout);
         let started_at = *wait.started_at.get_or_insert_with(|| {
+            let step = match self.processed_count {
+                0 => format!("waiting again for the {size} of an earlier run"),
+                _ => format!("running {size} first"),
+            };
             context.console.note(&format!(
-                "canary: running {size} first; the rest follow once the canary is processed or \
-                 fails again (timeout: {timeout})"
+                "canary: {step}; the rest follow once the canary is processed or fails again \
+                 (timeout: {timeout})"
             ));
             context.note_if_demo_is_idle();
             Instant::now()
@@ -144,8 +151,12 @@ impl Pacer {
             ));
             self.canary_passed = true;
         } else if started_at.elapsed() >= wait.timeout {
-            let why = format!("{waiting} of {total} canary messages still waiting after {timeout}");
-            return Ok(Some(CanaryStatus::Failed(EarlyStop::new(why))));
+            return Ok(Some(CanaryStatus::Failed(EarlyStop {
+                reason: format!(
+                    "{waiting} of {total} canary messages still waiting after {timeout}"
+                ),
+                resumption: Resumption::SameCanary,
+            })));
         } else if self.pause.wait(context, OperationWait::Canary).await? == PauseEnd::OperationEnded
         {
             return Ok(Some(CanaryStatus::OperationEnded));

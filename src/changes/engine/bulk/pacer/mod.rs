@@ -26,15 +26,22 @@ const MIN_SAMPLE_SIZE: usize = 20;
 /// Why an operation stopped early.
 pub struct EarlyStop {
     pub reason: String,
-    /// Whether resuming starts with another canary.
-    pub at_canary: bool,
+    pub resumption: Resumption,
+}
+
+/// What resuming an operation does first.
+#[derive(Clone, Copy)]
+pub enum Resumption {
+    NextChunk,
+    NewCanary,
+    SameCanary,
 }
 
 impl EarlyStop {
     fn new(why: String) -> Self {
         Self {
             reason: why,
-            at_canary: false,
+            resumption: Resumption::NextChunk,
         }
     }
 }
@@ -142,12 +149,7 @@ impl Pacer {
         let below = match self.run_canary(context).await? {
             CanaryStatus::Running => Some(0),
             CanaryStatus::Passed => None,
-            CanaryStatus::Failed(stop) => {
-                return Ok(PacerStep::Stop(EarlyStop {
-                    at_canary: true,
-                    ..stop
-                }));
-            }
+            CanaryStatus::Failed(stop) => return Ok(PacerStep::Stop(stop)),
             CanaryStatus::OperationEnded => return Ok(PacerStep::Ended),
         };
 
