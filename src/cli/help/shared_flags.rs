@@ -8,6 +8,7 @@ use clap::{Arg, Command};
 use super::flags::{FILTER_HEADING, heading, own_flags, render_section};
 use super::rare_flags::OVERRIDES_HEADING;
 use super::{WIDTH, format_heading};
+use crate::domain::postponement::INCLUDE_POSTPONED;
 use crate::output::format::wrap;
 
 /// The commands whose filters `help filters` describes. They have those of all the others.
@@ -75,9 +76,9 @@ pub(super) fn render_overrides(program: &Command) -> String {
 
 fn collect_overrides<'c>(command: &'c Command, found: &mut BTreeMap<&'c str, &'c Arg>) {
     for flag in own_flags(command) {
-        if let Some(name) = flag
-            .get_long()
-            .filter(|_| heading(flag) == OVERRIDES_HEADING)
+        if let Some(name) = flag.get_long()
+            && (heading(flag) == OVERRIDES_HEADING
+                || INCLUDE_POSTPONED.strip_prefix("--") == Some(name))
         {
             found.entry(name).or_insert(flag);
         }

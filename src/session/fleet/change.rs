@@ -104,7 +104,7 @@ impl Fleet<'_> {
         } else if !proposals.is_empty() {
             (
                 ExitStatus::Conflict,
-                "there is nothing to change in any service",
+                "every service with matches refused the change. See the dry runs for the reasons",
             )
         } else if any_unknown {
             (

@@ -232,3 +232,15 @@ async fn the_command_for_a_large_change_runs_as_it_is_printed() {
     shop.run(line.strip_prefix("whizbang ").unwrap())
         .expect_status(0);
 }
+
+#[suite::test]
+async fn a_wrong_expect_is_reported_as_a_refusal() {
+    let shop = Shop::new().await;
+    shop.orders.insert(DeadLetter::outbox()).await;
+
+    let output = shop.run("dlq hold --all --fleet shop --expect 50 --reason r --yes");
+
+    let output = output.expect_status(6);
+    output.assert_stdout_contains("50");
+    output.assert_stderr_contains("refused the change");
+}
