@@ -215,7 +215,8 @@ const NO_SCHEDULE_CHANGES: &str = "
            NULL::uuid AS operation_id, NULL::text AS actor, NULL::text AS role, NULL::text AS reason,
            NULL::text AS kind, NULL::timestamptz AS until, NULL::int AS attempts,
            NULL::timestamptz AS scheduled_before, NULL::bigint AS recency,
-           NULL::boolean AS is_standing, NULL::timestamptz AS application_schedule
+           NULL::boolean AS is_standing, NULL::timestamptz AS application_schedule,
+           NULL::timestamptz AS manual_schedule
     WHERE false";
 const NO_LETTER_DECISIONS: &str = "
     SELECT NULL::uuid AS dead_letter_id, NULL::int AS position, NULL::text AS actor,

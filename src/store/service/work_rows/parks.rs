@@ -46,6 +46,8 @@ pub struct RecordedSchedule {
     is_standing: bool,
     /// The time for which the application had scheduled the row, before any of our changes.
     application_schedule: Option<Instant>,
+    /// The time that the change has replaced, if someone had set it with SQL.
+    manual_schedule: Option<Instant>,
 }
 
 impl RecordedSchedule {
@@ -139,10 +141,15 @@ impl ScheduleHistory {
             .find_map(|change| change.application_schedule)
             .map(|time| Postponement::anonymous(PostponementKind::Scheduled, time));
 
+        let manual = standing()
+            .filter_map(|change| change.manual_schedule)
+            .map(|time| Postponement::anonymous(PostponementKind::Rescheduled, time));
+
         let earlier = standing().filter(|change| !change.is_in_effect(row));
         let all = earlier
             .map(RecordedSchedule::to_postponement)
-            .chain(application);
+            .chain(application)
+            .chain(manual);
         all.filter(|it| now < it.until && Some(it.until) <= row.scheduled_for)
             .collect()
     }

@@ -168,6 +168,8 @@ row_postponements_of($row, $service_name) :=
     UNION ALL
     SELECT 'scheduled', NULL, NULL, NULL, application_schedule FROM standing WHERE application_schedule <= $row.scheduled_for
     UNION ALL
+    SELECT 'rescheduled', NULL, NULL, NULL, manual_schedule FROM standing WHERE manual_schedule <= $row.scheduled_for
+    UNION ALL
     SELECT CASE
                WHEN is_parked($row) AND has_failed($row) AND may_be_occurrence($row.metadata) THEN 'stopped'
                -- Filters have to select so short a wait even without a failure, because scripts rely on that.

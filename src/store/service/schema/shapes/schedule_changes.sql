@@ -17,14 +17,22 @@ SELECT i.message_id, o.service, place.source_table, o.operation_id, o.actor, o.d
        (schedule_after(i) <= min(coalesce(schedule_after(i), '-infinity')) OVER newest_first) IS TRUE AS is_standing,
        -- The time that the application had set before our first change (facts §18.8).
        last_value(CASE WHEN i.source_table = 'outbox' AND NOT has_failed(was) THEN nullif(was.scheduled_for, 'infinity') END)
-           OVER (newest_first ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS application_schedule
+           OVER (newest_first ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS application_schedule,
+       -- The time that this change has replaced, if someone had set it with SQL. It is too far ahead for a back-off, and
+       -- our previous change didn't set it.
+       CASE WHEN (i.source_table <> 'outbox' OR has_failed(was)) AND NOT has_aside_mark(was)
+             AND was.scheduled_for > o.started_at + max_retry_wait()
+             AND keeps_schedule(was.scheduled_for, lead(schedule_after(i)) OVER newest_first) IS NOT TRUE
+            THEN nullif(was.scheduled_for, 'infinity')
+       END AS manual_schedule
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 CROSS JOIN LATERAL (
     SELECT CASE i.source_table WHEN 'broker' THEN 'inbox' ELSE i.source_table END AS source_table
 ) AS place
 CROSS JOIN LATERAL (
-    SELECT (i.before ->> 'scheduled_for')::timestamptz AS scheduled_for, (i.before ->> 'status')::int AS status
+    SELECT (i.before ->> 'scheduled_for')::timestamptz AS scheduled_for, (i.before ->> 'status')::int AS status,
+           (i.before ->> 'instance_id')::uuid AS instance_id, (i.before ->> 'lease_expiry')::timestamptz AS lease_expiry
 ) AS was
 WHERE i.result = 'done' AND can_end_park(o) AND NOT was_undone(i)
 -- Operations may finish in a different order than they were planned.
