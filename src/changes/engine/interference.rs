@@ -3,6 +3,8 @@
 //! A verb's own rules can't do this. Naming a held dead letter is a valid way to replay it, but
 //! only for an operator who saw the hold.
 
+use std::collections::BTreeSet;
+
 use futures_util::future::LocalBoxFuture;
 use serde_json::Value;
 use uuid::Uuid;
@@ -43,10 +45,21 @@ pub(super) async fn object<F>(
 
     let targets: Vec<_> = planned.iter().map(|item| item.target.as_ref()).collect();
     let changes = later_changes::find(tx, baseline, own_operation, &targets).await?;
+    let postponed = match baseline.plan {
+        Some(plan) => later_changes::find_postponed_by_sql(tx, plan, &targets).await?,
+        None => BTreeSet::new(),
+    };
 
     for (index, item) in planned.iter_mut().enumerate() {
         item.objections
             .extend(changes.get(&index).and_then(objection));
+        if let Some(target) = &item.target
+            && postponed.contains(&target.message_id)
+        {
+            let message = "It was postponed outside of whizbang after the plan was stored.";
+            item.objections
+                .push(Objection::new(ObjectionCode::StoppedSincePlan, message));
+        }
     }
     Ok(())
 }

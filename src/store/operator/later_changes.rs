@@ -1,12 +1,13 @@
 //! Finds the changes that other operations have made to rows since a preview or a plan.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::domain::change::ItemTarget;
 use crate::domain::consent::{AuditPosition, Baseline};
+use crate::domain::postponement::{ChangeEffect, PostponementKind};
 use crate::error::Result;
 use crate::store::column;
 use crate::store::postgres::read::ReadTx;
@@ -17,6 +18,7 @@ queries! {
     POSITION = ["SELECT h.sequence FROM whizbang_operator.audit_head AS h"];
 
     LATEST = [include_str!("later_changes/latest.sql")];
+    POSTPONED_BY_SQL = [include_str!("later_changes/postponed_by_sql.sql")];
 }
 
 /// An operation that has changed a row since a [`Baseline`].
@@ -85,4 +87,31 @@ pub async fn find(
         .into_iter()
         .filter_map(|change| Some((usize::try_from(change.index).ok()?, change)))
         .collect())
+}
+
+/// Finds the queued messages that a plan must skip, because they were postponed without an operation
+/// after it was stored.
+pub async fn find_postponed_by_sql(
+    tx: &mut ReadTx<'_>,
+    plan: Uuid,
+    targets: &[Option<&ItemTarget>],
+) -> Result<BTreeSet<Uuid>> {
+    let queued = targets
+        .iter()
+        .flatten()
+        .filter(|it| it.dead_letter_id.is_none());
+    let messages = Vec::from_iter(queued.map(|target| target.message_id));
+    if messages.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+
+    let kinds = ChangeEffect::Override
+        .spared_kinds()
+        .map(PostponementKind::name);
+    let query = statement(POSTPONED_BY_SQL)
+        .param("plan", plan)
+        .param("service", tx.service())
+        .param("messages", messages)
+        .param("spared_kinds", Vec::from_iter(kinds));
+    tx.fetch_ids("look for postponed messages", query).await
 }
