@@ -24,6 +24,6 @@ async fn insert_blocked_stream(db: &TestDatabase) -> Uuid {
     stream
 }
 
-fn open_screen(db: &TestDatabase, extra_args: &[&str]) -> TriageScreen {
+pub fn open_screen(db: &TestDatabase, extra_args: &[&str]) -> TriageScreen {
     TriageScreen::open(Whizbang::new(db).args(extra_args))
 }

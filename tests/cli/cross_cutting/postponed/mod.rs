@@ -1,8 +1,11 @@
 //! A filter leaves alone what someone else has postponed.
 
+mod pairs;
 mod table;
+mod until_deploy;
 
 use serde_json::json;
+use uuid::Uuid;
 
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
@@ -148,7 +151,7 @@ async fn unpark_ends_all_parks_of_one_person_and_no_other(db: TestDatabase) {
 
 #[suite::test(any_era)]
 async fn a_scheduled_message_is_not_failing(db: TestDatabase) {
-    let stream = uuid::Uuid::now_v7();
+    let stream = Uuid::now_v7();
     db.insert(Row::live_instance()).await;
     db.insert(Row::outbox().stream(stream).scheduled_in("14d"))
         .await;
@@ -194,7 +197,7 @@ async fn an_edited_original_is_refused_and_names_its_copy(db: TestDatabase) {
 #[suite::test(any_era)]
 async fn the_healing_job_leaves_a_promoted_message_alone(db: TestDatabase) {
     let timeout = "System.TimeoutException: The operation has timed out.";
-    let row = Row::outbox().stream(uuid::Uuid::nil()).failed(timeout);
+    let row = Row::outbox().stream(Uuid::nil()).failed(timeout);
     let promoted = db.insert(row).await;
     change(
         &db,
@@ -210,4 +213,249 @@ async fn the_healing_job_leaves_a_promoted_message_alone(db: TestDatabase) {
 
     change(&db, ME, "replay --cause transient").expect_status(0);
     assert_eq!(count_queued(&db).await, 1);
+}
+
+#[suite::test(any_era)]
+async fn a_shared_login_is_two_people_unless_they_choose_one_name(db: TestDatabase) {
+    let run = |program: Whizbang, line: &str| {
+        let line = format!("{line} --reason r --yes");
+        program.args(line.split(' ')).run().expect_status(0)
+    };
+    let given_up = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 4";
+    for (program, name) in [
+        (Whizbang::new(&db), ""),
+        (Whizbang::new(&db).by_owner(), ""),
+        (Whizbang::new(&db).by_owner(), " --actor deploy"),
+    ] {
+        let id = db.insert(DeadLetter::outbox_without_stream()).await;
+        run(program, &format!("dlq hold {id}{name}"));
+    }
+
+    run(Whizbang::new(&db), "dlq give-up --all").assert_stderr_contains("(role ");
+    assert_eq!(db.scalar::<i64>(given_up).await, 1);
+
+    run(Whizbang::new(&db), "dlq give-up --all --actor deploy");
+    assert_eq!(db.scalar::<i64>(given_up).await, 2);
+}
+
+#[suite::test(any_era)]
+async fn a_hold_covers_a_promotion_until_its_holder_ends_it(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let id = db
+        .insert(Row::outbox().stream(Uuid::nil()).failed("timeout"))
+        .await;
+    change(&db, COLLEAGUE, &format!("promote {id} --generation 1")).expect_status(0);
+
+    screens.add(&change(&db, ME, "dlq hold --all").expect_status(0));
+    change(&db, COLLEAGUE, "replay --all").expect_status(0);
+    assert_eq!(count_queued(&db).await, 0);
+    for verb in ["replay", "dlq give-up"] {
+        let preview = change(&db, ME, &format!("{verb} {id} --dry-run"));
+        assert!(
+            format!("{preview:?}").contains("promoted by maria"),
+            "{verb}"
+        );
+    }
+
+    let unhold = change(&db, ME, "dlq unhold --all").expect_status(0);
+    screens.add(&unhold);
+    screens.add(&change(&db, ME, "dlq give-up --all").expect_status(0));
+
+    // After an undo, the hold covers the promotion again.
+    change(&db, ME, "undo").expect_status(0);
+    change(&db, ME, "dlq unhold --status on-hold").expect_status(0);
+    change(&db, ME, "replay --all").expect_status(0);
+    assert_eq!(count_queued(&db).await, 1);
+}
+
+#[suite::test(any_era)]
+async fn an_unhold_ends_what_it_covers_if_that_is_asked_for_or_ones_own(db: TestDatabase) {
+    for (decider, unholder, unhold) in [
+        (COLLEAGUE, ME, "ID"),
+        (COLLEAGUE, ME, "--all --include-postponed"),
+        (COLLEAGUE, "tom", "--all"),
+        (ME, ME, "--all"),
+    ] {
+        let id = db.insert(DeadLetter::outbox_without_stream()).await;
+        change(&db, decider, &format!("dlq hold {id} --until-deploy")).expect_status(0);
+        change(&db, ME, &format!("dlq hold {id}")).expect_status(0);
+
+        let line = format!("dlq unhold {}", unhold.replace("ID", &id.to_string()));
+        change(&db, unholder, &line).expect_status(0);
+
+        let held = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 2";
+        assert_eq!(db.scalar::<i64>(held).await, 0, "{line}");
+    }
+}
+
+#[suite::test(any_era)]
+async fn an_unhold_does_not_let_a_follower_overtake_what_it_restores(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let letter = |age| DeadLetter::outbox().stream(stream).at(age);
+    let first = db.insert(letter("-2m")).await;
+    db.insert(letter("-1m")).await;
+    change(&db, COLLEAGUE, &format!("dlq hold {first} --until-deploy")).expect_status(0);
+    change(&db, ME, "dlq hold --all").expect_status(0);
+
+    change(&db, ME, "dlq unhold --all").expect_status(3);
+
+    let held = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 2";
+    assert_eq!(db.scalar::<i64>(held).await, 2);
+}
+
+#[suite::test(any_era)]
+async fn a_stored_plan_extends_a_later_decision_but_does_not_shorten_it(db: TestDatabase) {
+    let short = db.insert(Row::outbox()).await;
+    let long = db.insert(Row::outbox()).await;
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
+    let plans = ["park --until +8h", "dlq hold"].map(|verb| {
+        let plan = command(&db, ME, &format!("{verb} --all --plan-only -o ids"));
+        plan.run().stdout.trim().to_owned()
+    });
+    for line in [
+        format!("park {short} --until +2h"),
+        format!("park {long} --until +20h"),
+        format!("dlq hold {letter} --until-deploy"),
+    ] {
+        change(&db, COLLEAGUE, &line).expect_status(0);
+    }
+
+    for (plan, status) in plans.iter().zip([3, 0]) {
+        let apply = ["operation", "apply", plan, "--actor", ME, "--yes"];
+        Whizbang::new(&db).args(apply).run().expect_status(status);
+    }
+
+    let hours = "SELECT array_agg(ceil(extract(epoch FROM scheduled_for - now()) / 3600)::int
+                                  ORDER BY scheduled_for)
+                 FROM wh_outbox";
+    assert_eq!(db.scalar::<Vec<i32>>(hours).await, [8, 20]);
+    change(&db, ME, &format!("unpark {short}")).expect_status(0);
+    assert_eq!(db.scalar::<Vec<i32>>(hours).await, [2, 20]);
+}
+
+#[suite::test(each_era)]
+async fn followers_are_treated_like_the_matches_of_a_filter(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let row = |age| Row::outbox().stream(stream).at(age);
+    let head = db.insert(row("-9m").failed("timeout")).await;
+    db.insert(row("-8m").failed("timeout").scheduled_in("2m"))
+        .await;
+    db.insert(row("-7m").scheduled_in("-1m")).await;
+    let own = db.insert(row("-6m")).await;
+    db.insert(row("-5m").scheduled_in("14d")).await;
+    let parked = db.insert(row("-4m")).await;
+    db.insert(row("-3m")).await;
+    change(&db, ME, &format!("park {own}")).expect_status(0);
+    change(&db, COLLEAGUE, &format!("park {parked} {head}")).expect_status(0);
+
+    let promote = format!("promote {head} --with-followers --generation 1");
+    let all = format!("{promote} --include-postponed --dry-run -o json");
+    assert_eq!(change(&db, ME, &all).json()["summary"]["matched"], 7);
+    let result = change(&db, ME, &promote).expect_status(0);
+
+    result.assert_stderr_contains("1 follower that maria has parked");
+    result.assert_stderr_contains("1 that the application has scheduled");
+    assert_eq!(count_queued(&db).await, 2);
+}
+
+#[suite::test(any_era)]
+async fn a_whole_problem_leaves_out_what_a_filter_would(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    for actor in [ME, COLLEAGUE] {
+        let id = db.insert(Row::outbox().failed("timeout")).await;
+        change(&db, actor, &format!("park {id}")).expect_status(0);
+    }
+
+    let mut screen = crate::watch::open_screen(&db, &["--actor", ME]);
+    screen.select_problem("Stuck streams");
+    screen.expect_screen("This leaves out 1");
+    screen.use_offer("d promote");
+    screen.confirm("INC-1");
+
+    screen.expect_number("Stuck streams", Some(1));
+    screen.quit();
+    assert_eq!(count_queued(&db).await, 1);
+}
+
+#[suite::test]
+fn the_flag_is_listed_as_an_override() {
+    for page in ["overrides", "skill"] {
+        let help = Whizbang::without_database().args(["help", page]).run();
+        help.assert_stdout_contains("--include-postponed");
+    }
+}
+
+#[suite::test(any_era)]
+async fn a_hold_covers_a_reservation(db: TestDatabase) {
+    db.insert(DeadLetter::outbox_without_stream()).await;
+    let plan = command(&db, COLLEAGUE, "replay --all --plan-only --reserve");
+    plan.run().expect_status(0);
+    change(&db, ME, "dlq hold --all").expect_status(0);
+
+    let give_up = change(&db, ME, "dlq give-up --all").expect_status(0);
+
+    give_up.assert_stderr_contains("1 match that maria has reserved");
+}
+
+#[suite::test(any_era)]
+async fn a_stored_unhold_restores_a_decision_whoever_applies_it(db: TestDatabase) {
+    let id = db.insert(DeadLetter::outbox_without_stream()).await;
+    change(&db, COLLEAGUE, &format!("dlq hold {id} --until-deploy")).expect_status(0);
+    // An operation that ends late must not count as the later decision.
+    db.execute(
+        "SET session_replication_role = replica;
+         UPDATE whizbang_operator.operations SET settled_at = now() + '1 hour';
+         RESET session_replication_role",
+    )
+    .await;
+    change(&db, ME, "dlq hold --all").expect_status(0);
+    let plan = command(&db, ME, "dlq unhold --all --plan-only -o ids").run();
+
+    let apply = format!("operation apply {}", plan.stdout.trim());
+    change(&db, "tom", &apply).expect_status(0);
+
+    let give_up = change(&db, ME, "dlq give-up --all").expect_status(0);
+    give_up.assert_stderr_contains("maria has held until the next deploy");
+}
+
+#[suite::test(any_era)]
+async fn a_retry_time_that_an_unhold_keeps_is_still_respected(db: TestDatabase) {
+    let id = db.insert(DeadLetter::outbox_without_stream()).await;
+    change(
+        &db,
+        COLLEAGUE,
+        &format!("dlq retry-by-service {id} --at +2d"),
+    )
+    .expect_status(0);
+    change(&db, "tom", "dlq hold --all").expect_status(0);
+    change(&db, ME, "dlq unhold --all").expect_status(0);
+
+    let give_up = change(&db, ME, "dlq give-up --all").expect_status(0);
+
+    give_up.assert_stderr_contains("1 match that maria has postponed");
+}
+
+#[suite::test(any_era)]
+async fn a_stored_plan_skips_what_was_postponed_with_sql_since(db: TestDatabase) {
+    for (verb, status) in [
+        ("retry --all", 3),
+        ("park --all --until +1h", 3),
+        ("promote --all --give-up --generation 1", 3),
+        ("park --all --until +30d", 0),
+        ("retry --all --include-postponed", 0),
+    ] {
+        let failed = || Row::outbox().failed("timeout").scheduled_in("2m");
+        db.insert(failed()).await;
+        let id = db.insert(failed()).await;
+        let plan = command(&db, ME, &format!("{verb} --plan-only -o ids")).run();
+        db.execute(&format!(
+            "UPDATE wh_outbox SET scheduled_for = now() + '14 days' WHERE message_id = '{id}'"
+        ))
+        .await;
+
+        let apply = change(&db, ME, &format!("operation apply {}", plan.stdout.trim()));
+
+        assert_eq!(apply.status, status, "{verb}");
+        db.execute("DELETE FROM wh_outbox").await;
+    }
 }

@@ -1,0 +1,106 @@
+//! A hold until the next deploy is shown as a decision, and counted as released.
+
+use serde_json::json;
+
+use super::{COLLEAGUE, ME, change};
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+fn declined() -> Row {
+    let letter = DeadLetter::outbox_without_stream().status(2);
+    letter.column("error_text", "StripeException: Your card was declined.")
+}
+
+fn run(db: &TestDatabase, line: &str) -> Output {
+    Whizbang::new(db).args(line.split(' ')).run()
+}
+
+/// Holds one new dead letter until the next deploy.
+async fn hold_one(db: &TestDatabase, actor: &str) -> Output {
+    db.insert(Row::live_instance()).await;
+    let held = db.insert(declined().column("recovery_status", 0)).await;
+    change(db, actor, &format!("dlq hold {held} --until-deploy")).expect_status(0)
+}
+
+#[suite::test(each_era)]
+async fn screens_show_it_as_a_decision(db: TestDatabase) {
+    let result = hold_one(&db, COLLEAGUE).await;
+
+    run(&db, result.next_steps()[0]).assert_stdout_contains("held until deploy");
+    let overview = run(&db, "overview");
+    overview.assert_stdout_contains("1 dead letter is held until deploy");
+    for line in ["overview", "dlq list", "dlq groups", "dlq histogram"] {
+        let output = run(&db, line);
+        let text = output.stdout.clone() + &output.stderr;
+        assert!(!text.contains("needs a decision"), "{output:?}");
+        assert!(!text.contains("give-up"), "{output:?}");
+    }
+}
+
+#[suite::test(era(C))]
+async fn the_overview_says_if_a_deploy_will_not_release_it(db: TestDatabase) {
+    hold_one(&db, COLLEAGUE).await;
+
+    let mut screens = Screens::new();
+    for generation in ["shop/1.42.0", "whizbang/0.900.0"] {
+        let sql = format!("UPDATE wh_dead_letters SET generation = '{generation}'");
+        db.execute(&sql).await;
+        screens.add(&run(&db, "overview"));
+    }
+}
+
+#[suite::test(any_era)]
+async fn released_statuses_fields_and_checks_count_it_as_undecided(db: TestDatabase) {
+    hold_one(&db, COLLEAGUE).await;
+
+    let hold: String = db
+        .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
+        .await;
+    let each = run(&db, &format!("audit show {hold} --each -o json"));
+    assert_eq!(each.json()["data"][0]["outcome"], "needs a decision");
+    assert_eq!(
+        run(&db, "report -o json").json()["data"][0]["on_hold"],
+        json!([])
+    );
+    for (status, count) in [("needs-decision", 1), ("undecided", 1), ("on-hold", 0)] {
+        let ids = run(&db, &format!("dlq list --status {status} -o ids"));
+        assert_eq!(ids.stdout.lines().count(), count, "{status}");
+    }
+    for line in ["dlq groups -o json", "dlq histogram -o json"] {
+        assert_eq!(run(&db, line).json()["data"][0]["needs_you"], 1, "{line}");
+    }
+    run(&db, "overview -o json").assert_stdout_contains("1 dead letter needs a decision");
+    let check = run(&db, "check dead-letters").expect_status(1);
+    check.assert_stdout_contains("1 open dead letter, which needs a decision");
+}
+
+#[suite::test(any_era)]
+async fn a_suggestion_selects_only_those_that_need_a_decision(db: TestDatabase) {
+    hold_one(&db, ME).await;
+    db.insert(declined()).await;
+
+    let groups = run(&db, "dlq groups");
+    change(&db, ME, groups.next_steps()[0]).expect_status(0);
+
+    let given_up = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 4";
+    assert_eq!(db.scalar::<i64>(given_up).await, 1);
+}
+
+#[suite::test(any_era)]
+async fn the_triage_screen_lists_it_apart(db: TestDatabase) {
+    hold_one(&db, ME).await;
+    db.insert(declined()).await;
+
+    let mut screen = crate::watch::open_screen(&db, &["--actor", ME]);
+    screen.expect_number("Held until deploy", Some(1));
+    screen.select_problem("Dead letters");
+    screen.use_offer("x give up");
+    screen.confirm("final");
+
+    screen.expect_number("Dead letters", None);
+    screen.expect_number("Held until deploy", Some(1));
+    screen.quit();
+}
