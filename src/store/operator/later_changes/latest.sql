@@ -24,7 +24,8 @@ WITH plan AS (
       -- This leaves its items as they are.
       AND o.action <> 'set-aside'
       AND (a.sequence > $preview_position OR sets_retry_time(o) OR sets_retry_time(undone)
-           OR coalesce(undone.action, o.action) IN ('hold', 'unhold', 'give-up', 'park', 'unpark'))
+           -- A pause is nobody's decision, so a filter would select the row too.
+           OR coalesce(undone.action, o.action) IN ('hold', 'unhold', 'give-up', 'park', 'unpark') AND is_pause(o) IS NOT TRUE)
 )
 SELECT DISTINCT ON (given.ordinal) given.ordinal - 1 AS index, later.operation_id, later.action, later.actor,
        coalesce(later.sequence > $preview_position, false) AS is_after_preview, later.is_by_planner,

@@ -459,3 +459,18 @@ async fn a_stored_plan_skips_what_was_postponed_with_sql_since(db: TestDatabase)
         db.execute("DELETE FROM wh_outbox").await;
     }
 }
+
+#[suite::test(any_era)]
+async fn a_pause_does_not_stop_a_stored_plan(db: TestDatabase) {
+    let failed = Row::outbox().failed("timeout").attempts(3);
+    db.insert(failed.scheduled_in("2m")).await;
+    let plan = command(&db, ME, "retry --all --plan-only -o ids").run();
+    let pause = change(
+        &db,
+        "breaker",
+        "park --failing-types 1 --until +15m -o json",
+    );
+    assert_eq!(pause.json()["summary"]["done"], 1);
+
+    change(&db, ME, &format!("operation apply {}", plan.stdout.trim())).expect_status(0);
+}
