@@ -40,6 +40,22 @@ async fn screens_show_it_as_a_decision(db: TestDatabase) {
     }
 }
 
+#[suite::test(any_era)]
+async fn it_outlasts_a_note_but_not_a_later_attempt(db: TestDatabase) {
+    hold_one(&db, COLLEAGUE).await;
+    let count = || {
+        let ids = run(&db, "dlq list --status held-until-deploy -o ids");
+        ids.stdout.lines().count()
+    };
+
+    change(&db, ME, "dlq note --all seen").expect_status(0);
+    assert_eq!(count(), 1);
+
+    db.execute("UPDATE wh_dead_letters SET last_recovery_at = now() + '1 minute'")
+        .await;
+    assert_eq!(count(), 0);
+}
+
 #[suite::test(era(C))]
 async fn the_overview_says_if_a_deploy_will_not_release_it(db: TestDatabase) {
     hold_one(&db, COLLEAGUE).await;

@@ -45,14 +45,24 @@ is_promoted($letter) :=
 -- The actions that decide when the service retries a dead letter, as a regular expression.
 retry_actions() := '(?:hold|unhold|retry-by-service|sweep|release-cohort): ';
 
+-- The start of the line of a hold that no later action has ended, or null. It is usually the last line, and then needs no
+-- regular expression, which would make a count several times slower.
+standing_hold_note($letter) :=
+    CASE WHEN split_part(last_line_of($letter), ': ', 2) = 'hold' AND last_line_of($letter) LIKE '____-__-__T__:__:__Z %'
+         THEN last_line_of($letter)
+         ELSE substring($letter.operator_notes COLLATE "default"
+                        FROM '(?:^|\n)(' || note_start() || ')hold: (?!.*\n' || note_start() || retry_actions() || ')')
+    END;
+
+last_line_of($letter) := split_part($letter.operator_notes COLLATE "default", E'\n', -1);
+
 -- Whether an operator holds it until the next deploy, and the service hasn't tried it since. The service's own hold differs
 -- only in the notes. Like is_promoted, this has no subquery.
 is_held_until_deploy($letter) :=
     CASE WHEN has_status($letter, 'held') AND has_disposition($letter, 'none')
           AND strpos($letter.operator_notes COLLATE "C", ': hold: ') > 0
-         THEN substring($letter.operator_notes COLLATE "default"
-                        FROM '(?:^|\n)(' || note_start() || ')hold: (?!.*\n' || note_start() || retry_actions() || ')')
-              COLLATE "C" >= coalesce(to_char($letter.last_recovery_at AT TIME ZONE 'UTC', note_time_format()), '')
+         THEN standing_hold_note($letter) COLLATE "C"
+              >= coalesce(to_char($letter.last_recovery_at AT TIME ZONE 'UTC', note_time_format()), '')
     END IS TRUE;
 
 -- Returns a row with the columns of a `Postponement` if someone has postponed a dead letter.
