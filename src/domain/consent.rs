@@ -20,31 +20,6 @@ pub struct PriorConsent {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 pub struct AuditPosition(pub i64);
 
-/// When the items of a change were chosen. What others have done to them since can stop it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Baseline {
-    /// When the operator saw the items, if they did.
-    pub previewed_at: Option<AuditPosition>,
-    /// The operation that stored the items earlier, if one did.
-    pub plan: Option<Uuid>,
-}
-
-impl Baseline {
-    pub const fn of_preview(previewed_at: Option<AuditPosition>) -> Self {
-        Self {
-            previewed_at,
-            plan: None,
-        }
-    }
-
-    pub const fn of_plan(plan: Uuid) -> Self {
-        Self {
-            previewed_at: None,
-            plan: Some(plan),
-        }
-    }
-}
-
 /// The preview that an operator confirmed. It can only narrow the change.
 ///
 /// Requesters and runners of different versions exchange this, so new fields must be optional.

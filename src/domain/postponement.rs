@@ -90,10 +90,10 @@ impl Operator {
         }
 
         let mut postponement = postponement.clone();
-        if let (Some(actor), Some(role)) = (&mut postponement.actor, &postponement.role)
-            && *actor == self.name
+        if postponement.actor.as_ref() == Some(&self.name)
+            && let Some(role) = &postponement.role
         {
-            *actor = format!("{actor} (role {role})");
+            postponement.actor = Some(format!("{} (role {role})", self.name));
         }
         Some(postponement)
     }

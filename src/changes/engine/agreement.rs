@@ -6,13 +6,13 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::any_verb::AnyVerb;
-use super::interference::GuardedVerb;
+use super::interference::{Baseline, GuardedVerb};
 use super::preview::RiskOffer;
 use crate::base::text::counted;
 use crate::changes::report::wording::ActionWording;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::consent::{Baseline, ConfirmedPreview};
+use crate::domain::consent::ConfirmedPreview;
 use crate::error::ExitStatus;
 use crate::flags::recorded;
 use crate::output::terminal::Console;
@@ -103,7 +103,10 @@ impl Consent {
         let previewed_at = self.preview.as_ref().and_then(|seen| seen.previewed_at);
         GuardedVerb {
             verb,
-            baseline: Baseline::of_preview(previewed_at),
+            baseline: Baseline {
+                previewed_at,
+                plan: None,
+            },
         }
     }
 

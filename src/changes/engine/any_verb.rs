@@ -12,7 +12,6 @@ use super::{interference, items};
 use crate::base::instant::Instant;
 use crate::changes::{ItemBatch, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
-use crate::domain::consent::Baseline;
 use crate::domain::replay::earlier::follower_objection;
 use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, question_unknown_order};
 use crate::domain::tables::WorkTable;
@@ -31,7 +30,7 @@ pub struct BatchTerms<'a> {
     pub expected_count: Option<u64>,
     /// The items that the operator saw as refused before agreeing to the others.
     pub left_out: &'a [ItemOutcome],
-    pub baseline: Baseline,
+    pub baseline: interference::Baseline<'a>,
     /// `None` skips the check of sagas.
     pub sagas: Option<&'a SagaGuard>,
 }
@@ -42,7 +41,7 @@ impl<'a> BatchTerms<'a> {
             overrides,
             expected_count: None,
             left_out: &[],
-            baseline: Baseline::default(),
+            baseline: interference::Baseline::default(),
             sagas,
         }
     }
@@ -159,7 +158,8 @@ impl<V: Verb> AnyVerb for V {
                 }
             }
 
-            interference::object(tx, &mut planned, terms.baseline, terms.baseline.plan).await?;
+            interference::object(tx, &mut planned, terms.baseline, terms.baseline.plan_id())
+                .await?;
             LapsedObjections::take_from(&mut planned, terms.overrides, &state.ready_ids);
             items::object_to_unexpected_count(&mut planned, terms.expected_count);
             let is_ready: Vec<bool> = planned

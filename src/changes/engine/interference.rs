@@ -3,7 +3,7 @@
 //! A verb's own rules can't do this. Naming a held dead letter is a valid way to replay it, but
 //! only for an operator who saw the hold.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use futures_util::future::LocalBoxFuture;
 use serde_json::Value;
@@ -11,16 +11,32 @@ use uuid::Uuid;
 
 use super::any_verb::{AnyVerb, BatchPreview, BatchTerms, PreviewState};
 use super::locks::OnLocked;
+use super::stored_plan::StoredPlan;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
-use crate::domain::consent::{AuditPosition, Baseline};
+use crate::domain::consent::AuditPosition;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::operator::bulk::MemberClaim;
-use crate::store::operator::later_changes::{self, LaterChange};
+use crate::store::operator::later_changes;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{AuditedTx, ReadTx};
+
+/// When the items of a change were chosen. What others have done to them since can stop it.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Baseline<'a> {
+    /// When the operator saw the items, if they did.
+    pub previewed_at: Option<AuditPosition>,
+    /// The operation that stored the items earlier, if one did.
+    pub plan: Option<&'a StoredPlan>,
+}
+
+impl Baseline<'_> {
+    pub(super) fn plan_id(self) -> Option<Uuid> {
+        self.plan.map(|plan| plan.id)
+    }
+}
 
 /// Reads the position of a preview that is about to begin. Reading it afterwards would miss the
 /// changes that were made while the preview was worked out.
@@ -36,60 +52,43 @@ pub async fn mark_preview(context: &mut Context<'_>) -> Result<Option<AuditPosit
 pub(super) async fn object<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
-    baseline: Baseline,
+    baseline: Baseline<'_>,
     own_operation: Option<Uuid>,
 ) -> Result<()> {
-    if baseline == Baseline::default() {
+    let (previewed_at, plan_id) = (baseline.previewed_at, baseline.plan_id());
+    if previewed_at.is_none() && plan_id.is_none() {
         return Ok(());
     }
 
     let targets: Vec<_> = planned.iter().map(|item| item.target.as_ref()).collect();
-    let changes = later_changes::find(tx, baseline, own_operation, &targets).await?;
-    let postponed = match baseline.plan {
-        Some(plan) => later_changes::find_postponed_by_sql(tx, plan, &targets).await?,
-        None => BTreeSet::new(),
+    let changes = later_changes::find(tx, previewed_at, plan_id, own_operation, &targets).await?;
+    let mut objections = match baseline.plan {
+        Some(plan) => plan.find_objections(tx, &targets, &changes).await?,
+        None => BTreeMap::new(),
     };
 
+    // A stored plan is meant to outlast other work on its items, but any change after a preview is
+    // news to the operator.
+    for (index, change) in changes.iter().filter(|(_, it)| it.is_after_preview) {
+        let message = format!("it was changed after your preview by {}", change.describe());
+        let objection = Objection::new(ObjectionCode::ChangedSincePreview, message);
+        objections.insert(*index, objection);
+    }
+
     for (index, item) in planned.iter_mut().enumerate() {
-        item.objections
-            .extend(changes.get(&index).and_then(objection));
-        if let Some(target) = &item.target
-            && postponed.contains(&target.message_id)
-        {
-            let message = "It was postponed outside of whizbang after the plan was stored.";
-            item.objections
-                .push(Objection::new(ObjectionCode::StoppedSincePlan, message));
-        }
+        item.objections.extend(objections.remove(&index));
     }
     Ok(())
-}
-
-/// Any change after a preview is news to the operator. A stored plan is meant to outlast other
-/// work on its items, so only a colleague's decision to postpone or give up one stops it.
-fn objection(change: &LaterChange) -> Option<Objection> {
-    let who = format!(
-        "{} ({}, operation {})",
-        change.actor, change.action, change.operation_id
-    );
-    if change.is_after_preview {
-        let message = format!("it was changed after your preview by {who}");
-        return Some(Objection::new(ObjectionCode::ChangedSincePreview, message));
-    }
-
-    (change.stops_item && !change.is_by_planner).then(|| {
-        let message = format!("It was postponed or given up by {who} after the plan was stored.");
-        Objection::new(ObjectionCode::StoppedSincePlan, message)
-    })
 }
 
 /// A verb that applies one baseline to every batch, such as each chunk of a plan.
 pub struct GuardedVerb<'v> {
     pub verb: &'v dyn AnyVerb,
-    pub baseline: Baseline,
+    pub baseline: Baseline<'v>,
 }
 
 impl GuardedVerb<'_> {
-    fn complete<'t>(&self, terms: BatchTerms<'t>) -> BatchTerms<'t> {
+    fn complete<'t>(&'t self, terms: BatchTerms<'t>) -> BatchTerms<'t> {
         BatchTerms {
             baseline: self.baseline,
             ..terms

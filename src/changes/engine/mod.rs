@@ -43,6 +43,7 @@ mod refusal;
 mod requested;
 pub mod selected;
 pub mod side_effects;
+pub mod stored_plan;
 mod trial;
 
 use std::ops::ControlFlow;

@@ -114,13 +114,15 @@ pub fn print_follow_up(
             "write a bug report".to_owned(),
         ),
         ChangeAction::Hold => (
-            command!("dlq list --status on-hold"),
-            "list all that are on hold".to_owned(),
+            command!("dlq list --status on-hold --status held-until-deploy"),
+            "list all holds".to_owned(),
         ),
-        ChangeAction::Unhold
-        | ChangeAction::RetryByService
-        | ChangeAction::Sweep
-        | ChangeAction::ReleaseCohort => (
+        // An unhold may have restored another hold, so nothing need be due.
+        ChangeAction::Unhold => (
+            command!("audit show {operation}"),
+            format!("see what becomes of {them}"),
+        ),
+        ChangeAction::RetryByService | ChangeAction::Sweep | ChangeAction::ReleaseCohort => (
             command!("dlq due"),
             format!("see when the service retries {them}"),
         ),

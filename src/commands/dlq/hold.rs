@@ -40,8 +40,6 @@ impl DlqHoldArgs {
             author,
         };
 
-        let conclusion = self.selection.run(context, &verb, &self.change).await;
-        verb.options.suggest_list(context.console);
-        conclusion
+        self.selection.run(context, &verb, &self.change).await
     }
 }

@@ -11,15 +11,14 @@ use crate::base::ids::parse_uuid;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::bulk::pace::{BulkPace, PaceArgs};
 use crate::changes::engine::bulk::{self, PlanOptions};
-use crate::changes::engine::interference::{self, GuardedVerb};
+use crate::changes::engine::interference::{self, Baseline, GuardedVerb};
 use crate::changes::engine::preview::Preview;
+use crate::changes::engine::stored_plan::StoredPlan;
 use crate::changes::report::preview_screen::PreviewScreen;
-use crate::changes::verbs::dead_letters::hold::HoldOptions;
 use crate::changes::{OneStepChange, report, verbs, warn_about_unused_flags};
 use crate::commands::saga;
-use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::consent::{AuditPosition, Baseline};
+use crate::domain::consent::AuditPosition;
 use crate::domain::operation::OLD_PLAN_AGE;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeArgs;
@@ -150,11 +149,12 @@ impl OperationApplyArgs {
         run: PlanRun<'_>,
     ) -> Result<Conclusion> {
         let planned_verb = verbs::from_plan(context, spec).await?;
+        let plan = StoredPlan::new(self.id, spec.action, run.operation)?;
         let verb = GuardedVerb {
             verb: planned_verb.as_ref(),
             baseline: Baseline {
                 previewed_at: run.previewed_at,
-                plan: Some(self.id),
+                plan: Some(&plan),
             },
         };
 
@@ -172,7 +172,7 @@ impl OperationApplyArgs {
             bulk::reserve(context, spec).await?;
         }
 
-        let conclusion = bulk::apply(
+        bulk::apply(
             context,
             &verb,
             &verb.overrides(),
@@ -181,11 +181,7 @@ impl OperationApplyArgs {
             run.pace,
             &[],
         )
-        .await;
-        if spec.action == ChangeAction::Hold {
-            recorded::parse_options::<HoldOptions>(&spec.parameters)?.suggest_list(context.console);
-        }
-        conclusion
+        .await
     }
 }
 

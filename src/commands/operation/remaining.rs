@@ -2,13 +2,13 @@
 
 use uuid::Uuid;
 
-use crate::changes::engine::interference::GuardedVerb;
+use crate::changes::engine::interference::{Baseline, GuardedVerb};
 use crate::changes::engine::preview::Preview;
+use crate::changes::engine::stored_plan::StoredPlan;
 use crate::changes::report::preview_screen::PreviewScreen;
 use crate::changes::{new_operation_spec, verbs};
 use crate::commands::saga::repair_screen;
 use crate::domain::change::ChangeAction;
-use crate::domain::consent::Baseline;
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
 use crate::flags::recorded;
@@ -90,9 +90,13 @@ async fn read_preview(
     };
 
     let planned_verb = verbs::from_plan(context, &spec).await?;
+    let plan = StoredPlan::new(id, action, operation)?;
     let verb = GuardedVerb {
         verb: planned_verb.as_ref(),
-        baseline: Baseline::of_plan(id),
+        baseline: Baseline {
+            previewed_at: None,
+            plan: Some(&plan),
+        },
     };
     Preview::for_remaining(context, &verb, id, &operation.selection).await
 }

@@ -473,14 +473,6 @@ impl Console {
         self.next_steps.retain(|step| step.line != line);
     }
 
-    /// Puts another step in the place of a command that was suggested.
-    pub fn replace_suggestion(&mut self, command: &SuggestedCommand, replacement: NextStep) {
-        let line = command.line();
-        if let Some(step) = self.next_steps.iter_mut().find(|step| step.line == line) {
-            *step = replacement;
-        }
-    }
-
     /// Prints the suggestions so far on standard error, unless `--quiet` is set.
     pub fn print_next_steps(&mut self) {
         let steps = std::mem::take(&mut self.next_steps);

@@ -1,13 +1,12 @@
 //! Finds the changes that other operations have made to rows since a preview or a plan.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::domain::change::ItemTarget;
-use crate::domain::consent::{AuditPosition, Baseline};
-use crate::domain::postponement::{ChangeEffect, PostponementKind};
+use crate::domain::consent::AuditPosition;
 use crate::error::Result;
 use crate::store::column;
 use crate::store::postgres::read::ReadTx;
@@ -18,24 +17,31 @@ queries! {
     POSITION = ["SELECT h.sequence FROM whizbang_operator.audit_head AS h"];
 
     LATEST = [include_str!("later_changes/latest.sql")];
-    POSTPONED_BY_SQL = [include_str!("later_changes/postponed_by_sql.sql")];
 }
 
-/// An operation that has changed a row since a [`Baseline`].
+/// An operation that has changed a row since a preview or a plan.
 #[derive(Debug, FromRow)]
 pub struct LaterChange {
     /// The index of the row among those that were looked up.
     index: i64,
-    pub operation_id: Uuid,
-    pub action: String,
-    pub actor: String,
+    operation_id: Uuid,
+    action: String,
+    actor: String,
     /// Whether it came after the preview, and not only after the plan.
     pub is_after_preview: bool,
-    /// Whether it held, parked or gave up the row, perhaps by undoing a release, and the plan
-    /// would override that.
-    pub stops_item: bool,
-    /// Whether it has the plan's actor and its database role. People may share either of these.
-    pub is_by_planner: bool,
+    /// Whether it is a give-up by someone other than the planner.
+    pub is_given_up_by_colleague: bool,
+    /// Whether such a person has postponed the row since the plan, in this change or an earlier one.
+    /// The postponement may have ended.
+    pub was_stopped_by_colleague: bool,
+}
+
+impl LaterChange {
+    /// Names the actor, the action and the operation.
+    pub fn describe(&self) -> String {
+        let (actor, action, id) = (&self.actor, &self.action, self.operation_id);
+        format!("{actor} ({action}, operation {id})")
+    }
 }
 
 /// Reads the end of the audit log. Returns `None` if this role has no audit log to read, in which
@@ -51,19 +57,17 @@ pub async fn fetch_position(tx: &mut ReadTx<'_>) -> Result<Option<AuditPosition>
     Ok(Some(AuditPosition(sequence)))
 }
 
-/// Finds the latest change after `baseline` to the message of each target, by the target's index.
-/// The changes of `own_operation` don't count.
+/// Finds the latest change to the message of each target after the preview or the plan, by the
+/// target's index. The changes of `own_operation` don't count.
 pub async fn find(
     tx: &mut ReadTx<'_>,
-    baseline: Baseline,
+    previewed_at: Option<AuditPosition>,
+    plan: Option<Uuid>,
     own_operation: Option<Uuid>,
     targets: &[Option<&ItemTarget>],
 ) -> Result<BTreeMap<usize, LaterChange>> {
     let query = statement(LATEST)
-        .param(
-            "preview_position",
-            baseline.previewed_at.map(|position| position.0),
-        )
+        .param("preview_position", previewed_at.map(|position| position.0))
         .param("own_operation", own_operation)
         .param("service", tx.service())
         .param(
@@ -78,7 +82,7 @@ pub async fn find(
             "dead_letters",
             column(targets, |&target| target?.dead_letter_id),
         )
-        .param("plan", baseline.plan);
+        .param("plan", plan);
     let changes: Vec<LaterChange> = tx
         .fetch_all("look for changes by other operations", query)
         .await?;
@@ -87,31 +91,4 @@ pub async fn find(
         .into_iter()
         .filter_map(|change| Some((usize::try_from(change.index).ok()?, change)))
         .collect())
-}
-
-/// Finds the queued messages that a plan must skip, because they were postponed without an operation
-/// after it was stored.
-pub async fn find_postponed_by_sql(
-    tx: &mut ReadTx<'_>,
-    plan: Uuid,
-    targets: &[Option<&ItemTarget>],
-) -> Result<BTreeSet<Uuid>> {
-    let queued = targets
-        .iter()
-        .flatten()
-        .filter(|it| it.dead_letter_id.is_none());
-    let messages = Vec::from_iter(queued.map(|target| target.message_id));
-    if messages.is_empty() {
-        return Ok(BTreeSet::new());
-    }
-
-    let kinds = ChangeEffect::Override
-        .spared_kinds()
-        .map(PostponementKind::name);
-    let query = statement(POSTPONED_BY_SQL)
-        .param("plan", plan)
-        .param("service", tx.service())
-        .param("messages", messages)
-        .param("spared_kinds", Vec::from_iter(kinds));
-    tx.fetch_ids("look for postponed messages", query).await
 }

@@ -18,9 +18,6 @@ use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
-use crate::invocation::suggest::command;
-use crate::output::format::NextStep;
-use crate::output::terminal::Console;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::dispositions::OperatorDecision;
@@ -30,17 +27,6 @@ use crate::store::{AuditedTx, ReadTx};
 pub struct HoldOptions {
     #[serde(default)]
     pub until_deploy: bool,
-}
-
-impl HoldOptions {
-    /// Corrects the list that the result suggests, which `--status on-hold` would leave empty.
-    pub fn suggest_list(&self, console: &mut Console) {
-        if self.until_deploy {
-            let list = command!("dlq list --status held-until-deploy");
-            let step = NextStep::new(&list, "list all such holds");
-            console.replace_suggestion(&command!("dlq list --status on-hold"), step);
-        }
-    }
 }
 
 pub struct HoldVerb {

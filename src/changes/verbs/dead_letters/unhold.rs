@@ -264,7 +264,7 @@ impl HeldLetter {
         if let Some(restored) = &self.restored
             && restored.until == Instant::Infinity
         {
-            return "Only the last hold ends, so the service won't retry it now.".to_owned();
+            return "An earlier hold remains, so the service won't retry it now.".to_owned();
         }
         if let Some(time) = self.next_recovery_at {
             let time = time.date_and_time();

@@ -106,12 +106,15 @@ fn advise_on_replay(replay: &ReplayPreview, state: DeadLetterState) -> Option<&'
         return None;
     }
 
-    Some(if state.is_postponed() && is_order_unknown {
-        "Replay it when you are ready. It may run after newer messages."
-    } else if matches!(
+    let is_held = matches!(
         state,
         DeadLetterState::OnHold | DeadLetterState::HeldUntilDeploy
-    ) {
+    );
+    Some(if is_held && is_order_unknown {
+        "Replay it when the hold is no longer needed. It may run after newer messages."
+    } else if state.is_postponed() && is_order_unknown {
+        "Replay it when you are ready. It may run after newer messages."
+    } else if is_held {
         "Replay it when the hold is no longer needed."
     } else if state == DeadLetterState::Promoted {
         "Check why it was promoted before you replay it."

@@ -180,7 +180,9 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
         }
         DeadLetterState::HeldUntilDeploy => {
             let obstacle = explain_decision(details, layout);
-            format!("It is held until the next deploy, but no deploy will retry it. {obstacle}")
+            format!(
+                "It is held until the next deploy, but the service won't retry it then. {obstacle}"
+            )
         }
         DeadLetterState::OnHold => "It is on hold. The service won't retry it.".to_owned(),
         DeadLetterState::Promoted => "It was promoted. The service won't retry it.".to_owned(),

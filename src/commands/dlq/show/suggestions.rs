@@ -5,6 +5,7 @@ use super::advice::is_held_by_compensation;
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::postponement::PostponementKind;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::NextStep;
@@ -44,9 +45,17 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         steps.push((command!("dlq show {id} --payload"), "see its contents"));
     }
 
+    let hold = details.incarnation.postponement.as_ref().map(|it| it.kind);
+    let is_held_on_purpose = matches!(
+        hold,
+        Some(PostponementKind::Held | PostponementKind::HeldUntilDeploy)
+    );
     match (details.cause, replay_step(details, can_prompt)) {
         _ if is_compensated => {}
         (_, None) | (Some(ErrorCause::Rejected), _) => {}
+        (_, Some((replay, _))) if is_held_on_purpose && details.favors_replay() => {
+            steps.push((replay, "run it despite the hold"));
+        }
         (_, Some(step)) if details.favors_replay() => steps.insert(0, step),
         (Some(ErrorCause::NeedsAFix), Some((replay, _))) => {
             steps.push((replay, "run it again after a fix"));

@@ -113,7 +113,7 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
         screen.line(PAUSE_EXPLANATION);
     } else if is_transient && let Some(time) = lasting_failure {
         screen.line(format!(
-            "It has kept failing for {}, so a system that it needs may be down.",
+            "It has kept failing for {}, so a system that it depends on may be down.",
             format_largest_unit(time)
         ));
     } else if !matches!(cause, WaitCause::BrokerDown { .. }) {

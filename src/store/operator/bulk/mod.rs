@@ -35,7 +35,7 @@ pub use self::progress::{
 };
 pub use self::reserve::count_reserved;
 pub use self::selection::{drop_members, keep_members, list_members, select_members};
-pub use self::spared::find_spared;
+pub use self::spared::{SparedRow, find_spared};
 pub use self::summary::{GroupSpan, MemberKinds, group_alike, summarize};
 pub use self::warnings::{fetch_old_instances_warning, fetch_poison_warning, status_warnings};
 use super::operations::{self, OperationTotals};

@@ -1,10 +1,12 @@
 //! Finds the messages that others have postponed, for selections that don't use a filter.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
+use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::members::SparedPostponements;
+use crate::domain::postponement::PostponementKind;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -28,13 +30,13 @@ pub(super) const TAILS: &str = concat!(
 
 queries! {
     ROWS = [concat!("
-        SELECT p.message_id AS id
+        SELECT p.message_id AS id, found.kind, found.actor
         FROM scheduled_rows AS p
         CROSS JOIN LATERAL (", include_str!("spared_row.sql"), ") AS found
         WHERE p.message_id = ANY ($ids)")];
 
     DEAD_LETTERS = ["
-        SELECT d.dead_letter_id AS id
+        SELECT d.dead_letter_id AS id, spared.kind, spared.actor
         FROM wh_dead_letters AS d
         CROSS JOIN LATERAL letter_postponement_of(d) AS postponed
         CROSS JOIN LATERAL spared_postponement_of(d, postponed, true) AS spared
@@ -42,19 +44,32 @@ queries! {
         needs: ["wh_dead_letters"];
 }
 
-/// Finds the messages and dead letters among `ids` that a filter would leave out.
+/// The postponement for which a filter would leave out a message or a dead letter.
+#[derive(FromRow)]
+pub struct SparedRow {
+    id: Uuid,
+    #[sqlx(try_from = "String")]
+    pub kind: PostponementKind,
+    pub actor: Option<String>,
+}
+
+/// Finds the messages and dead letters among `ids` that a filter would leave out, and why.
 pub async fn find_spared(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     spared: &SparedPostponements,
-) -> Result<BTreeSet<Uuid>> {
+) -> Result<BTreeMap<Uuid, SparedRow>> {
     const ERROR_CONTEXT: &str = "look up who postponed them";
 
+    if ids.is_empty() || spared.effect.is_none() {
+        return Ok(BTreeMap::new());
+    }
+
     let rows = spared.bind_for_rows(tx, statement(ROWS).param("ids", ids));
-    let mut found: BTreeSet<Uuid> = tx.fetch_ids(ERROR_CONTEXT, rows).await?;
+    let mut found: Vec<SparedRow> = tx.fetch_all(ERROR_CONTEXT, rows).await?;
     if tx.capabilities().has_dead_letters() {
         let letters = spared.bind(tx, statement(DEAD_LETTERS).param("ids", ids));
-        found.extend(tx.fetch_ids::<Vec<Uuid>>(ERROR_CONTEXT, letters).await?);
+        found.extend(tx.fetch_all(ERROR_CONTEXT, letters).await?);
     }
-    Ok(found)
+    Ok(found.into_iter().map(|row| (row.id, row)).collect())
 }

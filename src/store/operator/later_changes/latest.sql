@@ -4,8 +4,6 @@
 -- Services can share their dead letters, but not their work rows.
 WITH plan AS (
     SELECT o.actor, o.database_role,
-           CASE WHEN o.action = 'park' THEN park_end_of(o) END AS parks_until,
-           o.action = 'hold' AND o.parameters -> 'until_deploy' IS DISTINCT FROM 'true' AS holds_indefinitely,
            (SELECT min(a.sequence) FROM whizbang_operator.audit AS a WHERE a.operation_id = o.operation_id) AS position
     FROM whizbang_operator.operations AS o
     WHERE o.operation_id = $plan::uuid
@@ -14,6 +12,7 @@ WITH plan AS (
            coalesce(a.body::jsonb #>> '{by,actor}', o.actor) AS actor,
            o.action IN ('hold', 'give-up', 'park') OR sets_retry_time(o)
                OR coalesce(undone.action IN ('unhold', 'unpark'), false) AS stops_item,
+           -- People may share a name or a role.
            EXISTS (SELECT FROM plan WHERE plan.actor = o.actor AND plan.database_role = o.database_role) AS is_by_planner
     FROM whizbang_operator.audit AS a
     JOIN whizbang_operator.operations AS o ON o.operation_id = a.operation_id
@@ -24,20 +23,17 @@ WITH plan AS (
       -- This leaves its items as they are.
       AND o.action <> 'set-aside'
       AND (a.sequence > $preview_position OR sets_retry_time(o) OR sets_retry_time(undone)
-           -- A pause is nobody's decision, so a filter would select the row too.
-           OR coalesce(undone.action, o.action) IN ('hold', 'unhold', 'give-up', 'park', 'unpark') AND is_pause(o) IS NOT TRUE)
+           OR coalesce(undone.action, o.action) IN ('hold', 'unhold', 'give-up', 'park', 'unpark'))
 )
 SELECT DISTINCT ON (given.ordinal) given.ordinal - 1 AS index, later.operation_id, later.action, later.actor,
-       coalesce(later.sequence > $preview_position, false) AS is_after_preview, later.is_by_planner,
-       -- A plan that postpones the row for at least as long leaves the later decision in effect.
-       later.stops_item AND NOT EXISTS (
-           SELECT FROM plan
-           WHERE item.scheduled_for <= plan.parks_until OR plan.holds_indefinitely AND later.action <> 'give-up'
-       ) AS stops_item
+       coalesce(later.sequence > $preview_position, false) AS is_after_preview,
+       later.action = 'give-up' AND NOT later.is_by_planner AS is_given_up_by_colleague,
+       -- The planner's own decision may lie on top of it.
+       bool_or(later.stops_item AND NOT later.is_by_planner) OVER (PARTITION BY given.ordinal) AS was_stopped_by_colleague
 FROM unnest($messages::uuid[], $source_tables::text[], $dead_letters::uuid[]) WITH ORDINALITY
     AS given (message_id, source_table, dead_letter_id, ordinal)
 CROSS JOIN LATERAL (
-    SELECT i.operation_id, i.chunk, i.source_table, i.dead_letter_id, schedule_after(i) AS scheduled_for
+    SELECT i.operation_id, i.chunk, i.source_table, i.dead_letter_id
     FROM whizbang_operator.items AS i
     WHERE i.message_id = given.message_id AND i.result = 'done'
     OFFSET 0

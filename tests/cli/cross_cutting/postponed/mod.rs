@@ -461,6 +461,64 @@ async fn a_stored_plan_skips_what_was_postponed_with_sql_since(db: TestDatabase)
 }
 
 #[suite::test(any_era)]
+async fn a_stored_plan_skips_a_dead_letter_that_was_held_with_sql_since(db: TestDatabase) {
+    for (verb, status) in [
+        ("dlq give-up --all", 3),
+        ("dlq give-up --status pending", 0),
+    ] {
+        db.insert(DeadLetter::outbox_without_stream()).await;
+        let id = db.insert(DeadLetter::outbox_without_stream()).await;
+        let plan = command(&db, ME, &format!("{verb} --plan-only -o ids")).run();
+        db.execute(&format!(
+            "UPDATE wh_dead_letters SET recovery_status = 2, operator_disposition = 2
+             WHERE dead_letter_id = '{id}'"
+        ))
+        .await;
+
+        let apply = change(&db, ME, &format!("operation apply {}", plan.stdout.trim()));
+
+        assert_eq!(apply.status, status, "{verb}");
+        db.execute("DELETE FROM wh_dead_letters").await;
+    }
+}
+
+#[suite::test(any_era)]
+async fn a_stored_plan_respects_a_later_decision_below_the_planners_own(db: TestDatabase) {
+    let row = db.insert(Row::outbox().failed("timeout")).await;
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
+
+    for (id, [verb, theirs, own]) in [
+        (row, ["retry", "park --until +3h", "park --until +5h"]),
+        (
+            letter,
+            ["dlq give-up", "dlq retry-by-service --at +3h", "dlq hold"],
+        ),
+    ] {
+        let plan = command(&db, ME, &format!("{verb} {id} --plan-only -o ids")).run();
+        change(&db, COLLEAGUE, &format!("{theirs} {id}")).expect_status(0);
+        change(&db, ME, &format!("{own} {id}")).expect_status(0);
+
+        change(&db, ME, &format!("operation apply {}", plan.stdout.trim())).expect_status(6);
+    }
+}
+
+#[suite::test(any_era)]
+async fn a_stored_plan_ignores_a_later_park_that_has_expired(db: TestDatabase) {
+    let id = db.insert(Row::outbox().failed("timeout")).await;
+    let plan = command(
+        &db,
+        ME,
+        &format!("promote {id} --generation 1 --plan-only -o ids"),
+    )
+    .run();
+    change(&db, COLLEAGUE, &format!("park {id} --until +1h")).expect_status(0);
+    db.execute("UPDATE wh_outbox SET scheduled_for = now() - interval '1 minute'")
+        .await;
+
+    change(&db, ME, &format!("operation apply {}", plan.stdout.trim())).expect_status(0);
+}
+
+#[suite::test(any_era)]
 async fn a_pause_does_not_stop_a_stored_plan(db: TestDatabase) {
     let failed = Row::outbox().failed("timeout").attempts(3);
     db.insert(failed.scheduled_in("2m")).await;

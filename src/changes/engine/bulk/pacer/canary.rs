@@ -134,7 +134,7 @@ impl Pacer {
         let timeout = humantime::format_duration(wait.timeout);
         let started_at = *wait.started_at.get_or_insert_with(|| {
             let step = match self.processed_count {
-                0 => format!("waiting again for the {size} of an earlier run"),
+                0 => "waiting for the canary of an earlier run again".to_owned(),
                 _ => format!("running {size} first"),
             };
             context.console.note(&format!(

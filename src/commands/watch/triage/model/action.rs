@@ -119,7 +119,7 @@ impl ActionKey {
             Self::Run | Self::Abandon
                 if selection.problem.id == ProblemId::HeldUntilDeploy && selection.is_problem() =>
             {
-                return Err("Someone has decided about these. Select a group first.".to_owned());
+                return Err("These are held on purpose. Select a group to change it.".to_owned());
             }
             Self::Report => report(selection),
             Self::Run if selection.problem.id == ProblemId::QUEUE_DELAY => {
@@ -154,7 +154,7 @@ impl ActionKey {
         }
 
         build(&selection.without_spared()).ok_or_else(|| {
-            "Others have postponed all of these. Select one to change it.".to_owned()
+            "All of these were postponed by someone else. Select one to change it.".to_owned()
         })
     }
 

@@ -128,7 +128,7 @@ async fn find_spared(
         operator: context.operator()?,
     };
     let find = async |tx: &mut ReadTx<'_>| bulk::find_spared(tx, &ids, &spared).await;
-    context.store.read(find).await
+    Ok(context.store.read(find).await?.into_keys().collect())
 }
 
 async fn automatic_retries(context: &mut Context<'_>) -> Result<ItemList> {
