@@ -2,14 +2,17 @@
 //!
 //! Silence proves nothing, because the service may be stopped or have nothing to send, or the
 //! messages may be parked. So an error has passed only if a message that had it has run since the
-//! last failure, for each receiver that still has dead letters with it.
+//! last failure, for each receiver that still has dead letters with it. And that run must be
+//! able to show the error again, which [`LaterRun::new`] decides.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::error_text::headline;
+use super::error_text::{headline, is_about_earlier_message};
+use super::failure_reason::FailureReason;
 use super::judgement::ErrorCause;
 use super::signature::ErrorSignature;
+use super::tables::WorkTable;
 use crate::base::duration::format_largest_unit;
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
@@ -79,22 +82,91 @@ fn find_host(word: &str) -> Option<&str> {
 pub struct ReceiverEvidence {
     /// Whether it has open dead letters, or queued messages that have just failed.
     pub needs_run: bool,
-    /// When the messages of dead letters ran.
-    pub runs: Vec<Instant>,
+    pub runs: Vec<LaterRun>,
+}
+
+/// A dead letter's message that has left its queue without a new failure.
+#[derive(Clone, Copy, Debug)]
+pub struct LaterRun {
+    at: Instant,
+    table: WorkTable,
+    /// Whether it would have failed visibly if its error still occurred.
+    is_conclusive: bool,
+}
+
+impl LaterRun {
+    pub fn new(at: Instant, table: WorkTable, reason: FailureReason, error: &str) -> Self {
+        let is_conclusive = match table {
+            // A publish that the broker rejects is deleted as sent (facts §18.9).
+            WorkTable::Outbox => !is_about_earlier_message(error),
+            // The row is completed even if its body is unreadable, or its receptors fail or are
+            // skipped (facts §18.10).
+            WorkTable::Inbox => FailureReason::BEFORE_DISPATCH.contains(&reason),
+            WorkTable::Perspective => true,
+        };
+        Self {
+            at,
+            table,
+            is_conclusive,
+        }
+    }
 }
 
 impl ErrorEvidence {
     /// The runs after `last_failure`, or none unless every receiver that needs one has one.
-    fn runs_since(&self, last_failure: Option<Instant>) -> Vec<Instant> {
+    fn runs_since(&self, last_failure: Option<Instant>) -> Vec<LaterRun> {
         let mut runs = Vec::new();
         for receiver in self.receivers.values() {
             let count_before = runs.len();
-            runs.extend(receiver.runs.iter().filter(|&&at| Some(at) > last_failure));
+            runs.extend(
+                receiver
+                    .runs
+                    .iter()
+                    .filter(|run| Some(run.at) > last_failure),
+            );
             if receiver.needs_run && runs.len() == count_before {
                 return Vec::new();
             }
         }
         runs
+    }
+}
+
+/// The runs of the messages that had an error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LaterRuns {
+    count: MessageCount,
+    since_latest: Duration,
+    /// `None` if they were in several.
+    table: Option<WorkTable>,
+}
+
+impl LaterRuns {
+    fn plus(self, other: Self) -> Self {
+        Self {
+            count: self.count.plus(other.count),
+            since_latest: self.since_latest.min(other.since_latest),
+            table: self.table.filter(|_| self.table == other.table),
+        }
+    }
+
+    /// `errors` is `this error` or `these errors`.
+    fn describe(self, errors: &str) -> String {
+        let (one, many) = match self.table {
+            Some(WorkTable::Outbox) => ("was sent", "have since been sent"),
+            Some(WorkTable::Inbox) => (
+                "was handed to its receptors",
+                "have since been handed to their receptors",
+            ),
+            Some(WorkTable::Perspective) => ("was applied", "have since been applied"),
+            None => ("left its queue", "have since left their queues"),
+        };
+        let subject = self.count.to_subject();
+        let ago = format_past(self.since_latest);
+        match self.count.count {
+            1 => format!("{subject} that had {errors} {one} {ago}."),
+            _ => format!("{subject} that had {errors} {many}, the latest {ago}."),
+        }
     }
 }
 
@@ -116,10 +188,10 @@ pub enum ErrorActivity {
     Untried {
         waiting: MessageCount,
     },
-    Passed {
-        ran: MessageCount,
-        since_latest: Duration,
-    },
+    Passed(LaterRuns),
+    /// Messages that had it have run, but would have looked the same if it still occurred.
+    #[strum(serialize = "unknown")]
+    Inconclusive(LaterRuns),
     Unknown {
         /// `None` if the rows don't tell when the error last occurred.
         quiet_for: Option<Duration>,
@@ -142,20 +214,25 @@ impl RecentErrors {
             is_minimum: !self.has_all_queued,
         };
 
-        match runs.iter().max() {
-            Some(&latest) if self.has_all_queued => ErrorActivity::Passed {
-                ran: MessageCount {
-                    count: runs.len() as u64,
-                    is_minimum: is_beyond_horizon,
-                },
-                since_latest: age(latest),
+        let is_conclusive = runs.iter().all(|run| run.is_conclusive);
+        let each_run = runs.iter().map(|run| LaterRuns {
+            count: MessageCount {
+                count: 1,
+                is_minimum: is_beyond_horizon,
             },
+            since_latest: age(run.at),
+            table: Some(run.table),
+        });
+
+        match each_run.reduce(LaterRuns::plus) {
+            Some(runs) if self.has_all_queued && is_conclusive => ErrorActivity::Passed(runs),
             _ if evidence.failing_count > 0 => ErrorActivity::Occurring {
                 failed: queued(evidence.failing_count),
             },
             _ if evidence.untried_count > 0 => ErrorActivity::Untried {
                 waiting: queued(evidence.untried_count),
             },
+            Some(runs) if self.has_all_queued => ErrorActivity::Inconclusive(runs),
             _ if !self.has_all_queued || is_beyond_horizon || last_failure > dead_lettered_at => {
                 unknown
             }
@@ -196,7 +273,7 @@ impl ErrorActivity {
     }
 
     pub fn has_passed(self) -> bool {
-        matches!(self, Self::Passed { .. })
+        matches!(self, Self::Passed(_))
     }
 
     /// Whether the error gives reason to recommend a replay. That other messages have run says
@@ -214,7 +291,8 @@ impl ErrorActivity {
         match self {
             Self::Occurring { .. } => "still failing".to_owned(),
             Self::Untried { .. } => "just failed".to_owned(),
-            Self::Passed { .. } => "passed".to_owned(),
+            Self::Passed(_) => "passed".to_owned(),
+            Self::Inconclusive(_) => "can't tell".to_owned(),
             Self::Unknown {
                 quiet_for: Some(age),
             } if age >= MIN_SHOWN_AGE => format!("quiet for {}", format_largest_unit(age)),
@@ -236,16 +314,11 @@ impl ErrorActivity {
                 waiting: waiting.plus(more),
             },
             (untried @ Self::Untried { .. }, _) | (_, untried @ Self::Untried { .. }) => untried,
+            (Self::Passed(runs), Self::Passed(more)) => Self::Passed(runs.plus(more)),
             (
-                Self::Passed { ran, since_latest },
-                Self::Passed {
-                    ran: more,
-                    since_latest: other_age,
-                },
-            ) => Self::Passed {
-                ran: ran.plus(more),
-                since_latest: since_latest.min(other_age),
-            },
+                Self::Passed(runs) | Self::Inconclusive(runs),
+                Self::Passed(more) | Self::Inconclusive(more),
+            ) => Self::Inconclusive(runs.plus(more)),
             (Self::Unknown { quiet_for }, Self::Unknown { quiet_for: other }) => Self::Unknown {
                 quiet_for: quiet_for.min(other),
             },
@@ -308,20 +381,15 @@ impl ActivitySummary {
                     "this error"
                 }
             ),
-            (ErrorActivity::Passed { ran, since_latest }, _) if ran.count == 1 => format!(
-                "{} that had this error ran successfully {}.",
-                ran.to_subject(),
-                format_past(since_latest)
+            (ErrorActivity::Passed(runs), false) => runs.describe("this error"),
+            (ErrorActivity::Passed(runs), true) => runs.describe("these errors"),
+            (ErrorActivity::Inconclusive(runs), false) => format!(
+                "{} whizbang can't tell whether the error is over, so check the result.",
+                runs.describe("this error")
             ),
-            (ErrorActivity::Passed { ran, since_latest }, has_several) => format!(
-                "{} that had {} have since run, the latest {}.",
-                ran.to_subject(),
-                if has_several {
-                    "these errors"
-                } else {
-                    "this error"
-                },
-                format_past(since_latest)
+            (ErrorActivity::Inconclusive(runs), true) => format!(
+                "{} whizbang can't tell whether the errors are over, so check the result.",
+                runs.describe("these errors")
             ),
             (
                 ErrorActivity::Unknown {
@@ -363,12 +431,17 @@ mod tests {
         now.saturating_sub(Duration::from_secs(60 * minutes))
     }
 
+    fn sent(age: u64, error: &str) -> LaterRun {
+        let reason = FailureReason::UNKNOWN;
+        LaterRun::new(minutes_ago(age), WorkTable::Outbox, reason, error)
+    }
+
     /// Error `a` was dead-lettered 40 minutes ago and `b` 50, and messages with `a` ran as given.
     fn recent(runs: &[u64]) -> RecentErrors {
         let evidence = |error, age, runs: &[u64]| {
             let receiver = ReceiverEvidence {
                 needs_run: true,
-                runs: runs.iter().copied().map(minutes_ago).collect(),
+                runs: runs.iter().map(|&age| sent(age, error)).collect(),
             };
             let evidence = ErrorEvidence {
                 last_dead_lettered_at: Some(minutes_ago(age)),
@@ -404,7 +477,7 @@ mod tests {
         let mut recent = recent(&[45, 9, 8]);
         assert_eq!(
             describe(&recent, &["a"]),
-            "2 messages that had this error have since run, the latest 8m ago."
+            "2 messages that had this error have since been sent, the latest 8m ago."
         );
         assert!(describe(&recent, &["a", "b"]).starts_with("Can't tell whether all"));
 
@@ -416,6 +489,29 @@ mod tests {
             describe(&recent, &["a", "b"]),
             "At least one error still occurs. 12 messages failed in the last 5 minutes."
         );
+    }
+
+    #[test]
+    fn a_run_ends_only_an_error_that_it_could_have_shown() {
+        use WorkTable::{Inbox, Outbox, Perspective};
+
+        let other = FailureReason::MAX_ATTEMPTS_EXCEEDED;
+        for (table, reason, error, has_passed) in [
+            (Outbox, other, "code=320, classId=0, methodId=0", true),
+            (Outbox, other, "code=404, classId=60, methodId=40", false),
+            (Inbox, other, "Connection refused", false),
+            (Inbox, FailureReason::SERIALIZATION_ERROR, "a", false),
+            (Inbox, FailureReason::RECEPTOR_DENIED, "a", true),
+            (Perspective, other, "a", true),
+        ] {
+            let mut recent = recent(&[]);
+            for receiver in evidence_of_a(&mut recent).receivers.values_mut() {
+                receiver.runs = vec![LaterRun::new(minutes_ago(1), table, reason, error)];
+            }
+
+            let activity = recent.activity(signature("a"));
+            assert_eq!(activity.has_passed(), has_passed, "{table:?} {error}");
+        }
     }
 
     #[test]

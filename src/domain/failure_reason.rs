@@ -62,6 +62,15 @@ impl FailureReason {
         Self::TRANSPORT_EXCEPTION,
         Self::TRANSPORT_NOT_READY,
     ];
+    /// Reasons for which the inbox refuses a message before it calls a receptor (facts §18.10).
+    pub const BEFORE_DISPATCH: [Self; 6] = [
+        Self::SECURITY_CONTEXT_FAILURE,
+        Self::MIXED_STREAM_REFUSED,
+        Self::STREAM_SEALED,
+        Self::STREAM_ARCHIVED,
+        Self::AWAITING_RESTORE,
+        Self::RECEPTOR_DENIED,
+    ];
     /// 0: a failure that was reported without a reason.
     pub const NONE: Self = Self(0);
     pub const TRANSPORT_NOT_READY: Self = Self(1);
@@ -77,6 +86,7 @@ impl FailureReason {
     /// 8: the receiver asked to slow down.
     pub const THROTTLED: Self = Self(8);
     /// 11: the stream id is all zeros.
+    pub const SECURITY_CONTEXT_FAILURE: Self = Self(10);
     pub const EMPTY_STREAM_ID: Self = Self(11);
     /// 12: the body is larger than the transport accepts.
     pub const MESSAGE_BODY_TOO_LARGE: Self = Self(12);

@@ -15,8 +15,8 @@ const EXAMPLE_WIDTH: usize = 160;
 
 pub const ACTIVITY: Column = Column::new(
     "activity",
-    "`occurring` if queued messages have just failed with the error, `passed` if dead letters \
-     that had it have run since its last failure, and otherwise `unknown`",
+    "`occurring` if queued messages have just failed with the error, `passed` if the runs of \
+     dead letters that had it show that it is over, and otherwise `unknown`",
 )
 .requires_lookup(ColumnLookup::ErrorActivity);
 pub const ACTIVITY_EVIDENCE: Column = Column::new(

@@ -10,8 +10,10 @@ use sqlx::FromRow;
 use super::partial_reads::{self, TablePart};
 use crate::base::instant::Instant;
 use crate::domain::backoff;
-use crate::domain::error_activity::{ErrorEvidence, Receiver, RecentErrors};
+use crate::domain::error_activity::{ErrorEvidence, LaterRun, Receiver, RecentErrors};
+use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::SignatureCache;
+use crate::domain::tables::SourceTable;
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
@@ -46,6 +48,8 @@ struct DeadLetterError {
     #[sqlx(try_from = "LossyText")]
     error: Option<String>,
     receiver: Option<String>,
+    source_table: String,
+    failure_reason: i32,
     count: i64,
     has_open_letters: bool,
     first_changed_at: Instant,
@@ -146,7 +150,11 @@ impl EvidenceReader {
             let receiver = Receiver::new(row.receiver.as_deref(), &error);
             let receiver = evidence.receivers.entry(receiver).or_default();
             receiver.needs_run |= row.has_open_letters;
-            receiver.runs.extend(row.runs);
+            if let Some(table) = SourceTable::from_wh_name(&row.source_table) {
+                let reason = FailureReason::from_i32(row.failure_reason);
+                let to_run = |at| LaterRun::new(at, table.replay_table(), reason, &error);
+                receiver.runs.extend(row.runs.into_iter().map(to_run));
+            }
         }
         Ok(())
     }

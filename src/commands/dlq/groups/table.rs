@@ -148,7 +148,8 @@ pub(super) fn activity_cell(line: &ErrorLine) -> Cell {
     let activity = line.activity();
     let tone = match activity {
         ErrorActivity::Occurring { .. } | ErrorActivity::Untried { .. } => Tone::Warning,
-        ErrorActivity::Passed { .. } => Tone::Good,
+        ErrorActivity::Passed(_) => Tone::Good,
+        ErrorActivity::Inconclusive(_) => Tone::Muted,
         ErrorActivity::Unknown { .. } if line.dead_letters.is_none() => return Cell::None,
         ErrorActivity::Unknown { .. } => Tone::Muted,
     };

@@ -8,6 +8,7 @@ WITH latest AS (
 )
 SELECT error_start(d.error_text) AS error,
        CASE WHEN d.source_table = 'wh_outbox' THEN d.destination ELSE coalesce(d.perspective_name, d.message_type) END AS receiver,
+       d.source_table::text, d.failure_reason,
        count(*) AS count, min(latest.changed_at) AS first_changed_at, max(d.dead_lettered_at) AS last_dead_lettered_at,
        bool_or(is_open(d) AND NOT is_replaced(d)) AS has_open_letters,
        array_remove(array_agg(run.at), NULL) AS runs
@@ -32,4 +33,4 @@ CROSS JOIN LATERAL (
         ELSE d.recovered_at
     END AS at
 ) AS run
-GROUP BY 1, 2
+GROUP BY 1, 2, 3, 4
