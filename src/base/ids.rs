@@ -131,10 +131,47 @@ pub fn uuid_v7_millis(id: Uuid) -> Option<i64> {
     i64::try_from(id.as_u128() >> 80).ok()
 }
 
+/// Makes a UUIDv7 that sorts directly beside `original`, or a new one if that is no UUIDv7.
+///
+/// It differs by less than 2^31, and those bits of a generated id are random (facts §18.10). It is
+/// lower if possible, so that it also precedes the later ids of a numbered sequence. The next
+/// lower id won't do, because it may belong to a message that receivers have already seen.
+pub fn uuid_v7_beside(original: Uuid) -> Uuid {
+    let fresh = Uuid::now_v7();
+    if uuid_v7_millis(original).is_none() {
+        return fresh;
+    }
+
+    let distance = (fresh.as_u128() & 0x7fff_ffff).max(1);
+    let lower = Uuid::from_u128(original.as_u128() - distance);
+    if uuid_v7_millis(lower).is_some() {
+        lower
+    } else {
+        Uuid::from_u128(original.as_u128() + distance)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use proptest::prelude::*;
+
+    #[test]
+    fn a_copy_sorts_beside_its_original_and_has_its_own_short_id() {
+        let id = |text| Uuid::try_parse(text).unwrap();
+        let before = id("019b0000-0000-7000-8001-ffffffffffff");
+        let original = id("019b0000-0000-7000-8002-200000000001");
+        let copy = uuid_v7_beside(original);
+        let second_copy = uuid_v7_beside(copy);
+
+        assert!(before < second_copy && second_copy < copy && copy < original);
+        assert_ne!(ShortId::of(copy), ShortId::of(original));
+
+        for original in [id("019b0000-0000-7000-8000-000000000000"), Uuid::max()] {
+            let copy = uuid_v7_beside(original);
+            assert!(copy != original && uuid_v7_millis(copy).is_some());
+        }
+    }
 
     const ID: &str = "01980c7e-3f5a-7c11-8a2b-0123456789ab";
 

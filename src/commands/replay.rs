@@ -28,7 +28,7 @@ pub struct ReplayArgs {
     /// first
     #[arg(long, help_heading = "Replay")]
     reserve: bool,
-    /// Wait until each message succeeds or fails again, then report the results
+    /// Wait until each message has left its queue or failed again, then report the results
     #[arg(long, help_heading = "Replay", conflicts_with_all = ["plan_only", "dry_run"])]
     follow: bool,
     #[command(flatten)]
@@ -39,6 +39,10 @@ pub struct ReplayArgs {
 
 impl ReplayArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
+        if self.options.overrides.resend && self.selection.ids.is_empty() {
+            return Err(Error::usage("`--resend` works only with ids")
+                .hint("find out from the receiver which messages are missing, and name those"));
+        }
         if self.reserve {
             self.selection.enable_reservation();
         }

@@ -27,6 +27,9 @@ pub struct ReplayRecord<'a> {
     pub placed_at: Instant,
     pub restored_from: &'a str,
     pub inferred: &'a [&'static str],
+    /// The kind of an inbox message, if it was inferred from a real row or event.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub is_event: Option<bool>,
     pub lost: &'a [&'static str],
     pub owner: &'static str,
     pub owner_evidence: &'a str,

@@ -16,7 +16,7 @@ pub enum NoOp {
     Recovered,
     /// A newer dead letter stands for the message, or did until the message ran.
     Replaced,
-    /// A corrected copy was sent in its place.
+    /// A corrected copy has taken its place.
     Edited,
     /// Given up by an operator or by the service.
     GivenUp,

@@ -248,8 +248,7 @@ pub fn object_if_edited(objections: &mut Vec<Objection>, copy: Option<Uuid>) {
     }
 
     let message = format!(
-        "It was edited, and its copy was sent as message {copy}. Running the original would send \
-         it a second time."
+        "It was edited, and message {copy} has taken its place. Receivers would handle both."
     );
     let edited = Objection::unless(AGAIN, ObjectionCode::Edited, message);
     objections.push(edited.with_suggestion(None));

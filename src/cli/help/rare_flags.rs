@@ -21,6 +21,7 @@ const OVERRIDES: &[&str] = &[
     "keep-attempts",
     "max-incarnations",
     "override-disposition",
+    "resend",
     "reset-attempts",
     "steal",
     "supersede-older",

@@ -65,6 +65,11 @@ pub fn is_unrecovered(letter: &DeadLetter) -> bool {
     letter.recovered_at.is_none() && letter.recovery_status != RecoveryStatus::RECOVERED
 }
 
+/// Whether its message was sent, and so may have been lost by the broker (facts §18.9).
+pub fn can_be_resent(letter: &DeadLetter) -> bool {
+    !is_unrecovered(letter) && replay_table(letter) == Some(WorkTable::Outbox)
+}
+
 /// The work table that a replay writes to, or `None` if the source table is unknown.
 pub fn replay_table(letter: &DeadLetter) -> Option<WorkTable> {
     SourceTable::from_wh_name(&letter.source_table).map(SourceTable::replay_table)

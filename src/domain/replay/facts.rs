@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::choice::DeadLetterChoice;
+use super::choice::{DeadLetterChoice, is_unrecovered};
 use super::order::{CursorPosition, FormerFollowers, LaterRan};
 use super::placement::{FormerPlace, StreamPlacement};
 use crate::base::instant::Instant;
@@ -19,6 +19,8 @@ pub struct ReplayFacts {
     /// The service does the replay, because only it can fully restore an inbox message
     /// (facts §3.6).
     pub is_delegated_to_service: bool,
+    /// The dead letter is closed, and the operator wants its message to be sent again.
+    pub is_resent: bool,
     /// The message failed on its way from the inbox to a handler. The service stores an event
     /// before that, so a message that isn't stored can run as a command (facts §4).
     pub was_dispatched: bool,
@@ -41,6 +43,13 @@ pub struct ReplayFacts {
     pub failed_in_outage: bool,
     /// Another item of this operation that is the same message.
     pub duplicate_item: Option<Uuid>,
+}
+
+impl ReplayFacts {
+    /// Whether the replay may requeue the message from its dead letter.
+    pub fn is_open(&self) -> bool {
+        self.is_resent || is_unrecovered(&self.choice.chosen.letter)
+    }
 }
 
 /// The stored body of a dead letter.
@@ -102,6 +111,8 @@ pub struct ReplayDetails {
     pub followers: FormerFollowers,
     /// An earlier replay of the promoted message accepted that newer ones may have run.
     pub was_replayed_late: bool,
+    /// Its error shows that an instance had begun to run its receptors (facts §18.10).
+    pub has_begun_stage: bool,
 }
 
 /// The audit log's copy of a row from before it was changed.

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::choice::{DeadLetterCandidate, is_unrecovered};
+use super::choice::{DeadLetterCandidate, can_be_resent, is_unrecovered};
 use super::facts::{DeadLetterBody, ReplayFacts};
 use super::order::LaterMessages;
 use super::ownership::DeadLetterOwner;
@@ -85,7 +85,6 @@ pub fn objections(
 /// Objects if another dead letter or item of the same message conflicts with this one.
 fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
     let choice = &facts.choice;
-    let letter = &choice.chosen.letter;
     let mut objections = Vec::new();
 
     if let Some(other) = facts.duplicate_item {
@@ -96,14 +95,14 @@ fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
     }
 
     if let Some(newer) = choice.newer_id
-        && is_unrecovered(letter)
+        && facts.is_open()
     {
         let message =
             format!("The message failed again later. Replay its newer dead letter, {newer}.");
         objections.push(Objection::new(ObjectionCode::NewerIncarnation, message));
     }
 
-    if !choice.other_open.is_empty() && is_unrecovered(letter) {
+    if !choice.other_open.is_empty() && facts.is_open() {
         let others: Vec<String> = choice
             .other_open
             .iter()
@@ -140,7 +139,7 @@ pub(super) fn describe_dead_letter(letter: &DeadLetter) -> String {
 fn state_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection> {
     let letter = &facts.choice.chosen.letter;
     if !is_unrecovered(letter) {
-        return Some(already_recovered_objection(facts));
+        return (!facts.is_resent).then(|| already_recovered_objection(facts));
     }
 
     if let Some(other) = recovered_successor(facts, rules) {
@@ -198,7 +197,8 @@ fn repeats_handover(facts: &ReplayFacts, rules: ReplayRules) -> bool {
 
 fn already_recovered_objection(facts: &ReplayFacts) -> Objection {
     let table = facts.table.map_or("work table", WorkTable::name);
-    let when = match facts.choice.chosen.letter.recovered_at {
+    let letter = &facts.choice.chosen.letter;
+    let when = match letter.recovered_at {
         Some(at) => format!("at {}", at.date_and_time()),
         None => "before".to_owned(),
     };
@@ -206,6 +206,9 @@ fn already_recovered_objection(facts: &ReplayFacts) -> Objection {
         "Its stream then refused the event, which never ran.".to_owned()
     } else if facts.details.is_in_work_table {
         format!("The message is now in the {table}.")
+    } else if can_be_resent(letter) && facts.choice.newer_id.is_none() {
+        let resend = command!("replay {} --resend", letter.dead_letter_id);
+        format!("The message has left the outbox. If it never arrived, run {resend}.")
     } else {
         format!("The message is no longer in the {table}, so it was processed or deleted.")
     };
@@ -280,7 +283,7 @@ fn destination_objections(
     let mut objections = Vec::new();
     if details.refused_row_remains && is_unrecovered(letter) {
         objections.push(rerun::refused_row_objection());
-    } else if details.is_in_work_table && is_unrecovered(letter) {
+    } else if details.is_in_work_table && facts.is_open() {
         let message = format!("the message is already in the {table} and would run twice");
         objections.push(Objection::new(ObjectionCode::AlreadyBack, message));
     }
@@ -444,7 +447,7 @@ fn guarantee_objections(
         objections.push(Objection::unless(AGAIN, ObjectionCode::RanSince, message));
     }
 
-    if script_flag(facts, rules.includes_outage).is_none() {
+    if !facts.is_resent && script_flag(facts, rules.includes_outage).is_none() {
         objections.extend(repeated_failure_objection(facts, rules));
     }
 

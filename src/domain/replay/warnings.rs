@@ -24,6 +24,22 @@ pub fn warnings(
     let is_kind_assumed = restoration.inferred.contains(&"is_event") && !facts.evidence.is_event;
     let mut warnings = Vec::new();
 
+    if facts.is_resent {
+        warnings.push(Warning::new(
+            "It was sent before. Receivers drop a duplicate only for a limited time (30 days by \
+             default).",
+            "They were sent before. Receivers drop a duplicate only for a limited time (30 days by \
+             default).",
+        ));
+    }
+    if details.has_begun_stage {
+        warnings.push(Warning::new(
+            "Restart the service first. An instance that has tried it before skips its receptors, \
+             and completes it anyway.",
+            "Restart the service first. An instance that has tried them before skips their \
+             receptors, and completes them anyway.",
+        ));
+    }
     warnings.extend(postponement_warning(details));
     warnings.extend(details.covered.as_ref().and_then(|it| it.to_warning(None)));
     if is_kind_assumed {

@@ -12,6 +12,7 @@ mod objections;
 mod ownership;
 mod placement;
 mod races;
+mod resend;
 mod restored_columns;
 mod targets;
 

@@ -358,3 +358,19 @@ async fn extreme_timestamps_do_not_prevent_a_replay(db: TestDatabase) {
         .await;
     assert_eq!(order, [first, second, third]);
 }
+
+#[suite::test(era(EPlus))]
+async fn messages_of_one_millisecond_keep_their_order_however_they_are_named(db: TestDatabase) {
+    let (first, stream) = (Uuid::now_v7().as_u128() & !0xf, Uuid::now_v7());
+    let messages = [3, 1, 2].map(|number| Uuid::from_u128(first + number));
+    for message in messages {
+        db.insert(DeadLetter::outbox().source(message).stream(stream))
+            .await;
+    }
+
+    let replay = super::replay_command(&db, &messages, &[OUT_OF_ORDER]);
+    replay.run().expect_status(0);
+
+    let sent = "SELECT array_agg(message_id ORDER BY emission_position) FROM wh_outbox";
+    assert!(db.scalar::<Vec<Uuid>>(sent).await.is_sorted());
+}

@@ -5,8 +5,8 @@ use uuid::Uuid;
 
 use super::contract::ENVELOPE_TYPE;
 use super::{
-    OUT_OF_ORDER, differing_columns, expect_done, expect_done_item, expect_refused_item,
-    fetch_inbox_row, fetch_row, first_item, promote,
+    OUT_OF_ORDER, differing_columns, expect_done, expect_done_item, expect_refused,
+    expect_refused_item, fetch_inbox_row, fetch_row, first_item, promote, replay_command,
 };
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, MESSAGE_TYPE, WorkTable};
@@ -516,5 +516,52 @@ async fn the_text_of_a_body_never_changes(db: TestDatabase) {
             .unwrap();
             assert!(same && size > 0, "{table}: {}", &body[..body.len().min(80)]);
         }
+    }
+}
+
+#[suite::test(each_era(B, C, D))]
+async fn the_audit_log_remembers_only_a_kind_that_a_real_row_has_shown(db: TestDatabase) {
+    let letter = |name: &str| DeadLetter::inbox().message_type(name);
+    let empty_inbox = || db.execute("DELETE FROM wh_inbox");
+
+    let row = Row::inbox().message_type("Shop.Seen");
+    db.insert(row.column("is_event", false)).await;
+    expect_done(&db, db.insert(letter("Shop.Seen")).await, &[OUT_OF_ORDER]);
+    empty_inbox().await;
+    expect_done(&db, db.insert(letter("Shop.Seen")).await, &[OUT_OF_ORDER]);
+
+    promote(
+        &db,
+        db.insert(Row::inbox().message_type("Shop.Promoted")).await,
+    );
+    let id = db
+        .insert(letter("Shop.Promoted").column("stream_id", None::<&str>))
+        .await;
+    expect_done(&db, id, &[OUT_OF_ORDER]);
+
+    let assumed = letter("Shop.Assumed");
+    let message = assumed.message_id();
+    expect_done(
+        &db,
+        db.insert(assumed).await,
+        &[OUT_OF_ORDER, "--allow-lossy"],
+    );
+    promote(&db, message);
+    empty_inbox().await;
+    let id = db.insert(letter("Shop.Assumed")).await;
+    expect_refused(&db, id, &[OUT_OF_ORDER], "kind-lost");
+}
+
+#[suite::test(any_era)]
+async fn a_receptor_that_was_begun_needs_a_restart(db: TestDatabase) {
+    for (error, needs_restart) in [("Lifecycle stage PreInbox failed", true), ("other", false)] {
+        let id = db.insert(DeadLetter::inbox().error(error)).await;
+        let flags = [OUT_OF_ORDER, "--allow-lossy", "--dry-run"];
+        db.insert(Row::inbox()).await;
+
+        let preview = replay_command(&db, &[id], &flags).run().expect_status(0);
+
+        let warns = preview.stdout.contains("Restart the service");
+        assert_eq!(warns, needs_restart, "{error}");
     }
 }

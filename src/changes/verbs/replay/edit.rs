@@ -66,12 +66,6 @@ impl Verb for EditVerb {
                 ));
             }
 
-            if replay.message.details.event.is_some() {
-                item.warnings.push(Warning::general(
-                    "The event in the event store keeps the old body.",
-                ));
-            }
-
             let places = match self.changed_paths.len() {
                 1 => "1 place".to_owned(),
                 count => format!("{count} places"),
@@ -238,8 +232,7 @@ impl EditVerb {
     }
 }
 
-/// Objects to messages without a body of their own, and to stored events, of which the service
-/// would keep both versions.
+/// Objects to messages without a body of their own, and to stored events (facts §18.10).
 pub fn object_to_uneditable(planned: &mut [PlannedItem<ReplayItem>], recovery: RecoveryRules) {
     for item in planned {
         let Some(replay) = &item.facts else { continue };
@@ -256,9 +249,9 @@ pub fn object_to_uneditable(planned: &mut [PlannedItem<ReplayItem>], recovery: R
             let message = "its body exists only in the event store, and events can't be edited";
             item.objections
                 .push(Objection::new(ObjectionCode::NoBody, message));
-        } else if recovery.follows_message && replay.message.details.event.is_some() {
-            let message = "the service would store the edited event alongside the original, so \
-                           projections would apply both";
+        } else if replay.message.details.event.is_some() {
+            let message = "It is a stored event, and an edit can't change the event store. Have the \
+                           application send a correction.";
             item.objections
                 .push(Objection::new(ObjectionCode::EventStored, message));
         }

@@ -25,6 +25,8 @@ overrides! {
         assume_own = "assume-own",
         /// Include messages that failed again after an earlier replay, or have run since
         again = "again",
+        /// Send outbox messages again that were lost after they were sent (only by id)
+        resend = "resend",
         /// Include scheduled messages that must run only once
         break_at_most_once = "break-at-most-once",
         /// Include messages whose tenant, kind or event flags can't be restored

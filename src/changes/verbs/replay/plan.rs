@@ -21,7 +21,7 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::judgement::{ErrorCause, Judge};
 use crate::domain::objection::ObjectionCode;
 use crate::domain::recovery_policy::policy_for;
-use crate::domain::replay::choice::{DeadLetterChoice, choose, is_unrecovered, replay_table};
+use crate::domain::replay::choice::{DeadLetterChoice, can_be_resent, choose, replay_table};
 use crate::domain::replay::earlier::{RequeueBatch, RequeueTime};
 use crate::domain::replay::facts::{ReplayDetails, ReplayFacts};
 use crate::domain::replay::objections::{
@@ -68,10 +68,17 @@ async fn resolve_ids(
 ) -> Result<(replay_owners::ReplayCandidates, Choices)> {
     tx.capabilities().require_work_columns()?;
     let candidates = replay_owners::find(tx, ids).await?;
-    let choices = ids
-        .iter()
-        .map(|&id| (id, choose(id, options.table, candidates.for_message(id))))
-        .collect();
+    let resolve = |id| {
+        let choose = |named| choose(named, options.table, candidates.for_message(id));
+        let choice = choose(id)?;
+        // The replaced dead letter of a message stays unrecovered after the newer one was sent.
+        let is_message_id = choice.chosen.letter.dead_letter_id != id;
+        match choice.recovered_since {
+            Some(sent) if options.overrides.resend && is_message_id => choose(sent),
+            _ => Some(choice),
+        }
+    };
+    let choices = ids.iter().map(|&id| (id, resolve(id))).collect();
     Ok((candidates, choices))
 }
 
@@ -365,6 +372,7 @@ impl<'a> ReplayPlanner<'a> {
         let mut facts = ReplayFacts {
             table,
             is_delegated_to_service: false,
+            is_resent: self.options.overrides.resend && can_be_resent(letter),
             // The recovery of an older service turns events into commands, which spoils the proof.
             was_dispatched: self.rules.follows_message && letter.failed_in_dispatch(),
             stream_id: letter.stream(),
@@ -511,7 +519,7 @@ impl ReplayItem {
         });
 
         let superseded_count = facts.choice.other_open.len() as u64;
-        if superseded_count > 0 && is_unrecovered(&facts.choice.chosen.letter) {
+        if superseded_count > 0 && facts.is_open() {
             let others = counted(
                 superseded_count,
                 "other dead letter is",
@@ -522,7 +530,10 @@ impl ReplayItem {
 
         let lost: Vec<&str> = self.restoration.lost_without_default().collect();
         if !lost.is_empty() {
-            effect.push(format!("It loses its {}.", lost.join(", ")));
+            effect.push(format!(
+                "These columns can't be restored: {}.",
+                lost.join(", ")
+            ));
         }
 
         effect
@@ -548,6 +559,7 @@ impl ReplayItem {
             placed_at: facts.placement.created_at(),
             restored_from: self.restoration.source,
             inferred: &self.restoration.inferred,
+            is_event: self.inferred_kind(),
             lost: &self.restoration.lost,
             owner: facts.choice.chosen.owner.name(),
             owner_evidence: &facts.choice.chosen.owner_evidence,
@@ -559,17 +571,19 @@ impl ReplayItem {
         }
     }
 
+    fn inferred_kind(&self) -> Option<bool> {
+        let facts = &self.message;
+        let is_event = facts.evidence.is_event || facts.typical_columns.is_event == Some(true);
+        let is_inferred = self.restoration.inferred.contains(&"is_event");
+        is_inferred.then_some(is_event)
+    }
+
     /// The columns inferred from live rows, by name.
     pub fn inferred_columns(&self) -> Value {
         let mut columns = serde_json::Map::new();
         for &name in &self.restoration.inferred {
             let value = match name {
-                "is_event" => {
-                    json!(
-                        self.message.evidence.is_event
-                            || self.message.typical_columns.is_event == Some(true)
-                    )
-                }
+                "is_event" => json!(self.inferred_kind()),
                 "flags" => json!(self.message.typical_columns.flags),
                 _ => continue,
             };

@@ -25,6 +25,8 @@ const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The previewed result of replaying a dead letter without override flags.
 #[derive(Clone, Debug)]
 pub struct ReplayPreview {
+    /// Whether a running instance might skip its receptors.
+    pub needs_restart: bool,
     pub is_replayable: bool,
     /// The effect, or the reasons for the refusal, as whole sentences.
     pub explanation: String,
@@ -79,6 +81,10 @@ impl ReplayPreview {
                 || item.has_objection(ObjectionCode::AlreadyHandled),
             is_futile: item.has_objection(ObjectionCode::BodyMissing)
                 || item.has_objection(ObjectionCode::StreamMixed),
+            needs_restart: item
+                .facts
+                .as_ref()
+                .is_some_and(|it| it.message.details.has_begun_stage),
             is_redundant: is_handover && is_due,
         }
     }

@@ -358,10 +358,17 @@ impl Verb for ReplayVerb {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<ReplayItem>)],
     ) -> Result<Vec<ItemOutcome>> {
-        let recording = ReplayRecording::for_schema(tx.capabilities());
+        let replays = items.iter().filter_map(|(_, item)| item.facts.as_ref());
+        let resent = Vec::from_iter(
+            replays
+                .filter(|it| it.message.is_resent)
+                .map(dead_letter_id),
+        );
+        let recording = ReplayRecording::choose(tx.capabilities(), !resent.is_empty());
         if recording != ReplayRecording::InOneStatement {
             save_before_images(tx, items).await?;
         }
+        replay::reopen(tx, &resent).await?;
 
         let mut effects = ReplayEffects::default();
         for table in WorkTable::ALL {
@@ -401,10 +408,11 @@ enum ReplayRecording {
 }
 
 impl ReplayRecording {
-    fn for_schema(capabilities: &Capabilities) -> Self {
+    fn choose(capabilities: &Capabilities, reopens_letters: bool) -> Self {
         if capabilities.recovery_rules().follows_message {
             Self::LeftToService
-        } else if capabilities.unknown_objects.is_empty()
+        } else if !reopens_letters
+            && capabilities.unknown_objects.is_empty()
             && !capabilities.has_claim_window(WorkTable::Outbox)
         {
             Self::InOneStatement
@@ -509,6 +517,8 @@ fn items_in_stream_order<'a>(
             message.stream_id,
             message.placement.created_at(),
             former_position,
+            // Messages of one millisecond share a time.
+            message.choice.chosen.letter.source_id,
         )
     });
     in_table

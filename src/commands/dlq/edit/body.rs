@@ -120,12 +120,8 @@ pub(super) fn complete_body(original: &Value, given: Value) -> Result<Value, Bod
     if !placeholders.is_empty() {
         return Err(BodyProblem::Redacted(placeholders));
     }
-    let side = |value| DiffSide {
-        value,
-        redacted: value,
-    };
-    let changes = differences(side(original), side(&body), NumberComparison::ByValue);
 
+    let changes = find_changes(original, &body);
     if let Some(change) = changes.iter().find(|change| is_rounding(change)) {
         return Err(BodyProblem::Rounded(change.path.clone()));
     }
@@ -133,6 +129,44 @@ pub(super) fn complete_body(original: &Value, given: Value) -> Result<Value, Bod
         return Err(BodyProblem::KeyCase(change.path.clone()));
     }
     Ok(body)
+}
+
+fn find_changes(original: &Value, body: &Value) -> Vec<JsonDifference> {
+    let side = |value| DiffSide {
+        value,
+        redacted: value,
+    };
+    differences(side(original), side(body), NumberComparison::ByValue)
+}
+
+/// Warns about the values that have another JSON type now. That may be the very correction, but a
+/// receiver can drop a body that it can't read without a trace (facts §18.10).
+pub(super) fn describe_type_changes(original: &Value, body: &Value) -> Vec<String> {
+    let describe = |change: &JsonDifference| {
+        let old = type_name(change.left.as_ref()?)?;
+        let new = type_name(change.right.as_ref()?)?;
+        let path = describe_path(&change.path);
+        (old != new).then(|| {
+            format!(
+                "{} was {old} and is now {new}; a receiver that can't read it may drop the message",
+                escape_terminal(&path)
+            )
+        })
+    };
+    let changes = find_changes(original, body);
+    changes.iter().filter_map(describe).collect()
+}
+
+/// Null has no name, because it can stand for any type.
+fn type_name(value: &Value) -> Option<&'static str> {
+    Some(match value {
+        Value::Null => return None,
+        Value::Bool(_) => "a boolean",
+        Value::Number(_) => "a number",
+        Value::String(_) => "a string",
+        Value::Array(_) => "an array",
+        Value::Object(_) => "an object",
+    })
 }
 
 /// Whether a number's new value is exactly what a double keeps of the old one.
@@ -259,6 +293,18 @@ mod tests {
         );
         assert!(complete_body(&other, property).is_ok());
         assert!(complete_body(&json!({"SKU": 1}), json!({"Sku": 1})).is_ok());
+    }
+
+    #[test]
+    fn only_a_change_of_type_gets_a_warning() {
+        let original = json!({"A": 1.5, "B": 1, "C": null, "D": {"E": 1}, "F": "x"});
+        let body = json!({"A": "1.5", "B": 2.5, "C": "x", "D": [1], "G": 1});
+
+        let warnings = describe_type_changes(&original, &body);
+
+        assert_eq!(warnings.len(), 2, "{warnings:?}");
+        assert!(warnings[0].starts_with("A was a number and is now a string"));
+        assert!(warnings[1].starts_with("D was an object and is now an array"));
     }
 
     #[test]

@@ -8,8 +8,8 @@ use clap::Args;
 use serde_json::Value;
 use uuid::Uuid;
 
-use self::body::{complete_body, describe_path, parse_body};
-use crate::base::ids::parse_uuid;
+use self::body::{complete_body, describe_path, describe_type_changes, parse_body};
+use crate::base::ids::{parse_uuid, uuid_v7_beside};
 use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
 use crate::base::text::{escape_terminal, truncate_width};
 use crate::changes::engine::bulk::BulkArgs;
@@ -35,6 +35,7 @@ const VALUE_WIDTH: usize = 60;
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("reset_observations", |arg| arg.hide(true)))]
+#[command(mut_arg("resend", |arg| arg.hide(true)))]
 pub struct DlqEditArgs {
     /// ID of the dead letter or its message
     #[arg(value_name = "ID", value_parser = parse_uuid)]
@@ -51,6 +52,7 @@ pub struct DlqEditArgs {
 
 /// A dead letter's body as stored.
 struct OriginalBody {
+    message_id: Uuid,
     text: String,
     /// The view to record in the audit log if the body is shown.
     viewed: ViewedMessages,
@@ -68,6 +70,10 @@ impl DlqEditArgs {
     /// Edits the dead letter. The editor's draft file is kept on disk unless it was sent or the
     /// user declined, so that a failure doesn't lose the edit.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
+        if self.options.overrides.resend {
+            return Err(Error::usage("a message that was sent can't be edited"));
+        }
+
         let mut draft = None;
         let result = self.edit(context, &mut draft).await;
         if let Some(draft) = &mut draft {
@@ -109,7 +115,9 @@ impl DlqEditArgs {
             .store
             .read(async |tx| read_editable_body(tx, &replay, &sagas, self.id).await)
             .await?;
-        let message_id = Uuid::now_v7();
+        // Older workers send by id (facts §18.10), and a replay places the followers by it.
+        let original_id = original.as_ref().map(|original| original.message_id);
+        let message_id = original_id.map_or_else(Uuid::now_v7, uuid_v7_beside);
 
         let revision = match original {
             Some(original) => match self
@@ -205,6 +213,10 @@ impl DlqEditArgs {
             context.console.note(&line);
         }
 
+        for warning in describe_type_changes(&before, &after) {
+            context.console.warn(&warning);
+        }
+
         Ok(ControlFlow::Continue(Revision {
             old_body: original.text,
             new_body: after.to_string(),
@@ -293,7 +305,11 @@ async fn read_editable_body(
         [target.message_id, dead_letter_id],
     );
     let body = edits::fetch_body(tx, dead_letter_id).await?;
-    Ok(body.map(|text| OriginalBody { text, viewed }))
+    Ok(body.map(|text| OriginalBody {
+        message_id: target.message_id,
+        text,
+        viewed,
+    }))
 }
 
 /// Reads the body from `file`, or from standard input if it is `-`.

@@ -41,6 +41,7 @@ queries! {
         needs: ["wh_dead_letters"];
     LATER_ITEMS = [include_str!("replay_facts/later_items.sql")], needs: ["wh_dead_letters"];
     TYPICAL_COLUMNS = [include_str!("replay_facts/habits.sql")];
+    RECORDED_KINDS = [include_str!("replay_facts/recorded_kinds.sql")];
 
     // Which of these types are events, because projections follow them.
     PROJECTED = ["
@@ -88,6 +89,7 @@ struct DetailsRow {
     follower_ran: bool,
     followers_still_wait: bool,
     was_replayed_late: bool,
+    has_begun_stage: bool,
     saved_is_event: Option<bool>,
     has_hops: bool,
     was_tried: bool,
@@ -198,6 +200,7 @@ impl DetailsRow {
             has_hops: self.has_hops,
             recovery_was_tried: self.was_tried,
             was_replayed_late: self.was_replayed_late,
+            has_begun_stage: self.has_begun_stage,
             followers: match (self.follower_ran, self.followers_still_wait) {
                 (true, _) => FormerFollowers::OneRan,
                 (false, true) => FormerFollowers::AllUnclaimed,
@@ -410,12 +413,15 @@ struct TypicalColumnsRow {
 }
 
 /// Infers the typical column values of each of these inbox message types from the newest rows and
-/// events, and from the last events of `streams`.
+/// events, and from the last events of `streams`. A quiet inbox has no rows, so the audit log comes
+/// last.
 pub async fn infer_typical_columns(
     tx: &mut ReadTx<'_>,
     types: &BTreeSet<String>,
     streams: &BTreeSet<Uuid>,
 ) -> Result<BTreeMap<String, TypicalColumns>> {
+    const ERROR_CONTEXT: &str = "determine which types are events";
+
     if types.is_empty() {
         return Ok(BTreeMap::new());
     }
@@ -431,17 +437,20 @@ pub async fn infer_typical_columns(
         .fetch_all("read existing rows of this type", query)
         .await?;
 
+    let find_missing = |rows: &[TypicalColumnsRow]| {
+        let is_missing = |name: &&String| rows.iter().all(|row| row.message_type != **name);
+        Vec::from_iter(names.iter().filter(is_missing).cloned())
+    };
     if rows.len() < names.len() && tx.capabilities().has_table("wh_message_associations") {
-        let unsampled: Vec<String> = names
-            .iter()
-            .filter(|name| rows.iter().all(|row| row.message_type != **name))
-            .cloned()
-            .collect();
-        let query = statement(PROJECTED).param("types", unsampled);
-        let projected: Vec<TypicalColumnsRow> = tx
-            .fetch_all("determine which types are events", query)
-            .await?;
-        rows.extend(projected);
+        let query = statement(PROJECTED).param("types", find_missing(&rows));
+        rows.extend(tx.fetch_all(ERROR_CONTEXT, query).await?);
+    }
+    if rows.len() < names.len() && tx.capabilities().operations_readable {
+        let query = statement(RECORDED_KINDS)
+            .param("types", find_missing(&rows))
+            .param("service", tx.service())
+            .param("sample_size", SAMPLE_ROWS);
+        rows.extend(tx.fetch_all(ERROR_CONTEXT, query).await?);
     }
 
     let mut by_type = BTreeMap::new();

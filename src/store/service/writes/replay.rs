@@ -185,6 +185,22 @@ pub(in crate::store) fn bind_replays(
         .param("restore_priority", restore_priority)
 }
 
+/// Makes recovered dead letters pending again, because nothing requeues a closed one. The same
+/// transaction must then requeue their messages.
+pub async fn reopen(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()> {
+    if dead_letters.is_empty() {
+        return Ok(());
+    }
+
+    let pending = RecoveryStatus::PENDING.as_i32();
+    let open = json!({"recovery_status": pending, "recovered_at": null});
+    let columns = ["recovery_status", "recovered_at"];
+    rows::update_from_values(dead_letters.iter().map(|&id| (id, open.clone())))
+        .update(tx, "reopen the dead letters", "wh_dead_letters", &columns)
+        .await?;
+    Ok(())
+}
+
 /// Marks replayed dead letters as recovered, as the service would. Fails (1) if one does not end up
 /// recovered.
 pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()> {

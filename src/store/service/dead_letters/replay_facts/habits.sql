@@ -26,6 +26,5 @@ WITH sample AS (
 SELECT s.message_type, (array_agg(s.is_event ORDER BY s.message_id DESC))[1] AS is_event,
        CASE WHEN min(s.flags) = max(s.flags) THEN min(s.flags) END AS flags
 FROM (SELECT s.*, row_number() OVER (PARTITION BY s.message_type ORDER BY s.message_id DESC) AS age FROM sample AS s) AS s
-WHERE s.age <= 200
-  AND (SELECT true FROM recorded_items AS i WHERE i.message_id = s.message_id AND i.after -> 'lost' ? 'flags' LIMIT 1) IS NULL
+WHERE s.age <= 200 AND NOT has_lost_flags(s.message_id)
 GROUP BY s.message_type

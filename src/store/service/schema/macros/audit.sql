@@ -49,6 +49,10 @@ row_id_of($item) := coalesce(($item.after ->> 'message_id')::uuid, $item.message
 -- Whether the change asked the service to requeue the message.
 was_handed_over($item) := coalesce(($item.after ->> 'handed_over')::boolean, false);
 
+-- Whether one of our replays had to do without a message's flags, so that its row says nothing about its type.
+has_lost_flags($message_id) :=
+    (SELECT true FROM recorded_items AS lossy WHERE lossy.message_id = $message_id AND lossy.after -> 'lost' ? 'flags' LIMIT 1) IS TRUE;
+
 -- The schedule that the change gave to the row.
 schedule_after($item) := ($item.after ->> 'scheduled_for')::timestamptz;
 
