@@ -87,6 +87,14 @@ impl ChangeAction {
         matches!(self, Self::Compensate | Self::Complete | Self::Reconcile)
     }
 
+    /// Whether it lets messages run, so that there are outcomes to watch.
+    pub const fn runs_messages(self) -> bool {
+        matches!(
+            self,
+            Self::Replay | Self::Edit | Self::Retry | Self::Unpark | Self::Release
+        )
+    }
+
     /// Whether it refuses a message of unknown order even without a prompt, and so has the flag
     /// that allows one. The other actions only warn a script.
     pub const fn refuses_unknown_order(self) -> bool {

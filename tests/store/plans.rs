@@ -455,7 +455,7 @@ async fn outcomes_look_up_the_other_changes_of_each_message(db: TestDatabase) {
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
 
-    for name in ["outcomes::ITEMS", "affected::MESSAGES"] {
+    for name in ["outcomes::ITEMS", "outcomes::LETTERS", "affected::MESSAGES"] {
         let plan = explain_query(&db, find_query(name), values!["operation" => operation]).await;
 
         let lines = Vec::from_iter(plan.lines());

@@ -4,7 +4,6 @@ use uuid::Uuid;
 
 use super::ReportStage;
 use crate::base::ids::IdSpace;
-use crate::changes::engine::bulk::pace::runs_messages;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::objection::ObjectionCode;
@@ -105,7 +104,7 @@ pub fn print_follow_up(
     console.abbreviate(IdSpace::Operations, [operation]);
     let them = if tally.done == 1 { "it" } else { "them" };
     let (check, purpose) = match action {
-        action if runs_messages(action) => (
+        action if action.runs_messages() => (
             command!("operation watch {operation}"),
             format!("see what becomes of {them}"),
         ),

@@ -7,6 +7,7 @@ use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::changes::engine::preview::{ItemProspect, Preview};
 use crate::domain::recovery_policy::SCAN_INTERVAL;
+use crate::domain::tables::WorkTable;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
 
 /// How many of the types that may arrive late are named without `--wide`.
@@ -47,8 +48,13 @@ pub(super) fn draw_for_many(preview: &Preview, layout: &Layout) -> Screen {
     };
     let ready = if preview.overrides_order() {
         "will run, with the risks that you have allowed"
-    } else {
+    } else if !preview.ready_tables.contains(WorkTable::Outbox.name()) {
         "will run in order"
+    } else if preview.ready_tables.len() == 1 {
+        // A receiver can reorder a burst (facts §18.10).
+        "will be sent in order"
+    } else {
+        "will be sent or run in order"
     };
     let entries = [
         plain(ItemProspect::Ready, ready),

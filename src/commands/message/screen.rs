@@ -29,7 +29,7 @@ enum PlaceUrgency {
 }
 
 /// A queue or dead letter that holds the message.
-struct MessagePlace {
+struct PlaceDescription {
     urgency: PlaceUrgency,
     /// The rest of a sentence about the message, such as `is parked in the outbox`.
     state: String,
@@ -112,7 +112,7 @@ pub(super) fn abbreviate_ids(console: &mut Console, trace: &MessageTrace) {
     console.abbreviate(IdSpace::DeadLetters, letters);
 }
 
-fn list_places(message: &InService<MessageDetails>, layout: &Layout) -> Vec<MessagePlace> {
+fn list_places(message: &InService<MessageDetails>, layout: &Layout) -> Vec<PlaceDescription> {
     let trace = &message.trace;
     let queues = trace
         .queue_outlooks(message.now)
@@ -121,12 +121,12 @@ fn list_places(message: &InService<MessageDetails>, layout: &Layout) -> Vec<Mess
         .unrecovered_dead_letters()
         .map(|letter| dead_letter_place(letter, letter.state, &message.service, layout));
 
-    let mut places: Vec<MessagePlace> = queues.chain(letters).collect();
+    let mut places: Vec<PlaceDescription> = queues.chain(letters).collect();
     places.sort_by_key(|place| place.urgency);
     places
 }
 
-fn queue_place(row: &WorkRow, outlook: QueueOutlook, service: &str) -> MessagePlace {
+fn queue_place(row: &WorkRow, outlook: QueueOutlook, service: &str) -> PlaceDescription {
     let urgency = match &outlook.remedy {
         _ if row.processed_at.is_some() => PlaceUrgency::Settled,
         Some(_) => PlaceUrgency::NeedsOperator,
@@ -151,7 +151,7 @@ fn queue_place(row: &WorkRow, outlook: QueueOutlook, service: &str) -> MessagePl
         .chain(outlook.remedy)
         .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose));
 
-    MessagePlace {
+    PlaceDescription {
         urgency,
         state,
         forecast: outlook.forecast,
@@ -169,7 +169,7 @@ fn dead_letter_place(
     state: DeadLetterState,
     service: &str,
     layout: &Layout,
-) -> MessagePlace {
+) -> PlaceDescription {
     let (urgency, forecast) = match state {
         DeadLetterState::NeedsDecision => (
             PlaceUrgency::NeedsOperator,
@@ -210,7 +210,7 @@ fn dead_letter_place(
     };
     let show = command!("dlq show {id}").for_service(service);
 
-    MessagePlace {
+    PlaceDescription {
         urgency,
         state: format!("is a dead letter{projection} ({id})"),
         forecast: vec![forecast],
@@ -219,7 +219,7 @@ fn dead_letter_place(
     }
 }
 
-fn draw_main_place(name: &str, place: &MessagePlace) -> Screen {
+fn draw_main_place(name: &str, place: &PlaceDescription) -> Screen {
     let mut screen = Screen::with_headline(format!("{name} {}.", place.state));
     screen.lines(place.forecast.clone());
     screen.gap().indented(|error| {
@@ -228,7 +228,7 @@ fn draw_main_place(name: &str, place: &MessagePlace) -> Screen {
     screen
 }
 
-fn other_place_entry(place: &MessagePlace) -> Entry {
+fn other_place_entry(place: &PlaceDescription) -> Entry {
     let mark = match place.urgency {
         PlaceUrgency::NeedsOperator => Mark::Failed,
         PlaceUrgency::Failed => Mark::Warning,

@@ -35,7 +35,7 @@ pub enum OperationCommand {
     Reject(decide::OperationDecideArgs),
     /// Cancel an operation, leaving its remaining items unchanged
     Cancel(cancel::OperationCancelArgs),
-    /// Follow an operation until its messages are processed or fail again
+    /// Follow an operation until the service is done with its messages
     Watch(watch::OperationWatchArgs),
     /// Undo an operation
     #[command(mut_arg("id", |id| id.required(true)))]

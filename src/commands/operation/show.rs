@@ -11,10 +11,10 @@ use super::{outcomes, remaining, screen};
 use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::sentences::as_clause;
 use crate::changes::engine::bulk::PlanOptions;
-use crate::changes::engine::bulk::pace::runs_messages;
 use crate::changes::report;
 use crate::commands::audit::affected;
 use crate::commands::audit::list::steps_to_finish;
+use crate::domain::change::ChangeAction;
 use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{Error, ExitStatus, Result};
@@ -26,7 +26,7 @@ use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::operator::bulk::{self, OperationProgress};
-use crate::store::operator::outcomes::fetch_item_fates;
+use crate::store::operator::outcomes::fetch_outcomes;
 use crate::store::operator::{requests, retention};
 
 #[derive(Args, Clone, Debug)]
@@ -192,19 +192,19 @@ pub const MAX_DEFAULT_OUTCOMES: u64 = 2_000;
 /// Summarizes the outcomes of the messages that the operation made runnable.
 async fn note_outcomes(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) {
     let done_count = operation.tally().done;
-    if done_count == 0 || !operation.action().is_some_and(runs_messages) {
+    if done_count == 0 || !operation.action().is_some_and(ChangeAction::runs_messages) {
         return;
     }
 
     if done_count > MAX_DEFAULT_OUTCOMES {
         let show_outcomes = command!("operation show {id} --outcomes");
-        return context.suggest(&show_outcomes, "see whether the messages succeeded");
+        return context.suggest(&show_outcomes, "see what became of the messages");
     }
 
     let items = context
         .store
         .read_service(&operation.service, async |tx| {
-            fetch_item_fates(tx, id, None).await
+            fetch_outcomes(tx, id, None).await
         })
         .await;
 

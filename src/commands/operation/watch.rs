@@ -1,4 +1,5 @@
-//! `whizbang operation watch`: polls until an operation has ended and its messages have run.
+//! `whizbang operation watch`: polls until an operation has ended and the service is done with its
+//! messages.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,11 +12,12 @@ use super::show::fetch_operation;
 use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
 use crate::base::time_input::parse_duration;
-use crate::domain::outcome::MessageFate;
+use crate::domain::outcome::{MessageOutcome, Progress};
 use crate::error::{ExitStatus, Result};
+use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::bulk::OperationProgress;
-use crate::store::operator::outcomes::{ItemFate, fetch_item_fates};
+use crate::store::operator::outcomes::fetch_outcomes;
 
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -55,14 +57,14 @@ impl OperationWatchArgs {
             context.store.narrow_to_service(&operation.service)?;
             let items = context
                 .store
-                .read(async |tx| fetch_item_fates(tx, id, None).await)
+                .read(async |tx| fetch_outcomes(tx, id, None).await)
                 .await?;
 
-            if !operation.is_open() && !items.iter().any(|item| self.should_wait_for(item.fate)) {
+            let mut progress = items.iter().map(|item| item.outcome.progress());
+            if !operation.is_open() && !progress.clone().any(|it| self.should_wait_for(it)) {
                 let per_message = false;
-                outcomes::report(context, &operation, id, per_message).await?;
-                let any_failed_again = items.iter().any(|item| item.fate.failed_again());
-                return Ok(if any_failed_again {
+                outcomes::print(context, id, &items, per_message)?;
+                return Ok(if progress.any(|it| it != Progress::Finished) {
                     ExitStatus::Partial
                 } else {
                     ExitStatus::Ok
@@ -72,7 +74,7 @@ impl OperationWatchArgs {
             if last_progress.is_empty() {
                 context.note_if_demo_is_idle();
             }
-            let progress = describe_progress(&operation, &items);
+            let progress = describe_progress(id, &operation, &items);
             if progress != last_progress {
                 context.console.note(&progress);
                 last_progress = progress;
@@ -81,9 +83,9 @@ impl OperationWatchArgs {
             // The first failures are an early warning. The report at the end has them all, grouped
             // by error.
             if reported_failures.len() < outcomes::MAX_LISTED_FAILURES {
-                let new_failures: Vec<&ItemFate> = items
+                let new_failures: Vec<&MessageOutcome> = items
                     .iter()
-                    .filter(|item| item.fate.failed_again())
+                    .filter(|item| item.outcome.has_failed_again())
                     .filter(|item| reported_failures.insert((item.message_id, item.dead_letter_id)))
                     .collect();
                 outcomes::warn_about_failures(context.console, id, &new_failures);
@@ -93,16 +95,12 @@ impl OperationWatchArgs {
         }
     }
 
-    fn should_wait_for(&self, fate: MessageFate) -> bool {
-        if self.first_try {
-            fate == MessageFate::Waiting
-        } else {
-            fate.is_pending()
-        }
+    fn should_wait_for(&self, progress: Progress) -> bool {
+        progress == Progress::Waiting || (progress == Progress::Retrying && !self.first_try)
     }
 }
 
-fn describe_progress(operation: &OperationProgress, items: &[ItemFate]) -> String {
+fn describe_progress(id: Uuid, operation: &OperationProgress, items: &[MessageOutcome]) -> String {
     if !operation.is_open() {
         return outcomes::summarize(items);
     }
@@ -110,8 +108,14 @@ fn describe_progress(operation: &OperationProgress, items: &[ItemFate]) -> Strin
     let left = counted(operation.pending, "item", "items");
     let remaining = format!("The operation has {left} left to change.");
     if items.is_empty() {
-        remaining
-    } else {
-        format!("{} {remaining}", outcomes::summarize(items))
+        return remaining;
     }
+
+    let mut progress = format!("{} {remaining}", outcomes::summarize(items));
+    // Nothing tells an operation that has stopped from one that is between two chunks.
+    if operation.wait.is_none() && !items.iter().any(|item| item.outcome.is_pending()) {
+        let resume = command!("operation resume {id}");
+        progress += &format!(" If it has stopped, run {resume}.");
+    }
+    progress
 }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::base::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -36,10 +35,6 @@ pub struct RecordedMessage {
     /// unknown once its saved rows are pruned.
     pub may_be_late: Option<bool>,
     pub was_undone: bool,
-    /// The time of its newest purged dead letter, if the message was never requeued from that.
-    pub discarded_letter_at: Option<Instant>,
-    /// Whether the message was requeued from its newest purged dead letter.
-    pub was_recovered_and_purged: bool,
 }
 
 impl RecordedMessage {

@@ -27,7 +27,7 @@ fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
 
     work(&[]);
     let replayed = replay.wait();
-    replayed.assert_stderr_contains("canary: 0 of 2");
+    replayed.assert_stderr_contains("canary: no message failed");
     replayed.assert_stderr_contains("demo work");
     assert!(retried > 0);
 }

@@ -2,4 +2,5 @@
 
 mod approvals;
 mod bulk;
+mod histories;
 mod stored_plans;

@@ -369,7 +369,7 @@ async fn assert_canary_fails_between_runners(team: &Team, first: Process, change
     // The second runner takes over, and does not replay the other four.
     let _second = team.start_runner().await;
     let output = requester.wait();
-    output.assert_stderr_contains("2 of 2 messages failed again");
+    output.assert_stderr_contains("the canary is inconclusive");
     assert_eq!(team.count_rows("wh_outbox").await, 0);
 }
 

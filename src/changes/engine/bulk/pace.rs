@@ -75,14 +75,6 @@ pub fn parse_percent(text: &str) -> Result<u32, String> {
         .ok_or_else(|| "expected a whole percentage from 0% to 100%".to_owned())
 }
 
-/// Whether the action lets messages run, so that there are outcomes to watch.
-pub fn runs_messages(action: ChangeAction) -> bool {
-    matches!(
-        action,
-        ChangeAction::Replay | ChangeAction::Retry | ChangeAction::Unpark | ChangeAction::Release
-    )
-}
-
 impl PaceArgs {
     /// Merges the flags over the recorded pace. A canary is a usage error for an action that runs
     /// no messages.
@@ -103,7 +95,7 @@ impl PaceArgs {
             starts_new_canary: self.canary.is_some() && !self.no_canary,
         };
 
-        if (pace.canary.is_some() || pace.stop_on_refailure.is_some()) && !runs_messages(action) {
+        if (pace.canary.is_some() || pace.stop_on_refailure.is_some()) && !action.runs_messages() {
             return Err(Error::usage(format!(
                 "'{}' doesn't run any messages, so a canary has nothing to test",
                 action.name()

@@ -23,7 +23,6 @@ pub use self::description::{ChangeDescription, ItemProspect, error_headline};
 pub use self::groups::PlanGroup;
 pub use self::offer::RiskOffer;
 pub use self::skips::{SkipReason, SkipReasons};
-use super::bulk::pace::runs_messages;
 use super::outcome::{done, malformed, refused, without_consequences};
 use super::trial::Trial;
 use crate::changes::SagaGuard;
@@ -84,6 +83,8 @@ pub struct Preview {
     warnings: ItemWarnings,
     /// The items that the operator can include at the prompt.
     pub offer: RiskOffer,
+    /// The tables of the items that are ready.
+    pub ready_tables: BTreeSet<String>,
 }
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -106,7 +107,9 @@ pub(super) enum PreviewDetail {
 impl PreviewDetail {
     pub fn for_people(action: ChangeAction, settings: &Settings) -> Self {
         let judge = settings.judge.if_known();
-        Self::Description(judge.filter(|_| runs_messages(action)).cloned())
+        // An edit is itself the answer to the error.
+        let repeats_attempt = action.runs_messages() && action != ChangeAction::Edit;
+        Self::Description(judge.filter(|_| repeats_attempt).cloned())
     }
 }
 
@@ -332,7 +335,8 @@ impl Preview {
         }
         // A refusal may be due to a member outside the sample, so the change checks these again.
         sample.refused_ids.clear();
-        sample.has_unsampled_stream_ends = members.has_long_streams && runs_messages(verb.action());
+        sample.has_unsampled_stream_ends =
+            members.has_long_streams && verb.action().runs_messages();
         Ok(sample)
     }
 
@@ -393,6 +397,10 @@ impl Preview {
             self.state.checked_ids.extend(item.dead_letter_id());
             if prospect == ItemProspect::Skipped {
                 self.refused_ids.push(item.requested_id);
+            }
+            if prospect == ItemProspect::Ready {
+                let table = item.target.as_ref().map(|it| it.source_table.clone());
+                self.ready_tables.extend(table);
             }
             if let Some(row) = item.target.as_ref().and_then(|target| target.row()) {
                 self.rows.push(PreviewedRow {

@@ -1,7 +1,7 @@
 //! The report of `audit show --each`.
 
 use super::message::AffectedMessage;
-use crate::domain::outcome::PlainOutcome;
+use crate::domain::outcome::OutcomeLabel;
 use crate::output::format::{
     Cell, Column, Field, InService, PayloadSource, ReportKind, ReportShape, Tone,
 };
@@ -21,12 +21,12 @@ pub(super) const TABLE: &[Field<InService<AffectedMessage>>] = &[
 ];
 
 fn outcome_cell(message: &AffectedMessage) -> Cell {
+    use OutcomeLabel::{Applied, FailedAgain, Gone, HandedToReceptors, Sent, Waiting};
+
     let outcome = message.outcome();
-    match message.plain_outcome() {
-        Some(PlainOutcome::FailedAgain) => Cell::text(outcome).toned(Tone::Urgent),
-        Some(PlainOutcome::Ran | PlainOutcome::Waiting | PlainOutcome::Gone)
-            if message.may_be_late() =>
-        {
+    match message.label() {
+        Some(FailedAgain) => Cell::text(outcome).toned(Tone::Urgent),
+        Some(Sent | HandedToReceptors | Applied | Waiting | Gone) if message.may_be_late() => {
             Cell::text(format!("{outcome}, possibly late")).toned(Tone::Warning)
         }
         _ => Cell::text(outcome),
@@ -34,9 +34,10 @@ fn outcome_cell(message: &AffectedMessage) -> Cell {
 }
 
 fn detail_cell(message: &AffectedMessage) -> Cell {
-    match &message.fate {
-        Some(fate) if fate.has_failed_again() => error_cell(message.detail()),
-        _ => message.detail().into(),
+    if message.has_failed_again() {
+        error_cell(message.detail())
+    } else {
+        message.detail().into()
     }
 }
 
@@ -68,8 +69,9 @@ pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
             .with_cell(|row| row.recorded.result.clone().into()),
         Column::new(
             "outcome",
-            "ran, failed again, waiting, parked, needs a decision, will be retried, on hold, \
-             promoted, given up, deleted, undone or unknown; or its result, if it wasn't changed",
+            "ran (it was sent, handed to its receptors or applied), failed again, waiting, parked, \
+             needs a decision, will be retried, on hold, promoted, given up, deleted, undone or \
+             unknown; or its result, if it wasn't changed",
         )
         .with_cell(|row| row.released_outcome().into()),
         Column::new(

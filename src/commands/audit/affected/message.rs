@@ -4,51 +4,31 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use crate::changes::engine::bulk::pace::runs_messages;
-use crate::domain::change::{ChangeAction, ItemResult};
-use crate::domain::dead_letter_state::DeadLetterState;
-use crate::domain::outcome::PlainOutcome;
+use crate::domain::change::ItemResult;
+use crate::domain::outcome::{MessageOutcome, OutcomeLabel};
 use crate::domain::tables::short_table_name;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::affected::RecordedMessage;
-use crate::store::operator::outcomes::ItemFate;
 use crate::store::service::dead_letters;
 use crate::store::service::messages::contents::{self, MessageContents};
 
 #[derive(Clone)]
 pub struct AffectedMessage {
     pub(super) operation: Uuid,
-    action: ChangeAction,
     pub(super) recorded: RecordedMessage,
-    /// What has happened since the change, if that was looked up.
-    pub(super) fate: Option<ItemFate>,
-    place: MessagePlace,
+    /// What has happened since the change, if that is in effect and could be looked up.
+    pub(super) since: Option<MessageOutcome>,
     /// Whether the row that the change named still exists.
     pub(super) is_stored: bool,
 }
 
-/// Where a message is now.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum MessagePlace {
-    NotLookedUp,
-    Queued,
-    Parked,
-    /// It isn't queued, and this is the state of its newest dead letter.
-    DeadLetter(DeadLetterState),
-    /// Its newest dead letter was purged without having been requeued.
-    Discarded,
-    Gone,
-}
-
 impl AffectedMessage {
-    pub(super) fn new(operation: Uuid, action: ChangeAction, recorded: RecordedMessage) -> Self {
+    pub(super) fn new(operation: Uuid, recorded: RecordedMessage) -> Self {
         Self {
             operation,
-            action,
             recorded,
-            fate: None,
-            place: MessagePlace::NotLookedUp,
+            since: None,
             is_stored: false,
         }
     }
@@ -61,85 +41,53 @@ impl AffectedMessage {
         self.is_done() && !self.recorded.was_undone
     }
 
-    /// Whether it has moved on so far that an undo would skip it.
-    pub(super) fn is_beyond_undo(&self) -> bool {
-        match (self.action, self.place) {
-            (ChangeAction::Purge, _) | (_, MessagePlace::NotLookedUp) => false,
-            (ChangeAction::Park, MessagePlace::DeadLetter(_)) => true,
-            (_, place) => matches!(place, MessagePlace::Gone | MessagePlace::Discarded),
-        }
-    }
-
     pub(super) fn may_be_late(&self) -> bool {
         self.is_in_effect() && self.recorded.may_be_late == Some(true)
     }
 
-    /// Whether only its fate can tell what has become of it.
-    pub(super) fn needs_fate(&self) -> bool {
-        let was_let_run = runs_messages(self.action) || self.action == ChangeAction::RetryByService;
-        let was_requeued = self.place == MessagePlace::DeadLetter(DeadLetterState::Requeued)
-            || self.recorded.was_recovered_and_purged;
-        self.is_in_effect() && (was_let_run || was_requeued)
-    }
-
-    /// The state of a changed message now. Where it is counts for more than how it got there, so
-    /// that all operations on a message agree.
-    pub(super) fn plain_outcome(&self) -> Option<PlainOutcome> {
-        self.outcome_in(self.place)
-    }
-
-    fn outcome_in(&self, place: MessagePlace) -> Option<PlainOutcome> {
-        use DeadLetterState as State;
-        use MessagePlace::{DeadLetter, Discarded, Gone, NotLookedUp, Parked, Queued};
-
-        let fate = self.fate.as_ref().map(ItemFate::plain_outcome);
-        Some(match (place, fate) {
-            _ if !self.is_in_effect() => return None,
-            (NotLookedUp, _) => return None,
-            (Discarded, _) => PlainOutcome::Deleted,
-            (Parked, _) => PlainOutcome::Parked,
-            (DeadLetter(State::GivenUp), _) => PlainOutcome::GivenUp,
-            (DeadLetter(State::OnHold | State::HeldUntilDeploy), _) => PlainOutcome::OnHold,
-            (DeadLetter(State::Promoted), _) => PlainOutcome::Promoted,
-            (_, Some(PlainOutcome::FailedAgain)) => PlainOutcome::FailedAgain,
-            (Queued, _) | (_, Some(PlainOutcome::Waiting)) => PlainOutcome::Waiting,
-            (DeadLetter(State::NeedsDecision), _) => PlainOutcome::NeedsDecision,
-            (DeadLetter(State::WillBeRetried(_)), _) => PlainOutcome::WillBeRetried,
-            (DeadLetter(State::Requeued | State::Replaced) | Gone, fate) => {
-                fate.unwrap_or(PlainOutcome::NotFound)
-            }
-        })
+    pub(super) fn label(&self) -> Option<OutcomeLabel> {
+        self.since.as_ref().map(|since| since.outcome.label())
     }
 
     /// What has become of the message, in a word or two.
     pub(super) fn outcome(&self) -> &str {
-        match self.plain_outcome() {
-            Some(outcome) => outcome.label(),
+        match self.label() {
+            Some(label) => label.words(),
             None if !self.is_done() => &self.recorded.result,
             None if self.recorded.was_undone => "undone",
             None => "unknown",
         }
     }
 
-    /// The same as a released field, in which a hold until a deploy is no decision.
     pub(super) fn released_outcome(&self) -> &str {
-        let undecided = MessagePlace::DeadLetter(DeadLetterState::NeedsDecision);
-        match (self.place, self.outcome_in(undecided)) {
-            (MessagePlace::DeadLetter(DeadLetterState::HeldUntilDeploy), Some(it)) => it.label(),
-            _ => self.outcome(),
+        match &self.since {
+            Some(since) => since.outcome.released_words(),
+            None => self.outcome(),
         }
+    }
+
+    /// Whether `--outcome` selects it with this value. The screen and the field may differ.
+    pub(super) fn has_outcome(&self, value: &str) -> bool {
+        [self.outcome(), self.released_outcome()].contains(&value)
+    }
+
+    pub(super) fn has_failed_again(&self) -> bool {
+        let since = self.since.as_ref();
+        since.is_some_and(|it| it.outcome.has_failed_again())
     }
 
     /// The new error, or else whatever explains the outcome.
     pub(super) fn detail(&self) -> Option<&str> {
-        match (self.plain_outcome(), &self.fate) {
-            _ if !self.is_done() => self.recorded.message.as_deref(),
-            (Some(PlainOutcome::Gone | PlainOutcome::NotFound), _) => {
-                Some("can't tell whether it ran")
-            }
-            (Some(PlainOutcome::MaybeDeleted), Some(fate)) => Some(fate.label()),
-            (_, Some(fate)) if fate.has_failed_again() => {
-                fate.error.as_deref().or(Some(fate.label()))
+        if !self.is_done() {
+            return self.recorded.message.as_deref();
+        }
+
+        let since = self.since.as_ref()?;
+        match since.outcome.label() {
+            OutcomeLabel::Gone | OutcomeLabel::NotFound => Some("can't tell whether it ran"),
+            OutcomeLabel::MaybeDeleted => Some("possibly deleted without being handled"),
+            _ if self.has_failed_again() => {
+                since.error.as_deref().or(since.outcome.describe_setback())
             }
             _ => None,
         }
@@ -154,17 +102,6 @@ impl AffectedMessage {
             recorded.tenant.clone_from(&found.tenant);
         }
 
-        if found
-            .queue
-            .as_ref()
-            .is_some_and(|it| recorded.can_be_in(it))
-        {
-            self.place = if found.is_parked {
-                MessagePlace::Parked
-            } else {
-                MessagePlace::Queued
-            };
-        }
         self.is_stored |= match recorded.dead_letter_id {
             Some(id) => found.id == id,
             None => found.queue.is_some(),
@@ -172,7 +109,7 @@ impl AffectedMessage {
     }
 }
 
-/// Finds where the messages are now, and adds the types and tenants that they lack.
+/// Adds the types and tenants that the audit log lacks, from any row of the same message.
 pub(super) async fn look_up(tx: &mut ReadTx<'_>, messages: &mut [AffectedMessage]) -> Result<()> {
     let mut letters = BTreeMap::new();
     if tx.capabilities().has_dead_letters() {
@@ -181,7 +118,7 @@ pub(super) async fn look_up(tx: &mut ReadTx<'_>, messages: &mut [AffectedMessage
     }
 
     let mut related_ids = Vec::new();
-    for message in &mut *messages {
+    for message in &*messages {
         let recorded = &message.recorded;
         let own = letters.get(&recorded.message_id).into_iter();
         let newest = own
@@ -195,13 +132,6 @@ pub(super) async fn look_up(tx: &mut ReadTx<'_>, messages: &mut [AffectedMessage
             recorded.event_id,
             newest.map(|letter| letter.dead_letter_id),
         ]);
-        message.place = match newest {
-            _ if recorded.discarded_letter_at > newest.map(|it| it.dead_lettered_at) => {
-                MessagePlace::Discarded
-            }
-            Some(letter) => MessagePlace::DeadLetter(letter.state),
-            None => MessagePlace::Gone,
-        };
     }
 
     let ids = Vec::from_iter(related_ids.iter().flatten().flatten().copied());

@@ -5,17 +5,18 @@ mod kind;
 mod message;
 mod screen;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use strum::VariantArray;
 use uuid::Uuid;
 
 pub use self::kind::KIND;
 use self::message::AffectedMessage;
 use crate::base::ids::IdSpace;
 use crate::changes::report::wording::ActionWording;
-use crate::commands::operation::outcomes::suggest_steps;
-use crate::domain::change::ItemResult;
-use crate::domain::outcome::PlainOutcome;
+use crate::commands::operation::outcomes::{self, suggest_steps};
+use crate::domain::change::{ChangeAction, ItemResult};
+use crate::domain::outcome::{MessageOutcome, OutcomeLabel};
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::output::format::{InService, Screen};
@@ -23,7 +24,7 @@ use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::affected;
 use crate::store::operator::bulk::OperationProgress;
-use crate::store::operator::outcomes::fetch_item_fates;
+use crate::store::operator::outcomes::fetch_outcomes;
 
 /// Looking up more messages than this takes too long for a screen. A part would mislead, because
 /// the first messages are also the first to run.
@@ -34,6 +35,19 @@ const LOOKUP_SIZE: usize = 2_000;
 
 /// The lines of an operation's screen that are not rows, including the shell's prompts.
 pub const OTHER_SCREEN_LINES: usize = 19;
+
+/// Parses a value of `--outcome`, which has the words of that column, with hyphens or spaces.
+pub fn parse_outcome(value: &str) -> Result<String, String> {
+    let labels = OutcomeLabel::VARIANTS.iter().map(|label| label.words());
+    let known = BTreeSet::from_iter(labels.chain(["ran", "undone"]));
+    let words = value.replace('-', " ");
+    if known.contains(words.as_str()) {
+        return Ok(words);
+    }
+
+    let values = Vec::from_iter(known.into_iter().map(|it| it.replace(' ', "-")));
+    Err(format!("expected one of {}", values.join(", ")))
+}
 
 /// The operation whose messages to list.
 #[derive(Clone, Copy)]
@@ -64,9 +78,9 @@ impl AffectedMessages {
     /// If the service can't be read, this warns, and has only what the audit log knows.
     pub async fn fetch(context: &mut Context<'_>, query: MessageQuery<'_>) -> Result<Self> {
         let action = query.action.parse().ok();
-        let Some(action) = action.filter(|it| ActionWording::of(*it).is_about_messages()) else {
+        if !action.is_some_and(|it| ActionWording::of(it).is_about_messages()) {
             return Ok(Self::default());
-        };
+        }
 
         let limit = match query.item_count {
             count @ ..=MAX_SUMMARIZED => count,
@@ -78,7 +92,7 @@ impl AffectedMessages {
         let recorded = context.store.read_without_service(read).await?.into_iter();
         let mut affected = Self {
             messages: recorded
-                .map(|recorded| AffectedMessage::new(query.operation, action, recorded))
+                .map(|recorded| AffectedMessage::new(query.operation, recorded))
                 .collect(),
             unread_count: query.item_count - limit,
             max_rows: query.max_rows,
@@ -104,23 +118,30 @@ impl AffectedMessages {
             context.store.read_service(query.service, read).await?;
         }
 
-        let Some(last) = self.messages.iter().rfind(|it| it.needs_fate()) else {
+        let Some(last) = self.messages.iter().rfind(|it| it.is_in_effect()) else {
             return Ok(());
         };
         let below = Some(last.recorded.ordinal + 1);
-        let read = async |tx: &mut ReadTx<'_>| {
-            if !tx.capabilities().has_dead_letters() {
-                return Ok(Vec::new());
-            }
-            fetch_item_fates(tx, query.operation, below).await
-        };
-        let fates = context.store.read_service(query.service, read).await?;
+        let read = async |tx: &mut ReadTx<'_>| fetch_outcomes(tx, query.operation, below).await;
+        let outcomes = context.store.read_service(query.service, read).await?;
 
-        let mut fates = BTreeMap::from_iter(fates.into_iter().map(|it| (it.ordinal, it)));
-        for message in self.messages.iter_mut().filter(|it| it.needs_fate()) {
-            message.fate = fates.remove(&message.recorded.ordinal);
+        let mut outcomes = BTreeMap::from_iter(outcomes.into_iter().map(|it| (it.ordinal, it)));
+        for message in self.messages.iter_mut().filter(|it| it.is_in_effect()) {
+            message.since = outcomes.remove(&message.recorded.ordinal);
         }
         Ok(())
+    }
+
+    fn outcomes(&self) -> impl Iterator<Item = &MessageOutcome> + Clone {
+        self.messages.iter().filter_map(|it| it.since.as_ref())
+    }
+
+    /// Keeps the messages that have one of these values of `--outcome`, or all if there are none.
+    pub fn keep_outcomes(&mut self, values: &[String]) {
+        if !values.is_empty() {
+            let is_wanted = |it: &AffectedMessage| values.iter().any(|value| it.has_outcome(value));
+            self.messages.retain(is_wanted);
+        }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -132,11 +153,8 @@ impl AffectedMessages {
     }
 
     /// Whether an undo would skip all of them.
-    pub fn are_all_beyond_undo(&self) -> bool {
-        let mut changed = self.messages.iter().filter(|it| it.is_in_effect());
-        self.has_changed_any()
-            && self.unread_count == 0
-            && changed.all(AffectedMessage::is_beyond_undo)
+    pub fn are_all_beyond_undo(&self, action: ChangeAction) -> bool {
+        self.unread_count == 0 && outcomes::are_all_beyond_undo(action, self.outcomes())
     }
 
     fn omitted_count(&self) -> u64 {
@@ -162,7 +180,7 @@ impl AffectedMessages {
             (
                 !is_asked,
                 !message.is_in_effect(),
-                message.plain_outcome(),
+                message.label(),
                 !message.may_be_late(),
             )
         });
@@ -188,16 +206,7 @@ impl AffectedMessages {
             context.suggest(&list, "get the whole list");
         }
 
-        // Someone has already dealt with the others.
-        let open = self.messages.iter().filter(|message| {
-            let outcome = message.plain_outcome();
-            matches!(
-                outcome,
-                Some(PlainOutcome::FailedAgain | PlainOutcome::Waiting)
-            )
-        });
-        let fates = open.filter_map(|message| message.fate.as_ref());
-        suggest_steps(context.console, operation, fates);
+        suggest_steps(context.console, operation, self.outcomes());
     }
 }
 
@@ -244,7 +253,7 @@ async fn show(
     affected.prepare_screen(context, &[]);
     let mut screen = Screen::default();
     screen
-        .lines(affected.summarize())
+        .lines(affected.summarize(context.console.layout()))
         .gap()
         .append(affected.draw_list());
     context.console.show(&screen)?;

@@ -3,18 +3,19 @@
 use super::AffectedMessages;
 use super::kind::TABLE;
 use crate::base::text::counted;
-use crate::domain::outcome::PlainOutcome;
-use crate::output::format::{InService, Screen, Text};
+use crate::commands::operation::outcomes::remarks;
+use crate::domain::outcome::OutcomeLabel;
+use crate::output::format::{InService, Layout, Screen, Text};
 
 impl AffectedMessages {
     /// Says what became of the messages that were changed.
-    pub fn summarize(&self) -> Option<Text> {
+    pub fn summarize(&self, layout: &Layout) -> Option<Text> {
         if self.unread_count > 0 {
             return Some("There are too many messages to sum up their outcomes here.".into());
         }
 
-        let outcomes = self.messages.iter().filter_map(|it| it.plain_outcome());
-        let mut sentences = vec![PlainOutcome::summarize(outcomes)?];
+        let outcomes = self.messages.iter().filter_map(|it| it.label());
+        let mut sentences = vec![OutcomeLabel::summarize(outcomes)?];
 
         match self.messages.iter().filter(|it| it.may_be_late()).count() {
             0 => {}
@@ -24,6 +25,7 @@ impl AffectedMessages {
                 counted(late, "was", "were")
             )),
         }
+        sentences.extend(remarks(self.outcomes(), layout));
         Some(sentences.join(" ").into())
     }
 

@@ -20,7 +20,7 @@ use crate::commands::operation::describe::{
 };
 use crate::commands::operation::outcomes::is_worth_undoing;
 use crate::commands::operation::show::steps_if_open;
-use crate::domain::change::ChangeAction;
+use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -54,7 +54,17 @@ pub struct AuditShowArgs {
     /// List every message with its type, tenant and outcome
     #[arg(long, conflicts_with_all = ["items", "raw", "message_ids"])]
     each: bool,
-    /// Show only items with one of these results (comma-separated)
+    /// List only the messages with one of these outcomes, such as failed-again or waiting
+    /// (comma-separated)
+    #[arg(
+        long = "outcome",
+        value_name = "OUTCOME",
+        value_delimiter = ',',
+        value_parser = affected::parse_outcome,
+        conflicts_with_all = ["items", "raw", "message_ids"]
+    )]
+    outcomes: Vec<String>,
+    /// Show only the items that the change itself left with one of these results (comma-separated)
     #[arg(
         long = "result",
         value_name = "RESULT",
@@ -101,10 +111,15 @@ impl AuditShowArgs {
         let ids = operations.iter().map(|it| it.operation.operation_id);
         context.console.abbreviate(IdSpace::Operations, ids);
 
+        self.point_to_later_failures(context, &operations);
+
         let status = if self.message_ids {
             print_message_ids(context, &operations)?;
             ExitStatus::Ok
-        } else if self.each || context.console.layout().asks_for_payloads() {
+        } else if self.each
+            || !self.outcomes.is_empty()
+            || context.console.layout().asks_for_payloads()
+        {
             self.list_messages(context, &operations, &input.ids).await?
         } else {
             self.show_operations(context, operations, &input.ids)
@@ -116,6 +131,20 @@ impl AuditShowArgs {
             any_found,
             &unknown_ids,
         ))
+    }
+
+    /// People take `--result failed` for the messages that have failed since the change.
+    fn point_to_later_failures(&self, context: &mut Context<'_>, operations: &[RecordedOperation]) {
+        let asks_for_failures = self.results == [ItemResult::Failed.name()];
+        for operation in operations.iter().map(|it| &it.operation) {
+            let action = operation.action.parse();
+            if asks_for_failures && action.is_ok_and(ChangeAction::runs_messages) {
+                let id = operation.operation_id;
+                let list = command!("audit show {id} --outcome failed-again");
+                let step = NextStep::new(&list, "list those that failed afterwards");
+                context.console.suggest_in_any_format(step);
+            }
+        }
     }
 
     async fn list_messages(
@@ -141,6 +170,7 @@ impl AuditShowArgs {
                 let note = format!("The items of operation {id} are not messages.");
                 context.console.note(&note);
             }
+            messages.keep_outcomes(&self.outcomes);
             if context.console.layout().shows_screen() {
                 messages.prepare_screen(context, asked_ids);
             }
@@ -420,8 +450,9 @@ async fn find_undoable_change(context: &mut Context<'_>, rows: &[OperationRow]) 
         return None;
     };
 
-    let is_undoable =
-        !row.messages.are_all_beyond_undo() && is_worth_undoing(context, &row.operation).await;
+    let action = row.operation.action.parse().ok()?;
+    let is_undoable = !row.messages.are_all_beyond_undo(action)
+        && is_worth_undoing(context, &row.operation).await;
     is_undoable.then_some(row.operation.operation_id)
 }
 

@@ -44,7 +44,7 @@ fn draw_operation(row: &OperationRow, asked_ids: &[Uuid], layout: &Layout) -> Sc
     let mut screen = Screen::with_headline(facts.headline(layout));
     screen
         .lines(facts.status())
-        .lines(row.messages.summarize())
+        .lines(row.messages.summarize(layout))
         .lines(progress.and_then(|progress| approval_line(progress, layout)))
         .lines(facts.resumption().map(Text::data))
         .lines(describe_undo(operation))

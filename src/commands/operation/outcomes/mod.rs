@@ -6,20 +6,21 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde_json::json;
+use strum::VariantArray;
 use uuid::Uuid;
 
+pub use self::screen::remarks;
 use super::show::MAX_DEFAULT_OUTCOMES;
 use crate::base::ids::IdSpace;
 use crate::base::text::{escape_terminal, truncate_width};
-use crate::changes::engine::bulk::pace::runs_messages;
 use crate::commands::audit::affected;
 use crate::domain::change::ChangeAction;
-use crate::domain::outcome::{MessageFate, PlainOutcome};
+use crate::domain::outcome::{MessageFate, MessageOutcome, Outcome, OutcomeLabel};
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Format, NextStep, ReportKind, ReportShape, Screen, Summary, TimedStatus,
+    Cell, Column, Format, Layout, NextStep, ReportKind, ReportShape, Screen, Summary, TimedStatus,
 };
 use crate::output::terminal::Console;
 use crate::reporting::error_cells::{error_cell, short_headline};
@@ -27,39 +28,30 @@ use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::audit::AuditedOperation;
 use crate::store::operator::bulk::OperationProgress;
-use crate::store::operator::outcomes::{self, ItemFate};
+use crate::store::operator::outcomes::fetch_outcomes;
 
 /// Messages with the same outcome.
 pub struct OutcomeGroup {
     operation: Uuid,
     count: i64,
     incarnations: i64,
-    first: ItemFate,
+    first: MessageOutcome,
     signature: Option<ErrorSignature>,
-}
-
-impl OutcomeGroup {
-    /// The position of the outcome, counted from the worst.
-    fn rank(&self) -> Option<usize> {
-        MessageFate::ALL
-            .iter()
-            .position(|fate| *fate == self.first.fate)
-    }
 }
 
 /// The maximum number of repeated failures that are listed individually.
 pub const MAX_LISTED_FAILURES: usize = 5;
 const ERROR_WIDTH: usize = 120;
 
-/// Says what became of the messages: `8 messages have run and 2 failed again.`
-pub fn summarize(items: &[ItemFate]) -> String {
-    PlainOutcome::summarize(items.iter().map(ItemFate::plain_outcome)).unwrap_or_else(|| {
+/// Says what became of the messages: `8 messages were sent and 2 failed again.`
+pub fn summarize(items: &[MessageOutcome]) -> String {
+    OutcomeLabel::summarize(items.iter().map(|item| item.outcome.label())).unwrap_or_else(|| {
         "There are no outcomes, because nothing was changed or it was undone.".to_owned()
     })
 }
 
 /// Warns about the first few messages that failed again, with their new errors.
-pub fn warn_about_failures(console: &mut Console, operation: Uuid, failures: &[&ItemFate]) {
+pub fn warn_about_failures(console: &mut Console, operation: Uuid, failures: &[&MessageOutcome]) {
     for item in failures.iter().take(MAX_LISTED_FAILURES) {
         let error = item
             .error
@@ -67,11 +59,11 @@ pub fn warn_about_failures(console: &mut Console, operation: Uuid, failures: &[&
             .map(short_headline)
             .unwrap_or_default();
         let error = truncate_width(&escape_terminal(&error), ERROR_WIDTH).into_owned();
-        console.warn(&format!("{} failed again: {error}", item.message_id));
+        console.warn(&format!("{} failed again: {error}", item.latest_id));
     }
 
     if failures.len() > MAX_LISTED_FAILURES {
-        let list = command!("audit show {operation} --each");
+        let list = command!("audit show {operation} --outcome failed-again");
         console.note(&format!("Run {list} to list all failures."));
     }
 }
@@ -80,27 +72,39 @@ pub fn warn_about_failures(console: &mut Console, operation: Uuid, failures: &[&
 pub fn suggest_steps<'i>(
     console: &mut Console,
     operation: Uuid,
-    mut items: impl Iterator<Item = &'i ItemFate> + Clone,
+    items: impl Iterator<Item = &'i MessageOutcome> + Clone,
 ) {
-    let failures = items.clone().filter(|item| item.has_failed_again());
-    if let Some(item) = failures.min_by_key(|item| item.fate) {
+    // Someone has already dealt with the failures that have another label.
+    let with_label = |label| items.clone().filter(move |it| it.outcome.label() == label);
+    let failures = with_label(OutcomeLabel::FailedAgain);
+    if let Some(item) = failures.min_by_key(|item| item.outcome.released_fate()) {
         console.abbreviate(IdSpace::DeadLetters, item.dead_letter_id);
         let show = match item.dead_letter_id {
             Some(id) => command!("dlq show {id}"),
-            None => command!("message show {}", item.message_id),
+            None => command!("message show {}", item.latest_id),
         };
         console.suggest([NextStep::new(&show, "see the first failure")]);
     }
 
-    if items.any(|item| item.fate.is_pending()) {
+    if let Some(item) = with_label(OutcomeLabel::Blocked).next() {
+        let explain = command!("stream blocked {}", item.latest_id);
+        console.suggest([NextStep::new(&explain, "see what blocks it")]);
+    }
+
+    let is_awaited = |item: &MessageOutcome| item.outcome.was_let_run && item.outcome.is_pending();
+    if items.clone().any(is_awaited) {
         let watch = command!("operation watch {operation}");
         console.suggest([NextStep::new(&watch, "wait for the messages to run")]);
     }
 }
 
-/// Whether it is too late to undo an operation, because none of its messages is still waiting.
-pub fn have_all_run(items: &[ItemFate]) -> bool {
-    !items.is_empty() && !items.iter().any(|item| item.fate == MessageFate::Waiting)
+/// Whether an undo would skip all of an operation's messages.
+pub fn are_all_beyond_undo<'i>(
+    action: ChangeAction,
+    items: impl IntoIterator<Item = &'i MessageOutcome>,
+) -> bool {
+    let mut items = items.into_iter().peekable();
+    items.peek().is_some() && items.all(|item| item.is_beyond_undo(action))
 }
 
 /// Whether to suggest undoing an operation. If its outcomes can't be read quickly, `undo` decides.
@@ -117,27 +121,25 @@ pub async fn is_worth_undoing(context: &mut Context<'_>, operation: &AuditedOper
     if operation.is_part_of_repair {
         return false;
     }
-    if !runs_messages(action) || operation.done.unsigned_abs() > MAX_DEFAULT_OUTCOMES {
+    if !action.runs_messages() || operation.done.unsigned_abs() > MAX_DEFAULT_OUTCOMES {
         return true;
     }
 
-    let read = async |tx: &mut ReadTx<'_>| {
-        outcomes::fetch_item_fates(tx, operation.operation_id, None).await
-    };
+    let read = async |tx: &mut ReadTx<'_>| fetch_outcomes(tx, operation.operation_id, None).await;
     let items = context.store.read_service(&operation.service, read).await;
-    !items.is_ok_and(|items| have_all_run(&items))
+    !items.is_ok_and(|items| are_all_beyond_undo(action, &items))
 }
 
 /// Draws a count for each outcome and error.
-pub fn draw(id: Uuid, items: &[ItemFate]) -> Screen {
+pub fn draw(id: Uuid, items: &[MessageOutcome], layout: &Layout) -> Screen {
     let per_message = false;
-    screen::draw_groups(items, &group_items(id, items, per_message))
+    screen::draw_groups(items, &group_items(id, items, per_message), layout)
 }
 
 /// Sums up the outcomes on standard error, beside a report that has no fields for them.
-pub fn note_beside_report(console: &mut Console, id: Uuid, items: &[ItemFate]) {
+pub fn note_beside_report(console: &mut Console, id: Uuid, items: &[MessageOutcome]) {
     console.note(&summarize(items));
-    let failures = Vec::from_iter(items.iter().filter(|item| item.has_failed_again()));
+    let failures = Vec::from_iter(items.iter().filter(|item| item.outcome.has_failed_again()));
     warn_about_failures(console, id, &failures);
     suggest_steps(console, id, items.iter());
 }
@@ -156,69 +158,66 @@ pub async fn report(
 
     let items = context
         .store
-        .read(async |tx| outcomes::fetch_item_fates(tx, id, None).await)
+        .read(async |tx| fetch_outcomes(tx, id, None).await)
         .await?;
-    context.update_layout();
+    print(context, id, &items, per_message)
+}
 
+pub(super) fn print(
+    context: &mut Context<'_>,
+    id: Uuid,
+    items: &[MessageOutcome],
+    per_message: bool,
+) -> Result<()> {
+    context.update_layout();
     let console = &mut *context.console;
     let per_message = per_message || console.layout().format == Format::Ids;
-    let groups = group_items(id, &items, per_message);
+    let groups = group_items(id, items, per_message);
 
-    if !console.layout().shows_screen() {
-        console.emit(&KIND, &groups, None, &summary(id, &items))?;
-        console.note(&summarize(&items));
-        if is_any_maybe_deleted(&items) {
-            console.note(screen::MAYBE_DELETED_EXPLANATION);
-        }
+    if console.layout().shows_screen() {
+        console.show(&screen::draw_groups(items, &groups, console.layout()))?;
     } else {
-        console.show(&screen::draw_groups(&items, &groups))?;
+        console.emit(&KIND, &groups, None, &summary(id, items))?;
+        console.note(&summarize(items));
+        for remark in remarks(items.iter(), console.layout()) {
+            console.note(&remark);
+        }
     }
 
     suggest_steps(console, id, items.iter());
     Ok(())
 }
 
-fn is_any_maybe_deleted(items: &[ItemFate]) -> bool {
-    items
-        .iter()
-        .any(|item| item.fate == MessageFate::MaybeDeleted)
-}
-
-/// Groups the items by outcome, evidence and new error, unless `per_message` is set. The groups are
-/// in the order of `MessageFate::ALL`, and then largest first.
-fn group_items(operation: Uuid, items: &[ItemFate], per_message: bool) -> Vec<OutcomeGroup> {
-    let mut groups: Vec<OutcomeGroup> = Vec::new();
-    let mut indexes = BTreeMap::new();
+/// Groups the items by the fields of the report, unless `per_message` is set. The worst outcomes
+/// come first, and among them the largest groups.
+fn group_items(operation: Uuid, items: &[MessageOutcome], per_message: bool) -> Vec<OutcomeGroup> {
+    let mut groups = BTreeMap::new();
     for item in items {
-        let signature = new_error(item).and_then(signature);
+        let signature = item.error.as_deref().and_then(signature);
         let key = (
-            item.fate,
-            item.holder,
-            item.evidence,
+            item.outcome.released_fate(),
+            item.outcome.released_evidence(),
+            describe(item.outcome),
             signature,
             per_message.then_some(item.ordinal),
         );
-        let index = *indexes.entry(key).or_insert(groups.len());
-
-        match groups.get_mut(index) {
-            Some(group) => {
-                group.count += 1;
-                group.incarnations = group.incarnations.max(item.incarnations);
-            }
-            None => groups.push(OutcomeGroup {
-                operation,
-                count: 1,
-                incarnations: item.incarnations,
-                first: item.clone(),
-                signature,
-            }),
-        }
+        let group = groups.entry(key).or_insert_with(|| OutcomeGroup {
+            operation,
+            count: 0,
+            incarnations: 0,
+            first: item.clone(),
+            signature,
+        });
+        group.count += 1;
+        group.incarnations = group.incarnations.max(item.incarnations);
     }
 
+    let mut groups = Vec::from_iter(groups.into_values());
     groups.sort_by_key(|group| {
+        let outcome = group.first.outcome;
         (
-            group.rank(),
-            group.first.holder,
+            outcome.released_fate(),
+            !outcome.has_failed_again(),
             Reverse(group.count),
             group.first.ordinal,
         )
@@ -226,32 +225,34 @@ fn group_items(operation: Uuid, items: &[ItemFate], per_message: bool) -> Vec<Ou
     groups
 }
 
-fn summary(operation: Uuid, items: &[ItemFate]) -> Summary {
+fn describe(outcome: Outcome) -> &'static str {
+    let setback = outcome.describe_setback();
+    setback.unwrap_or_else(|| outcome.label().words())
+}
+
+fn summary(operation: Uuid, items: &[MessageOutcome]) -> Summary {
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(operation));
-    for fate in MessageFate::ALL {
-        let count = items.iter().filter(|item| item.fate == fate).count();
+    for &fate in MessageFate::VARIANTS {
+        let fates = items.iter().map(|item| item.outcome.released_fate());
+        let count = fates.filter(|&it| it == fate).count();
         summary.insert(fate.name().replace('-', "_"), json!(count));
     }
     summary
 }
 
-/// Returns the item's error if its message has failed again.
-fn new_error(item: &ItemFate) -> Option<&str> {
-    if item.has_failed_again() {
-        item.error.as_deref()
-    } else {
-        None
-    }
-}
-
 fn outcome_cell(group: &OutcomeGroup) -> Cell {
-    let fate = group.first.fate;
+    let outcome = group.first.outcome;
     Cell::from(TimedStatus {
-        word: fate.name(),
-        label: group.first.label(),
+        word: outcome.released_fate().name(),
+        label: describe(outcome),
         at: None,
     })
+}
+
+fn evidence_cell(group: &OutcomeGroup) -> Cell {
+    let evidence = group.first.outcome.released_evidence();
+    evidence.map(<&str>::from).into()
 }
 
 fn signature_text(group: &OutcomeGroup) -> Option<String> {
@@ -282,7 +283,7 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
              message is simply gone",
         )
         .wide_only()
-        .with_cell(|group| group.first.evidence.map(|evidence| evidence.name()).into()),
+        .with_cell(evidence_cell),
         Column::new("count", "number of messages")
             .align_right()
             .with_cell(|group| group.count.into()),
@@ -292,7 +293,7 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
             "error",
             "the first message's new error, truncated to 4,000 characters",
         )
-        .with_cell(|group| error_cell(new_error(&group.first))),
+        .with_cell(|group| error_cell(group.first.error.as_deref())),
         Column::new("message_id", "the first message in the group")
             .with_cell(|group| group.first.message_id.into()),
         Column::new(
@@ -339,6 +340,9 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
             "settled",
             "messages that are gone without a new dead letter",
         ),
-        ("processed", "messages confirmed to have run"),
+        (
+            "processed",
+            "messages that a row shows were sent, handed to their receptors or applied",
+        ),
     ],
 };

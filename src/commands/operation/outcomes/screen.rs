@@ -1,49 +1,75 @@
 //! Shows people what became of the messages of an operation.
 
-use super::{OutcomeGroup, is_any_maybe_deleted, new_error, summarize};
-use crate::output::format::{Entry, Mark, Screen, Text};
-use crate::reporting::error_cells::short_headline;
-use crate::store::operator::outcomes::ItemFate;
+use std::collections::BTreeSet;
 
-pub(super) const MAYBE_DELETED_EXPLANATION: &str = "The service deletes inbox messages that have \
-                                                    no handler, or that nobody leases within its \
-                                                    retention period.";
+use super::{OutcomeGroup, summarize};
+use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::outcome::{MessageOutcome, OutcomeLabel, Place};
+use crate::output::format::{Entry, Layout, Mark, Screen, Text};
+use crate::reporting::error_cells::short_headline;
 
 /// Counts the outcomes, and says why messages failed again or were put on hold.
-pub(super) fn draw_groups(items: &[ItemFate], groups: &[OutcomeGroup]) -> Screen {
-    // Groups also differ in the evidence for their outcome, which people don't need.
+pub(super) fn draw_groups(
+    items: &[MessageOutcome],
+    groups: &[OutcomeGroup],
+    layout: &Layout,
+) -> Screen {
+    let setback = |group: &OutcomeGroup| group.first.outcome.describe_setback();
     let entries = groups
-        .chunk_by(|a, b| a.first.label() == b.first.label())
-        .filter_map(failure_entry);
+        .chunk_by(|a, b| setback(a) == setback(b))
+        .filter_map(setback_entry);
 
     let mut screen = Screen::with_headline(summarize(items));
     screen.indented(|screen| {
         screen.entries(entries);
     });
-    if is_any_maybe_deleted(items) {
-        screen.gap().line(MAYBE_DELETED_EXPLANATION);
-    }
+    screen.lines(remarks(items.iter(), layout));
     screen
 }
 
-/// The entry for groups that failed in the same way, with a line for each of their errors.
-fn failure_entry(groups: &[OutcomeGroup]) -> Option<Entry> {
-    let item = &groups.first()?.first;
-    let mark = match item.holder {
-        _ if !item.fate.failed_again() => return None,
-        Some(_) => Mark::Bullet,
-        None => Mark::Failed,
+/// Explains the doubts, and says when the service is due to retry the first dead letter.
+pub fn remarks<'i>(
+    items: impl Iterator<Item = &'i MessageOutcome> + Clone,
+    layout: &Layout,
+) -> Vec<String> {
+    let outcomes = items.map(|item| item.outcome);
+    let doubts = BTreeSet::from_iter(outcomes.clone().filter_map(|it| it.doubt()));
+    let mut remarks = Vec::from_iter(doubts.into_iter().map(|it| it.explain().to_owned()));
+
+    let retried = outcomes.filter(|it| it.label() == OutcomeLabel::WillBeRetried);
+    let retry_times = Vec::from_iter(retried.filter_map(|it| match it.place {
+        Place::DeadLetter(DeadLetterState::WillBeRetried(time)) => Some(time),
+        _ => None,
+    }));
+    if let Some(first) = retry_times.iter().min() {
+        let when = first.map_or("at its next scan".to_owned(), |it| layout.format_due(it));
+        remarks.push(match retry_times.len() {
+            1 => format!("The service is due to retry it {when}."),
+            _ => format!("The service is due to retry the first {when}."),
+        });
+    }
+    remarks
+}
+
+/// The entry for groups that had the same setback, with a line for each of their errors.
+fn setback_entry(groups: &[OutcomeGroup]) -> Option<Entry> {
+    let outcome = groups.first()?.first.outcome;
+    let setback = outcome.describe_setback()?;
+    let mark = if outcome.has_failed_again() {
+        Mark::Failed
+    } else {
+        Mark::Bullet
     };
     let total: i64 = groups.iter().map(|group| group.count).sum();
     let count_width = total.to_string().len();
 
     let errors = groups.iter().filter_map(|group| {
-        let error = short_headline(new_error(&group.first)?);
+        let error = short_headline(group.first.error.as_deref()?);
         let line = match group.count {
             count if count == total => error,
             count => format!("{count:>count_width$}  {error}"),
         };
         Some(Text::data(line).one_line())
     });
-    Some(Entry::marked(mark, format!("{total} {}", item.label())).details(errors))
+    Some(Entry::marked(mark, format!("{total} {setback}")).details(errors))
 }

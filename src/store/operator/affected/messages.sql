@@ -8,9 +8,7 @@ SELECT i.ordinal, i.source_table, coalesce(edited.message_id, i.message_id) AS m
            AS tenant,
        CASE WHEN i.result <> 'done' OR has_images(i) THEN (i.after ->> 'later_ran' IN ('yes', 'unknown')) IS TRUE END
            AS may_be_late,
-       EXISTS undos_of($operation::uuid, i) AS was_undone,
-       CASE WHEN NOT purged.was_recovered THEN purged.dead_lettered_at END AS discarded_letter_at,
-       purged.was_recovered IS TRUE AS was_recovered_and_purged
+       EXISTS undos_of($operation::uuid, i) AS was_undone
 FROM (
     SELECT * FROM whizbang_operator.items AS item
     WHERE item.operation_id = $operation AND item.message_id IS NOT NULL
@@ -23,16 +21,9 @@ LEFT JOIN LATERAL jsonb_to_record(CASE WHEN jsonb_typeof(i.before) = 'object' TH
 LEFT JOIN LATERAL (
     SELECT (i.after ->> 'message_id')::uuid AS message_id WHERE i.after ->> 'supersedes_message_id' IS NOT NULL
 ) AS edited ON true
-LEFT JOIN LATERAL (
-    SELECT d.dead_lettered_at, was_closed_by_recovery(d) AS was_recovered
-    FROM purged_letters AS d
-    WHERE d.source_id = i.message_id AND NOT is_replaced(d)
-    ORDER BY d.dead_lettered_at DESC
-    LIMIT 1
-) AS purged ON true
 UNION ALL
 SELECT m.ordinal, NULL, m.message_id, nullif(m.id, m.message_id), NULL, m.stream_id, 'pending', NULL, NULL, NULL,
-       false, false, NULL, false
+       false, false
 FROM whizbang_operator.members AS m
 WHERE m.operation_id = $operation AND m.message_id IS NOT NULL
   AND ($results::text[] IS NULL OR 'pending' = ANY ($results))

@@ -1,9 +1,14 @@
--- The current state of the messages of an operation's inbox items.
-SELECT i.ordinal, w.message_id IS NOT NULL AND w.processed_at IS NULL AS waits, w.message_id IS NOT NULL AS is_there,
-       has_failed(w) AS failed, w.attempts AS attempts, error_start(w.error) AS error, e.event_id IS NOT NULL AS evident
-FROM whizbang_operator.items AS i
-JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
+-- Like outbox.sql, for the inbox. Only events that have yet to be stored wait for each other (facts §4).
+WITH parked AS MATERIALIZED (
+    SELECT head.stream_id, min(head.received_at) AS received_at
+    FROM inbox_states AS head
+    WHERE head.scheduled_for = 'infinity' AND head.processed_at IS NULL AND head.is_unstored
+    GROUP BY head.stream_id
+)
+SELECT i.ordinal, outcome_row_columns(w, w.message_id), e.event_id IS NOT NULL AS has_effect,
+       (parked.received_at < w.received_at AND w.is_unstored) IS TRUE AS is_behind_parked
+FROM unnest($ordinals::int[], $messages::uuid[]) AS i (ordinal, message_id)
+JOIN whizbang_operator.operations AS o ON o.operation_id = $operation
 LEFT JOIN inbox_rows AS w ON w.message_id = i.message_id
+LEFT JOIN parked ON parked.stream_id = w.stream_id
 LEFT JOIN wh_event_store AS e ON e.event_id = i.message_id AND e.created_at >= o.started_at
-WHERE i.operation_id = $operation AND i.result = 'done' AND i.source_table IN ('inbox', 'broker')
-  AND ($below_ordinal::int IS NULL OR i.ordinal < $below_ordinal)

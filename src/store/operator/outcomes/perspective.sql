@@ -1,10 +1,13 @@
--- The current state of an operation's projection items.
-SELECT i.ordinal, w.event_work_id IS NOT NULL AND w.processed_at IS NULL AS waits, w.event_work_id IS NOT NULL AS is_there,
-       has_failed(w) AS failed, w.attempts AS attempts, error_start(w.error) AS error,
-       past.cursor IS NOT NULL AS evident
-FROM whizbang_operator.items AS i
-JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
-LEFT JOIN perspective_rows AS w ON w.event_work_id = i.message_id
+-- Like outbox.sql, for projection items.
+SELECT given.ordinal, outcome_row_columns(w, w.event_work_id), past.cursor IS NOT NULL AS has_effect,
+       (SELECT true FROM perspective_rows AS head
+        WHERE head.stream_id = w.stream_id AND head.perspective_name = w.perspective_name AND head.event_id < w.event_id
+          AND head.scheduled_for = 'infinity' AND is_free_of_workers(w)
+        LIMIT 1) IS TRUE AS is_behind_parked
+FROM unnest($ordinals::int[], $messages::uuid[]) AS given (ordinal, message_id)
+JOIN whizbang_operator.operations AS o ON o.operation_id = $operation
+CROSS JOIN LATERAL item_at(o.operation_id, given.ordinal) AS i
+LEFT JOIN perspective_rows AS w ON w.event_work_id = given.message_id
 CROSS JOIN LATERAL (SELECT coalesce(i.before -> 'envelope' ->> 'event_id', i.before ->> 'event_id')) AS named (id)
 LEFT JOIN LATERAL (
     -- The cursor has reached the event since the operation began, and no rewind is pending.
@@ -16,5 +19,3 @@ LEFT JOIN LATERAL (
       AND c.perspective_name = i.before ->> 'perspective_name'
       AND c.processed_at >= o.started_at AND last.version >= e.version AND NOT must_rewind(c)
 ) AS past ON true
-WHERE i.operation_id = $operation AND i.result = 'done' AND i.source_table IN ('perspective')
-  AND ($below_ordinal::int IS NULL OR i.ordinal < $below_ordinal)

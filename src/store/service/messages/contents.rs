@@ -10,7 +10,7 @@ use crate::store::postgres::statement::statement;
 queries! {
     OF_WORK_ROWS = [include_str!("contents/work_rows.sql")];
     OF_EVENTS = ["
-        SELECT e.event_id AS id, NULL::text AS queue, false AS is_parked,
+        SELECT e.event_id AS id, NULL::text AS queue,
                NULL::text AS message_type, e.scope ->> 't' AS tenant,
                CASE WHEN $with_payloads THEN e.event_data::text END AS payload
         FROM events AS e
@@ -24,7 +24,6 @@ pub struct MessageContents {
     pub id: Uuid,
     /// The name of its work table, if it is queued.
     pub queue: Option<String>,
-    pub is_parked: bool,
     /// The message type, or the name of the projection.
     pub message_type: Option<String>,
     pub tenant: Option<String>,

@@ -4,8 +4,9 @@ use std::time::{Duration, Instant};
 
 use super::pause::PauseEnd;
 use super::{EarlyStop, Pacer, Resumption};
+use crate::base::sentences::as_clause;
 use crate::domain::operation::OperationWait;
-use crate::domain::outcome::FateEvidence;
+use crate::domain::outcome::{MessageOutcome, Outcome, OutcomeLabel, Place};
 use crate::domain::recovery_policy::longest_wait;
 use crate::error::Result;
 use crate::session::context::Context;
@@ -13,6 +14,9 @@ use crate::store::operator::{bulk, outcomes};
 
 /// The default of `--canary-wait`.
 const DEFAULT_CANARY_WAIT: Duration = Duration::from_secs(300);
+
+const BLIND_SPOT: &str =
+    "canary: whizbang can't see whether a message arrives, or whether its receptors succeed";
 
 pub(super) enum CanaryStatus {
     /// The canary has items left, which must go first.
@@ -87,29 +91,25 @@ impl Pacer {
         let below = Some(self.canary_below);
         let messages = context
             .store
-            .read(async |tx| outcomes::fetch_item_fates(tx, self.operation, below).await)
+            .read(async |tx| outcomes::fetch_outcomes(tx, self.operation, below).await)
             .await?;
         let total = messages.len();
-        let refailed = messages
-            .iter()
-            .filter(|message| message.fate.failed_again())
-            .count();
-        let waiting = messages
-            .iter()
-            .filter(|message| message.fate.is_pending())
-            .count();
+        let outcomes = || messages.iter().map(|message| message.outcome);
+        let refailed = outcomes().filter(|it| it.has_failed_again()).count();
+        let pending = || outcomes().filter(|it| it.is_pending());
+        let waiting = pending().count();
         self.refailed_count = Some(refailed);
 
         // Unlike the periodic check, a canary is judged however small it is.
         let min_sample = 1;
-        if let Some(stop) = self.check_refailure_rate(refailed, total, min_sample) {
+        let too_many_failures = self.check_refailure_rate(refailed, total, min_sample);
+        if let Some(stop) = too_many_failures.or_else(|| find_inconclusive(&messages)) {
             let failed_before_resume = self.processed_count == 0 && !self.is_continuation;
             if failed_before_resume && let Some(first) = messages.first() {
                 self.canary_below = first.ordinal;
-                context.console.note(&format!(
-                    "canary: {refailed} of {total} messages failed again last time; starting with \
-                     different ones"
-                ));
+                context
+                    .console
+                    .note("canary: the last one didn't pass; starting with different messages");
                 return Ok(None);
             }
             return Ok(Some(CanaryStatus::Failed(EarlyStop {
@@ -119,12 +119,7 @@ impl Pacer {
         }
 
         // Messages that were handed to the service run only when it gets to them.
-        let handed_over = messages
-            .iter()
-            .filter(|message| {
-                message.fate.is_pending() && message.evidence == Some(FateEvidence::DeadLetter)
-            })
-            .count() as u64;
+        let handed_over = pending().filter(|it| it.place != Place::Queued).count() as u64;
         if handed_over > 0 && self.pace.canary_wait.is_none() {
             wait.timeout = wait
                 .timeout
@@ -138,16 +133,20 @@ impl Pacer {
                 _ => format!("running {size} first"),
             };
             context.console.note(&format!(
-                "canary: {step}; the rest follow once the canary is processed or fails again \
-                 (timeout: {timeout})"
+                "canary: {step}; the rest follow if it passes (timeout: {timeout})"
             ));
+            context.console.note(BLIND_SPOT);
             context.note_if_demo_is_idle();
             Instant::now()
         });
 
         if waiting == 0 {
+            let failures = match refailed {
+                0 => "no message".to_owned(),
+                _ => format!("{refailed} of {total} messages"),
+            };
             context.console.note(&format!(
-                "canary: {refailed} of {total} messages failed again; continuing with the rest"
+                "canary: {failures} failed again; continuing with the rest"
             ));
             self.canary_passed = true;
         } else if started_at.elapsed() >= wait.timeout {
@@ -163,4 +162,18 @@ impl Pacer {
         }
         Ok(None)
     }
+}
+
+/// Stops for the messages that have not failed, but may not have run either.
+fn find_inconclusive(messages: &[MessageOutcome]) -> Option<EarlyStop> {
+    let outcomes = messages.iter().map(|message| message.outcome);
+    if !outcomes.clone().any(Outcome::is_inconclusive) {
+        return None;
+    }
+
+    let summary = OutcomeLabel::summarize(outcomes.map(Outcome::label))?;
+    Some(EarlyStop::new(format!(
+        "the canary is inconclusive, because {}",
+        as_clause(&summary)
+    )))
 }

@@ -215,18 +215,18 @@ impl Pacer {
         let started_at = Instant::now();
         let messages = context
             .store
-            .read(async |tx| outcomes::fetch_item_fates(tx, self.operation, None).await)
+            .read(async |tx| outcomes::fetch_outcomes(tx, self.operation, None).await)
             .await?;
         // The slower the check, the less often it runs.
         self.checked_at = Instant::now() + started_at.elapsed() * 4;
 
         let refailed = messages
             .iter()
-            .filter(|message| message.fate.failed_again())
+            .filter(|message| message.outcome.has_failed_again())
             .count();
         let settled = messages
             .iter()
-            .filter(|message| !message.fate.is_pending())
+            .filter(|message| !message.outcome.is_pending())
             .count();
         self.refailed_count = Some(refailed);
 

@@ -34,7 +34,7 @@ pub struct ChangeRecord {
 
 /// What has become of the messages that a change let run.
 pub struct MessageOutcomes {
-    /// A phrase such as `2 handled, 1 failed again`.
+    /// A sentence that counts them.
     pub summary: String,
     pub screen: Screen,
     pub has_failures: bool,
@@ -156,7 +156,7 @@ impl Job {
             mark = Mark::Bullet;
             sentence.insert_str(0, "(undone) ");
         } else if let Some(outcomes) = self.outcomes() {
-            sentence += &format!(" {}.", outcomes.summary);
+            sentence += &format!(" {}", outcomes.summary);
             if outcomes.has_failures && mark == Mark::Done {
                 mark = Mark::Warning;
             }

@@ -1,5 +1,5 @@
 -- Finds dead letters by id. That of a projection item has the payload of its event.
-SELECT d.dead_letter_id AS id, NULL::text AS queue, false AS is_parked,
+SELECT d.dead_letter_id AS id, NULL::text AS queue,
        coalesce(d.perspective_name, d.message_type)::text AS message_type,
        dead_letter_scope(d) ->> 't' AS tenant,
        CASE WHEN $with_payloads THEN coalesce(

@@ -157,6 +157,12 @@ work_state_columns($row) :=
     $row.status, $row.attempts, error_start($row.error) AS error, $row.failure_reason, $row.instance_id,
     $row.lease_expiry, $row.scheduled_for, $row.processed_at, $row.partition_number;
 
+-- The columns of `RowTraces` that all work tables have. The row may be missing, in which case its id is null.
+outcome_row_columns($row, $id) :=
+    $id IS NOT NULL AS exists, $id IS NOT NULL AND $row.processed_at IS NULL AS waits,
+    is_parked($row) IS TRUE AS is_parked, has_failed($row) IS TRUE AS has_failed, $row.attempts,
+    error_start($row.error) AS error;
+
 -- The version that `migrate run --stand-alone` wrote. It is null if a service created the schema, or has migrated it since.
 stand_alone_mark() :=
     SELECT v.library_version::text FROM wh_schema_versions AS v

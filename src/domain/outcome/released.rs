@@ -1,0 +1,74 @@
+//! Derives the values that released fields have for an outcome. Nothing else may depend on them.
+
+use super::{Doubt, Evidence, Failure, Outcome, OutcomeLabel, Place, Run};
+use crate::domain::dead_letter_state::DeadLetterState;
+
+/// The field `outcome` of `operation show --outcomes`, the worst first.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr, strum::VariantArray,
+)]
+#[strum(serialize_all = "kebab-case")]
+pub enum MessageFate {
+    DeadAgain,
+    Refused,
+    Failing,
+    SentDamaged,
+    MaybeDeleted,
+    NotRequeued,
+    Waiting,
+    Settled,
+    Processed,
+}
+
+impl MessageFate {
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+}
+
+impl Outcome {
+    pub fn released_fate(self) -> MessageFate {
+        match self.run {
+            Run::Withdrawn(withdrawal) if withdrawal.was_promoted => MessageFate::DeadAgain,
+            Run::Failed(Failure::DeadLettered) => MessageFate::DeadAgain,
+            Run::Withdrawn(_) | Run::Failed(Failure::Refused) => MessageFate::Refused,
+            Run::Failed(Failure::InQueue) => MessageFate::Failing,
+            Run::Failed(Failure::Damaged) => MessageFate::SentDamaged,
+            Run::NotRequeued => MessageFate::NotRequeued,
+            Run::NotYet => MessageFate::Waiting,
+            Run::HandedOver(_, Evidence::DeadLetter)
+            | Run::Untraced
+            | Run::Doubtful(Doubt::LetterMissing) => MessageFate::Settled,
+            Run::HandedOver(..) => MessageFate::Processed,
+            Run::Doubtful(_) => MessageFate::MaybeDeleted,
+        }
+    }
+
+    /// The field `evidence` of the same report.
+    pub fn released_evidence(self) -> Option<Evidence> {
+        match (self.place, self.run) {
+            (_, Run::HandedOver(_, evidence)) => Some(evidence),
+            (_, Run::Untraced | Run::Doubtful(_)) => None,
+            (Place::Queued | Place::Parked | Place::Blocked, Run::NotYet)
+            | (_, Run::Failed(Failure::InQueue)) => Some(Evidence::Row),
+            _ => Some(Evidence::DeadLetter),
+        }
+    }
+
+    /// The field `outcome` of `audit show --each`, which makes fewer distinctions than its screen.
+    pub fn released_words(self) -> &'static str {
+        use OutcomeLabel::{Applied, HandedToReceptors, Sent};
+
+        let place = match self.place {
+            Place::DeadLetter(DeadLetterState::HeldUntilDeploy) => {
+                Place::DeadLetter(DeadLetterState::NeedsDecision)
+            }
+            Place::Blocked => Place::Queued,
+            place => place,
+        };
+        match (Self { place, ..self }).label() {
+            Sent | HandedToReceptors | Applied => "ran",
+            label => label.words(),
+        }
+    }
+}
