@@ -85,8 +85,9 @@ impl FailureReason {
     pub const EVENT_STORAGE_FAILURE: Self = Self(7);
     /// 8: the receiver asked to slow down.
     pub const THROTTLED: Self = Self(8);
-    /// 11: the stream id is all zeros.
+    /// 10: the security context could not be established.
     pub const SECURITY_CONTEXT_FAILURE: Self = Self(10);
+    /// 11: the stream id is all zeros.
     pub const EMPTY_STREAM_ID: Self = Self(11);
     /// 12: the body is larger than the transport accepts.
     pub const MESSAGE_BODY_TOO_LARGE: Self = Self(12);

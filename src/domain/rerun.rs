@@ -248,7 +248,8 @@ pub fn object_if_edited(objections: &mut Vec<Objection>, copy: Option<Uuid>) {
     }
 
     let message = format!(
-        "It was edited, and message {copy} has taken its place. Receivers would handle both."
+        "It was edited, and message {copy} has replaced it. If you also run the original, \
+         receivers will handle both."
     );
     let edited = Objection::unless(AGAIN, ObjectionCode::Edited, message);
     objections.push(edited.with_suggestion(None));

@@ -463,6 +463,8 @@ async fn outcomes_look_up_the_other_changes_of_each_message(db: TestDatabase) {
             scan[0].contains("items_pkey")
                 && scan[1].contains("Index Cond: (operation_id = ")
                 && !scan[1].contains(&operation.to_string())
+                // An edit has only one item.
+                && !scan[1].contains("edit.operation_id")
         });
         assert_eq!(whole_operations.count(), 0, "{name}: {plan}");
     }

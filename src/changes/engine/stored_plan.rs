@@ -28,7 +28,7 @@ pub struct StoredPlan {
     planner: String,
     planner_role: String,
     /// Whether the selection has left out everything that others had postponed.
-    has_spared: bool,
+    excludes_postponed: bool,
 }
 
 impl StoredPlan {
@@ -52,7 +52,7 @@ impl StoredPlan {
 
         // A replay refuses holds by itself, and a release is meant to end them.
         let selection = &operation.selection;
-        let has_spared = matches!(
+        let excludes_postponed = matches!(
             action,
             GiveUp | Hold | Park | Promote | Retry | RetryByService | Sweep
         ) && selection["filter"].is_object()
@@ -63,7 +63,7 @@ impl StoredPlan {
             effect,
             planner: operation.actor.clone(),
             planner_role: operation.database_role.clone(),
-            has_spared,
+            excludes_postponed,
         })
     }
 
@@ -90,7 +90,7 @@ impl StoredPlan {
         let mut overridden = self.find_overridden(tx, &ids, role).await?;
 
         // Only this finds what was postponed with SQL. The planner may have had several roles.
-        if self.has_spared {
+        if self.excludes_postponed {
             let ids = Vec::from_iter(targets.iter().map(|(_, target)| own_id(target)));
             overridden.extend(self.find_overridden(tx, &ids, OperatorRole::Any).await?);
         }

@@ -128,9 +128,7 @@ impl PreviewScreen {
         if preview.offer.count > 0 && lists_items {
             top.append(order::draw_for_few(preview));
         } else if preview.offer.count > 0 {
-            top.gap()
-                .append(order::draw_for_many(preview, layout))
-                .gap();
+            top.gap().append(order::draw_for_many(preview, layout));
         }
         if self.draws_warnings {
             top.append(draw_warnings(list_warnings(preview, layout)));

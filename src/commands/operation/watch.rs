@@ -61,10 +61,10 @@ impl OperationWatchArgs {
                 .await?;
 
             let mut progress = items.iter().map(|item| item.outcome.progress());
-            if !operation.is_open() && !progress.clone().any(|it| self.should_wait_for(it)) {
+            if !operation.is_open() && !progress.any(|it| self.should_wait_for(it)) {
                 let per_message = false;
                 outcomes::print(context, id, &items, per_message)?;
-                return Ok(if progress.any(|it| it != Progress::Finished) {
+                return Ok(if items.iter().any(|item| item.outcome.needs_attention()) {
                     ExitStatus::Partial
                 } else {
                     ExitStatus::Ok

@@ -83,7 +83,7 @@ pub struct RowTraces {
     pub attempts: Option<i32>,
     pub error: Option<String>,
     /// Whether its event was stored, or its projection's cursor has passed it, since the change.
-    pub has_effect: bool,
+    pub has_left_trace: bool,
 }
 
 pub struct MessageHistory {
@@ -117,7 +117,7 @@ impl ChangedMessage {
 impl MessageHistory {
     /// Whether neither its row nor its effect says what has become of it.
     pub fn is_untraced(&self) -> bool {
-        !self.row.exists && !self.row.has_effect
+        !self.row.exists && !self.row.has_left_trace
     }
 
     pub fn conclude(self, rules: &ServiceRules) -> MessageOutcome {
@@ -237,9 +237,11 @@ impl MessageHistory {
 
         match table {
             _ if self.row.exists => Some(Evidence::Row),
-            WorkTable::Perspective if self.row.has_effect => Some(Evidence::Cursor),
-            WorkTable::Inbox if self.row.has_effect => Some(Evidence::Event),
-            WorkTable::Outbox if self.row.has_effect && !may_be_recovered => Some(Evidence::Event),
+            WorkTable::Perspective if self.row.has_left_trace => Some(Evidence::Cursor),
+            WorkTable::Inbox if self.row.has_left_trace => Some(Evidence::Event),
+            WorkTable::Outbox if self.row.has_left_trace && !may_be_recovered => {
+                Some(Evidence::Event)
+            }
             WorkTable::Inbox if self.letters.is_handled => Some(Evidence::Receptor),
             _ => self.has_receptor_record.then_some(Evidence::Receptor),
         }

@@ -132,8 +132,8 @@ impl Doubt {
     pub const fn explain(self) -> &'static str {
         match self {
             Self::NeverClosed => {
-                "A message left its queue, but the service didn't close its dead letter. It may \
-                 have been deleted instead of being run."
+                "The service hasn't closed the dead letter of a message that has left its queue. \
+                 That message may have been deleted instead of being run."
             }
             Self::NoHandler => "The service deletes inbox messages whose type has no handler.",
             Self::PastRetention => {
@@ -196,6 +196,11 @@ impl Outcome {
     /// Whether the service is still going to run it.
     pub fn is_pending(self) -> bool {
         matches!(self.progress(), Progress::Waiting | Progress::Retrying)
+    }
+
+    /// Whether a wait for it must not end in success.
+    pub fn needs_attention(self) -> bool {
+        self.progress() != Progress::Finished || (self.was_let_run && self.doubt().is_some())
     }
 
     pub fn has_failed_again(self) -> bool {

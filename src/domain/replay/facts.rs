@@ -112,7 +112,7 @@ pub struct ReplayDetails {
     /// An earlier replay of the promoted message accepted that newer ones may have run.
     pub was_replayed_late: bool,
     /// Its error shows that an instance had begun to run its receptors (facts §18.10).
-    pub has_begun_stage: bool,
+    pub may_skip_receptors: bool,
 }
 
 /// The audit log's copy of a row from before it was changed.

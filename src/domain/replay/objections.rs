@@ -242,6 +242,10 @@ pub fn already_ran_objection(letter: &DeadLetter, table: Option<WorkTable>) -> O
                     letter was given up and purged, the message has probably run, and would run \
                     twice."
             .to_owned(),
+        None if letter.recovery_status == RecoveryStatus::RECOVERING => format!(
+            "The message was already requeued, and is no longer in the {table}. It may have been \
+             deleted, but if it has run, it would run twice."
+        ),
         None => format!(
             "The message was already requeued, and is no longer in the {table}. It has probably \
              run, and would run twice."

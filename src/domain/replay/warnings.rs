@@ -32,12 +32,11 @@ pub fn warnings(
              default).",
         ));
     }
-    if details.has_begun_stage {
+    if details.may_skip_receptors {
         warnings.push(Warning::new(
-            "Restart the service first. An instance that has tried it before skips its receptors, \
-             and completes it anyway.",
-            "Restart the service first. An instance that has tried them before skips their \
-             receptors, and completes them anyway.",
+            "Restart the service first. Otherwise, an instance that has already tried this \
+             message will complete it without running its receptors.",
+            "Restart the service first, or it may skip their receptors.",
         ));
     }
     warnings.extend(postponement_warning(details));
@@ -200,8 +199,8 @@ fn projection_warnings(details: &ReplayDetails) -> Vec<Warning> {
     }
     if details.event.is_some_and(|event| !event.is_stamped) {
         warnings.push(Warning::new(
-            "The projection can't apply its event until the event is stamped.",
-            "The projections can't apply their events until those are stamped.",
+            "Its projection waits until the service has given the event a commit sequence number.",
+            "Their projections wait until the service has given the events commit sequence numbers.",
         ));
     }
 

@@ -78,7 +78,7 @@ columns!(RowTraces {
     has_failed,
     attempts,
     error,
-    has_effect,
+    has_left_trace,
 });
 
 /// Fetches the outcomes of an operation's done items that were not undone, in order. If `below` is
@@ -134,7 +134,11 @@ async fn fetch_row_traces(
     changes: &[ChangedMessage],
 ) -> Result<BTreeMap<i32, RowTraces>> {
     let mut by_ordinal = BTreeMap::new();
-    for (table, sql) in WorkTable::ALL.into_iter().zip([OUTBOX, INBOX, PERSPECTIVE]) {
+    for (table, sql) in [
+        (WorkTable::Outbox, OUTBOX),
+        (WorkTable::Inbox, INBOX),
+        (WorkTable::Perspective, PERSPECTIVE),
+    ] {
         let changes = Vec::from_iter(changes.iter().filter(|it| it.table() == Some(table)));
         if changes.is_empty() {
             continue;

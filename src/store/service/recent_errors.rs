@@ -49,7 +49,7 @@ struct DeadLetterError {
     error: Option<String>,
     receiver: Option<String>,
     source_table: String,
-    failure_reason: i32,
+    failure_reason: Option<i32>,
     count: i64,
     has_open_letters: bool,
     first_changed_at: Instant,
@@ -151,7 +151,9 @@ impl EvidenceReader {
             let receiver = evidence.receivers.entry(receiver).or_default();
             receiver.needs_run |= row.has_open_letters;
             if let Some(table) = SourceTable::from_wh_name(&row.source_table) {
-                let reason = FailureReason::from_i32(row.failure_reason);
+                let reason = row
+                    .failure_reason
+                    .map_or(FailureReason::UNKNOWN, FailureReason::from_i32);
                 let to_run = |at| LaterRun::new(at, table.replay_table(), reason, &error);
                 receiver.runs.extend(row.runs.into_iter().map(to_run));
             }

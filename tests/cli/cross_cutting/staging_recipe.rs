@@ -39,8 +39,7 @@ fn dead_letters_can_be_tried_on_staging() {
         replay.wait()
     };
     let output = try_build(replay).expect_status(3);
-    let verdict =
-        r"(?m)^[1-9]\d* messages? (has run|have run|left the queue).* \d+ failed again\.\n";
+    let verdict = r"(?m)^[1-9]\d* messages? (was|were|left the queue).* \d+ failed again\.\n";
     let verdict = regex_lite::Regex::new(verdict).unwrap();
     assert!(
         verdict.is_match(&output.stdout) && !output.stderr.contains("held by an operator"),

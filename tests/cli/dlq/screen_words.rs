@@ -105,7 +105,7 @@ async fn closed_groups_never_hide_an_open_one(db: TestDatabase) {
 
     let screen = run(&db, "dlq groups --limit 1");
     screen.assert_stdout_contains("ledger is closed");
-    screen.assert_stderr_contains("Another 4 are closed.");
+    screen.assert_stderr_contains("4 are closed.");
     assert_eq!(list(&db, &["--status", "closed"]).len(), 4);
     run(&db, "dlq groups --limit 1 --wide").assert_stdout_contains("ledger is closed");
 

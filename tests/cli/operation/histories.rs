@@ -217,6 +217,24 @@ async fn a_canary_passes_only_if_nothing_speaks_against_it(db: TestDatabase) {
 }
 
 #[suite::test(era(EPlus))]
+async fn no_screen_takes_a_deleted_message_for_a_success(db: TestDatabase) {
+    let message = Message::insert(&db).await;
+    let id = message.id.to_string();
+    let report = message.change(&format!("replay {id} --allow-out-of-order"), "");
+    db.execute("DELETE FROM wh_outbox").await;
+
+    let operation = report["summary"]["operation_id"].as_str().unwrap();
+    for (args, status) in [
+        (["operation", "watch", operation], 3),
+        (["dlq", "show", &id], 0),
+        (["replay", &id, "--dry-run"], 0),
+    ] {
+        let output = Whizbang::new(&db).args(args).run().expect_status(status);
+        output.assert_stdout_contains("may have been deleted");
+    }
+}
+
+#[suite::test(era(EPlus))]
 async fn messages_can_be_selected_by_outcome(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let mut died = Message::insert(&db).await;

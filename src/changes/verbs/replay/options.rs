@@ -25,7 +25,7 @@ overrides! {
         assume_own = "assume-own",
         /// Include messages that failed again after an earlier replay, or have run since
         again = "again",
-        /// Send outbox messages again that were lost after they were sent (only by id)
+        /// Resend outbox messages that were sent but never arrived (only by id)
         resend = "resend",
         /// Include scheduled messages that must run only once
         break_at_most_once = "break-at-most-once",

@@ -84,7 +84,7 @@ impl ReplayPreview {
             needs_restart: item
                 .facts
                 .as_ref()
-                .is_some_and(|it| it.message.details.has_begun_stage),
+                .is_some_and(|it| it.message.details.may_skip_receptors),
             is_redundant: is_handover && is_due,
         }
     }

@@ -69,6 +69,7 @@ impl AffectedMessage {
     /// Whether `--outcome` selects it with this value. The screen and the field may differ.
     pub(super) fn has_outcome(&self, value: &str) -> bool {
         [self.outcome(), self.released_outcome()].contains(&value)
+            || (value == OutcomeLabel::FailedAgain.words() && self.has_failed_again())
     }
 
     pub(super) fn has_failed_again(&self) -> bool {

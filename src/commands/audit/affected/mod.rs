@@ -61,6 +61,8 @@ pub struct MessageQuery<'a> {
     pub item_count: u64,
     /// How many messages will be listed.
     pub max_rows: usize,
+    /// Whether they are selected by outcome, so that a list without outcomes would be wrong.
+    pub needs_outcomes: bool,
 }
 
 /// The messages of one operation.
@@ -99,6 +101,9 @@ impl AffectedMessages {
         };
 
         if let Err(error) = affected.ask_service(context, query).await {
+            if query.needs_outcomes {
+                return Err(error);
+            }
             context
                 .console
                 .warn(&format!("could not look up the messages: {error}"));
@@ -238,6 +243,7 @@ async fn show(
     max_rows: usize,
 ) -> Result<()> {
     let query = MessageQuery {
+        needs_outcomes: false,
         operation: id,
         action: &operation.action,
         service: &operation.service,

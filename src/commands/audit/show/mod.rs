@@ -185,6 +185,7 @@ impl AuditShowArgs {
         max_rows: usize,
     ) -> MessageQuery<'a> {
         MessageQuery {
+            needs_outcomes: !self.outcomes.is_empty(),
             operation: operation.operation_id,
             action: &operation.action,
             service: &operation.service,

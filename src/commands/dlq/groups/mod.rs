@@ -328,7 +328,7 @@ fn describe_others(totals: Option<DeadLetterTotals>) -> Option<String> {
         .collect();
 
     let parts = (!parts.is_empty()).then(|| list_in_prose(&parts))?;
-    Some(format!("Another {parts}."))
+    Some(format!("Besides these, {parts}."))
 }
 
 /// Fetches the error groups, keyed by the schema that holds the dead letters.

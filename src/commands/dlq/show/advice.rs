@@ -1,6 +1,7 @@
 //! The one piece of advice about a dead letter that is left to an operator.
 
 use super::DeadLetterDetails;
+use crate::base::sentences::Sentences;
 use crate::changes::verbs::replay::ReplayPreview;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
@@ -97,7 +98,8 @@ pub(super) fn is_held_by_compensation(details: &DeadLetterDetails) -> bool {
 /// Says why a replay would skip the dead letter, and which flags it would need.
 pub(super) fn describe_obstacle(details: &DeadLetterDetails) -> Option<String> {
     let replay = details.replay.as_ref()?;
-    (!replay.is_replayable).then(|| format!("{} {}", replay.explanation, replay.format_remedy()))
+    let sentences = [replay.explanation.clone(), replay.format_remedy()];
+    (!replay.is_replayable).then(|| Sentences::from_iter(sentences).to_string())
 }
 
 /// Returns `None` if a replay needs an override that has a risk.

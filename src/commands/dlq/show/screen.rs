@@ -12,6 +12,7 @@ use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::envelope;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::outcome::Doubt;
 use crate::domain::recovery_policy::{
     AT_NEXT_SCAN, BUSY_SERVICE_NOTE, PolicyStep, RecoveryEndState, next_step,
 };
@@ -193,6 +194,9 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
         }
         DeadLetterState::Requeued => match letter.recovered_at {
             Some(at) => format!("It was requeued, and closed {}.", layout.format_past(at)),
+            None if replay.is_some_and(|replay| replay.has_probably_run) => {
+                format!("It was requeued. {}", Doubt::NeverClosed.explain())
+            }
             None if details.next == NextRecovery::InQueue => {
                 "It was requeued, and the service hasn't handled it yet.".to_owned()
             }

@@ -77,7 +77,7 @@ pub fn suggest_steps<'i>(
     // Someone has already dealt with the failures that have another label.
     let with_label = |label| items.clone().filter(move |it| it.outcome.label() == label);
     let failures = with_label(OutcomeLabel::FailedAgain);
-    if let Some(item) = failures.min_by_key(|item| item.outcome.released_fate()) {
+    if let Some(item) = failures.min_by_key(|item| item.dead_letter_id.is_none()) {
         console.abbreviate(IdSpace::DeadLetters, item.dead_letter_id);
         let show = match item.dead_letter_id {
             Some(id) => command!("dlq show {id}"),

@@ -45,7 +45,7 @@ pub fn remarks<'i>(
         let when = first.map_or("at its next scan".to_owned(), |it| layout.format_due(it));
         remarks.push(match retry_times.len() {
             1 => format!("The service is due to retry it {when}."),
-            _ => format!("The service is due to retry the first {when}."),
+            _ => format!("The service's first retry is due {when}."),
         });
     }
     remarks

@@ -5,7 +5,7 @@ WITH parked AS MATERIALIZED (
     WHERE head.scheduled_for = 'infinity' AND head.processed_at IS NULL AND head.is_unstored
     GROUP BY head.stream_id
 )
-SELECT i.ordinal, outcome_row_columns(w, w.message_id), e.event_id IS NOT NULL AS has_effect,
+SELECT i.ordinal, outcome_row_columns(w, w.message_id), e.event_id IS NOT NULL AS has_left_trace,
        (parked.received_at < w.received_at AND w.is_unstored) IS TRUE AS is_behind_parked
 FROM unnest($ordinals::int[], $messages::uuid[]) AS i (ordinal, message_id)
 JOIN whizbang_operator.operations AS o ON o.operation_id = $operation

@@ -1,5 +1,5 @@
 -- Like outbox.sql, for projection items.
-SELECT given.ordinal, outcome_row_columns(w, w.event_work_id), past.cursor IS NOT NULL AS has_effect,
+SELECT given.ordinal, outcome_row_columns(w, w.event_work_id), past.cursor IS NOT NULL AS has_left_trace,
        (SELECT true FROM perspective_rows AS head
         WHERE head.stream_id = w.stream_id AND head.perspective_name = w.perspective_name AND head.event_id < w.event_id
           AND head.scheduled_for = 'infinity' AND is_free_of_workers(w)

@@ -208,7 +208,7 @@ const REPAIRS_WITHOUT_MESSAGES: &str =
 const NO_ITEMS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id,
            NULL::text AS result, NULL::uuid AS message_id, NULL::uuid AS stream_id,
-           NULL::jsonb AS before, NULL::jsonb AS after
+           NULL::jsonb AS before, NULL::jsonb AS after, NULL::text AS source_table
     WHERE false";
 const NO_SCHEDULE_CHANGES: &str = "
     SELECT NULL::uuid AS message_id, NULL::text AS service, NULL::text AS source_table,
@@ -229,7 +229,8 @@ const NO_RELEASES: &str = "
 const NO_OPERATIONS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service,
            NULL::jsonb AS parameters, NULL::timestamptz AS started_at,
-           NULL::timestamptz AS settled_at, NULL::uuid AS parent_id, NULL::text AS database_role
+           NULL::timestamptz AS settled_at, NULL::uuid AS parent_id, NULL::text AS database_role,
+           NULL::int AS done
     WHERE false";
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
