@@ -84,6 +84,8 @@ items:
     spec:
       schedule: "0 1 * * *"
       suspend: true
+      # Without this, removing `suspend` starts the last missed run at once.
+      startingDeadlineSeconds: 600
       concurrencyPolicy: Forbid
       jobTemplate:
         spec:
@@ -102,6 +104,8 @@ items:
     spec:
       schedule: "30 2 * * *"
       suspend: true
+      # Without this, removing `suspend` starts the last missed run at once.
+      startingDeadlineSeconds: 600
       concurrencyPolicy: Forbid
       jobTemplate:
         spec:

@@ -81,18 +81,80 @@ pub enum ChangeAction {
     Request,
 }
 
+/// How an action can let a message run. SQL asks with the macro `has_effect`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString)]
+#[strum(serialize_all = "kebab-case")]
+pub enum MessageEffect {
+    /// It puts a dead letter's message into its queue.
+    Requeues,
+    /// It gives a queued message its earlier schedule back.
+    Resumes,
+    /// It lets a worker claim a queued message, now or at a given time.
+    MakesDue,
+    /// It lets the service requeue a dead letter.
+    HandsToService,
+    /// It adds dead letters, which the service may be allowed to requeue.
+    Adds,
+    /// It reverses another change, which may have stopped a message.
+    Reverts,
+    /// It takes a message out of its queue, so that those behind it can run.
+    FreesFollowers,
+    /// It stops a message, but may do so for less time than before.
+    Postpones,
+    Nothing,
+}
+
 impl ChangeAction {
     /// Whether the action repairs a single saga.
     pub const fn is_repair(self) -> bool {
         matches!(self, Self::Compensate | Self::Complete | Self::Reconcile)
     }
 
-    /// Whether it lets messages run, so that there are outcomes to watch.
+    /// There is no `_` arm, so a new action doesn't compile until it has decided.
+    pub const fn effect(self) -> MessageEffect {
+        match self {
+            Self::Replay | Self::Edit => MessageEffect::Requeues,
+            Self::Unpark => MessageEffect::Resumes,
+            Self::Retry | Self::Release => MessageEffect::MakesDue,
+            Self::Unhold | Self::RetryByService | Self::Sweep | Self::ReleaseCohort => {
+                MessageEffect::HandsToService
+            }
+            Self::Import => MessageEffect::Adds,
+            Self::Undo => MessageEffect::Reverts,
+            Self::Promote => MessageEffect::FreesFollowers,
+            Self::Park | Self::Hold => MessageEffect::Postpones,
+            Self::SetAside
+            | Self::GiveUp
+            | Self::Note
+            | Self::Purge
+            | Self::Erase
+            | Self::Restore
+            | Self::Resolve
+            | Self::Compensate
+            | Self::Complete
+            | Self::Reconcile
+            | Self::Runbook
+            | Self::Retire
+            | Self::Acknowledge
+            | Self::Policy
+            | Self::Look
+            | Self::Prune
+            | Self::Migrate
+            | Self::Request => MessageEffect::Nothing,
+        }
+    }
+
+    /// Whether it makes its own messages run, so that there are outcomes to watch.
     pub const fn runs_messages(self) -> bool {
-        matches!(
-            self,
-            Self::Replay | Self::Edit | Self::Retry | Self::Unpark | Self::Release
-        )
+        use MessageEffect::{MakesDue, Requeues, Resumes};
+        matches!(self.effect(), Requeues | Resumes | MakesDue)
+    }
+
+    /// Whether it takes messages out of the dead letters, now or through the service. The SQL macro
+    /// of the same name has the same rule.
+    pub const fn revives_dead_letters(self) -> bool {
+        use MessageEffect::{HandsToService, Requeues};
+        matches!(self.effect(), Requeues | HandsToService)
     }
 
     /// Whether it refuses a message of unknown order even without a prompt, and so has the flag

@@ -58,6 +58,12 @@ pub struct InvariantFinding {
 
 impl InvariantFinding {
     /// Whether the last conclusive check saw the violation and it has not been resolved.
+    /// Whether it only says that a saga is overdue, for which that saga counts as stuck.
+    pub fn is_past_deadline(&self) -> bool {
+        let name = self.invariant.split_once(':');
+        name.is_some_and(|(_, name)| name == super::saga::stuck::PAST_DEADLINE)
+    }
+
     pub fn is_open(&self) -> bool {
         self.state == OPEN
     }

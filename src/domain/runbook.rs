@@ -104,6 +104,30 @@ pub struct StepOutput {
     pub handed_over_count: i64,
     /// The first line of the command's own error.
     pub error: Option<String>,
+    pub unfinished: Option<UnfinishedStep>,
+}
+
+/// What a step has left unfinished. It may be posted, so it has no payload or participant's words.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Deserialize, serde::Serialize)]
+pub struct UnfinishedStep {
+    pub sentences: Vec<String>,
+    /// What it concerns, such as the ids of sagas. Only a new one is worth another post.
+    pub subjects: Vec<String>,
+}
+
+impl FromIterator<String> for UnfinishedStep {
+    fn from_iter<I: IntoIterator<Item = String>>(sentences: I) -> Self {
+        Self {
+            sentences: Vec::from_iter(sentences),
+            subjects: Vec::new(),
+        }
+    }
+}
+
+impl std::fmt::Display for UnfinishedStep {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.sentences.join(" "))
+    }
 }
 
 impl StepOutput {

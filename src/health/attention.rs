@@ -110,6 +110,27 @@ pub fn list_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
     items
 }
 
+/// Like [`list_items`], with one item for the checks that are about the same problem.
+pub fn list_joined_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
+    let mut items = list_items(results);
+    for result in results {
+        let Some((other, text)) = result
+            .advice
+            .as_ref()
+            .and_then(|it| it.joined_with.as_ref())
+        else {
+            continue;
+        };
+        let position = |name| items.iter().position(|item| item.result.name == name);
+        if let Some((one, another)) = position(result.name).zip(position(*other)) {
+            // The more urgent one stays.
+            items[one.min(another)].text = text;
+            items.remove(one.max(another));
+        }
+    }
+    items
+}
+
 /// Work that an operator has postponed. It needs no attention now, but must not be forgotten.
 pub struct PostponedWork {
     /// The check that would otherwise report this work.

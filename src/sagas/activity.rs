@@ -5,11 +5,13 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use crate::base::ids::IdSpace;
+use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::error_text::error_label;
-use crate::domain::judgement::{ErrorCause, Judge};
-use crate::domain::postponement::Postponement;
+use crate::domain::judgement::{Judge, Judgement};
+use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::saga::activity::{SagaActivity, SagaMessage, SagaMessageState};
 use crate::domain::saga::library::TICK_TYPE_SUFFIX;
 use crate::domain::saga::{Saga, SagaDefinition};
@@ -44,7 +46,7 @@ pub async fn fetch(
     for batch in sagas.chunks(BATCH_SIZE) {
         let read = async |tx: &mut ReadTx<'_>| {
             let found = messages::fetch_for_sagas(tx, rule, batch, items).await?;
-            let details = MessageDetails::fetch(tx, &judge, &found).await?;
+            let details = MessageDetails::fetch(tx, definition, &judge, &found).await?;
             Ok(Vec::from_iter(
                 found.iter().map(|saga| details.describe(saga)),
             ))
@@ -89,44 +91,60 @@ pub fn abbreviate<'m>(
 struct MessageDetails {
     postponements: BTreeMap<Uuid, Postponement>,
     /// By the id of the dead letter, or else of the message.
-    causes: BTreeMap<Uuid, ErrorCause>,
+    judgements: BTreeMap<Uuid, Judgement>,
+    /// The dead letters that the service has closed without running them.
+    discarded: Vec<Uuid>,
     releases: Vec<MessageRelease>,
     /// By stream.
     event_counts: BTreeMap<Uuid, i64>,
+    /// A saga that waits for a message beyond this time can't be left to itself.
+    horizon: Instant,
 }
 
 impl MessageDetails {
-    async fn fetch(tx: &mut ReadTx<'_>, judge: &Judge, sagas: &[SagaMessages]) -> Result<Self> {
+    async fn fetch(
+        tx: &mut ReadTx<'_>,
+        definition: &SagaDefinition,
+        judge: &Judge,
+        sagas: &[SagaMessages],
+    ) -> Result<Self> {
         let entries = || sagas.iter().flat_map(|saga| &saga.entries);
 
+        let contents = || entries().filter_map(|entry| entry.content.as_ref()?.as_read());
+        let letters = contents().filter_map(|content| match content {
+            EntryContent::DeadLetter(letter) => Some(DeadLetter::clone(letter)),
+            EntryContent::Row(_) => None,
+        });
+        let discarded = dead_letters::find_never_ran(tx, &Vec::from_iter(letters)).await?;
+
         let mut failures = Vec::new();
-        for content in entries().filter_map(|entry| entry.content.as_ref()?.as_read()) {
+        for content in contents() {
             match content {
                 EntryContent::Row(facts) if facts.row.error.is_some() => {
                     failures.push(JudgedRow::from_work_row(&facts.row, tx));
                 }
-                EntryContent::DeadLetter(letter) if !letter.state.is_closed() => {
+                EntryContent::DeadLetter(letter)
+                    if !letter.state.is_closed() || letter.state == DeadLetterState::GivenUp =>
+                {
                     failures.push(JudgedRow::from_dead_letter(letter, tx));
                 }
                 EntryContent::Row(_) | EntryContent::DeadLetter(_) => {}
             }
         }
         let judgements = row_verdicts::judge(tx, judge, &mut failures).await?;
-        let causes = failures
+        let judgements = failures
             .iter()
             .zip(judgements)
-            .filter_map(|(row, judgement)| {
-                Some((
-                    row.dead_letter_id.unwrap_or(row.message_id),
-                    judgement?.cause,
-                ))
-            });
+            .filter_map(|(row, it)| Some((row.dead_letter_id.unwrap_or(row.message_id), it?)));
+        let horizon = definition.sla.map(|sla| tx.now().saturating_add(sla));
 
         let open_letters = Vec::from_iter(failures.iter().filter_map(|row| row.dead_letter_id));
         let message_ids = entries().map(|entry| entry.message_id).collect();
         let streams = Vec::from_iter(sagas.iter().flat_map(|saga| saga.own_streams.clone()));
         Ok(Self {
-            causes: causes.collect(),
+            judgements: judgements.collect(),
+            discarded,
+            horizon: horizon.unwrap_or(Instant::Infinity),
             postponements: dead_letters::fetch_postponements(tx, &open_letters).await?,
             event_counts: messages::count_events(tx, &streams).await?,
             releases: quiet_sagas::find_releases(tx, message_ids, streams).await?,
@@ -176,32 +194,43 @@ impl MessageDetails {
             EntryContent::DeadLetter(letter) if is_of_projection(letter) => None,
             EntryContent::Row(facts) => {
                 let row = &facts.row;
+                let judgement = self.judgements.get(&entry.message_id);
                 let name = row.message_type.as_deref().unwrap_or("unknown");
                 Some(SagaMessage {
                     message_id: entry.message_id,
                     dead_letter_id: None,
                     name: MessageType::new(name).short(),
-                    state: match row.processed_at {
-                        Some(_) => SagaMessageState::Settled,
-                        None => SagaMessageState::of_waiting_row(facts.wait.postponed_as()),
+                    state: match (facts.wait.postponed_as(), row.scheduled_for) {
+                        _ if row.processed_at.is_some() => SagaMessageState::Settled,
+                        (Some(PostponementKind::Scheduled), Some(at)) if at > self.horizon => {
+                            SagaMessageState::ScheduledFar(at)
+                        }
+                        (postponed_as, _) => SagaMessageState::of_waiting_row(postponed_as),
                     },
                     postponed_by: facts.parked_by.as_ref().map(|park| park.actor.clone()),
-                    cause: self.causes.get(&entry.message_id).copied(),
+                    cause: judgement.map(|it| it.cause),
+                    is_cause_confirmed: judgement.is_some_and(|it| it.is_configured),
                     error: row.error.as_deref().and_then(error_label),
                     recovery_attempts: 0,
                     recovered_at: None,
                 })
             }
             EntryContent::DeadLetter(letter) => {
+                let judgement = self.judgements.get(&letter.dead_letter_id);
                 let postponement = self.postponements.get(&letter.dead_letter_id);
                 let postponed_as = postponement.map(|postponement| postponement.kind);
                 Some(SagaMessage {
                     message_id: entry.message_id,
                     dead_letter_id: Some(letter.dead_letter_id),
                     name: MessageType::new(&letter.message_type).short(),
-                    state: SagaMessageState::of_dead_letter(letter, postponed_as),
+                    state: if self.discarded.contains(&letter.dead_letter_id) {
+                        SagaMessageState::Discarded
+                    } else {
+                        SagaMessageState::of_dead_letter(letter, postponed_as)
+                    },
                     postponed_by: postponement.and_then(|postponement| postponement.actor.clone()),
-                    cause: self.causes.get(&letter.dead_letter_id).copied(),
+                    cause: judgement.map(|it| it.cause),
+                    is_cause_confirmed: judgement.is_some_and(|it| it.is_configured),
                     error: letter.error_text.as_deref().and_then(error_label),
                     recovery_attempts: letter.recovery_attempts,
                     recovered_at: letter.recovered_at,

@@ -1,11 +1,14 @@
 //! Finds what sagas need, and the command that helps with it.
 
+use std::collections::BTreeMap;
+
 use super::activity;
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::saga::activity::SagaActivity;
 use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
 use crate::domain::saga::need::{NeedKind, SagaNeed};
+use crate::domain::saga::probed::ProbedSaga;
 use crate::domain::saga::repair::{RecordedRepair, RepairRejection, RepairState, SagaRepair};
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::Result;
@@ -13,6 +16,7 @@ use crate::invocation::suggest::{SuggestedCommand, command, quote};
 use crate::output::format::NextStep;
 use crate::session::context::Context;
 use crate::store::ReadTx;
+use crate::store::operator::probed_sagas;
 use crate::store::operator::repairs::{self, OpenRepairOperation};
 use crate::store::service::sagas::messages::SagaItemScope;
 
@@ -27,7 +31,7 @@ pub async fn find(
         return Ok(Vec::new());
     }
 
-    let read = async |tx: &mut ReadTx<'_>| RepairRecords::fetch(tx, definition).await;
+    let read = async |tx: &mut ReadTx<'_>| RepairRecords::fetch(tx, definition, sagas).await;
     let records = context.store.read(read).await?;
 
     let activities = activity::fetch(context, definition, sagas, SagaItemScope::FirstInTrouble);
@@ -39,7 +43,8 @@ pub async fn find(
     let mut needs = Vec::new();
     for (saga, activity) in sagas.iter().zip(&activities) {
         let status = records.status(definition, saga);
-        let mut need = SagaNeed::find(definition, saga, status, activity, context.now());
+        let probed = records.probed.get(&saga.saga_id);
+        let mut need = SagaNeed::find(definition, saga, status, activity, probed, context.now());
         if need.message.is_none() {
             need = records.find_need(saga, status).unwrap_or(need);
         }
@@ -49,22 +54,29 @@ pub async fn find(
     Ok(needs)
 }
 
-/// The open and the rejected repairs of one kind of saga.
+/// The open and the rejected repairs of one kind of saga, and what its probes have said.
 #[derive(Default)]
 struct RepairRecords {
     repairs: Vec<RecordedRepair>,
     operations: Vec<OpenRepairOperation>,
     rejections: Vec<RepairRejection>,
+    probed: BTreeMap<String, ProbedSaga>,
 }
 
 impl RepairRecords {
-    async fn fetch(tx: &mut ReadTx<'_>, definition: &SagaDefinition) -> Result<Self> {
+    async fn fetch(
+        tx: &mut ReadTx<'_>,
+        definition: &SagaDefinition,
+        sagas: &[&Saga],
+    ) -> Result<Self> {
         if !tx.capabilities().has_repairs || tx.capabilities().is_audit_log_hidden() {
             return Ok(Self::default());
         }
 
         let name = &definition.name;
+        let ids = sagas.iter().map(|saga| saga.saga_id.clone()).collect();
         Ok(Self {
+            probed: probed_sagas::fetch(tx, name, ids).await?,
             repairs: repairs::fetch_for_sagas(tx, name, None).await?,
             operations: repairs::list_open_operations(tx, name, None, None).await?,
             rejections: repairs::list_rejections(tx, name, None).await?,
@@ -99,6 +111,8 @@ impl RepairRecords {
         {
             let reason = if plan.awaits {
                 "its repair awaits approval"
+            } else if plan.has_approver {
+                "its approved repair has yet to be applied"
             } else {
                 "its repair is planned"
             };
@@ -134,6 +148,20 @@ pub fn command_for_message(need: &SagaNeed) -> Option<(SuggestedCommand, &'stati
         (_, Some(_)) => (command!("dlq show {id}"), "look at the dead letter"),
         (_, None) => (command!("stream blocked {id}"), "see why the message waits"),
     })
+}
+
+/// The two ways to decide that a presumed rejection is final.
+pub fn suggest_decisions(need: &SagaNeed) -> Vec<NextStep> {
+    let Some(id) = need
+        .message_id()
+        .filter(|_| need.is_for_presumed_rejection())
+    else {
+        return Vec::new();
+    };
+    vec![
+        NextStep::new(&command!("dlq give-up {id}"), "give it up if that is final"),
+        NextStep::new(&command!("classify {id}"), "see the rule to add"),
+    ]
 }
 
 /// Suggests the next step for a need. `policy` is the one by which `reconcile` would repair the

@@ -31,6 +31,10 @@ pub struct Prober {
     pub probe_count: u64,
     /// How many of the answers were unknown.
     pub unknown_count: u64,
+    /// For how many sagas [`probe_all`](Self::probe_all) got such an answer.
+    pub silent_saga_count: u64,
+    /// Whether it got every answer for some saga, which shows that no participant is down.
+    pub has_full_answers: bool,
 }
 
 impl Prober {
@@ -41,6 +45,8 @@ impl Prober {
             last_started_at: None,
             probe_count: 0,
             unknown_count: 0,
+            silent_saga_count: 0,
+            has_full_answers: false,
         }
     }
 
@@ -71,6 +77,7 @@ impl Prober {
         definition: &SagaDefinition,
         saga_id: &str,
     ) -> Result<Vec<ParticipantAnswer>> {
+        let unknown_before = self.unknown_count;
         let mut answers = Vec::with_capacity(definition.probes.len());
         for probe in &definition.probes {
             let reply = self.probe(context, probe, saga_id).await?;
@@ -86,6 +93,10 @@ impl Prober {
                 is_irreversible: probe.is_irreversible,
             });
         }
+
+        let is_silent = self.unknown_count > unknown_before;
+        self.silent_saga_count += u64::from(is_silent);
+        self.has_full_answers |= !is_silent;
         Ok(answers)
     }
 }

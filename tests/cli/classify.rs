@@ -116,7 +116,12 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
 
     for (name, error, verdict, rule) in [
         ("Sel.Order", http_error(503), "retry", "transient"),
-        ("Sel.Order", http_error(422), "compensate", "rejected"),
+        (
+            "Sel.Order",
+            "card declined".to_owned(),
+            "compensate",
+            "declined",
+        ),
         (
             "Sel.Order",
             "System.Text.Json.JsonException: no".to_owned(),
@@ -202,7 +207,7 @@ async fn rare_matches_are_found_in_few_queries(db: TestDatabase) {
         .insert(
             Row::outbox()
                 .attempts(1)
-                .failed(&http_error(422))
+                .failed("card declined")
                 .scheduled_in("1h"),
         )
         .await

@@ -135,6 +135,12 @@ impl Whizbang {
         self
     }
 
+    /// Adds sections to config.toml.
+    pub fn more_config(self, toml: &str) -> Self {
+        let all = format!("{}\n{toml}", self.config);
+        self.config(&all)
+    }
+
     pub fn home(&self) -> &Path {
         self.home.path()
     }

@@ -27,7 +27,7 @@ pub(super) fn draw(rows: &[ClassificationRow], layout: &Layout) -> Screen {
         let reasons = [
             ("Cause", Some(Text::from(cause.label()))),
             ("Evidence", Some(Text::data(&judgement.why))),
-            ("Rule", Some(Text::data(describe_rule(row, judgement)))),
+            ("Rule", Some(Text::data(describe_rule(judgement)))),
         ];
 
         screen.heading(cause.advice());
@@ -38,31 +38,43 @@ pub(super) fn draw(rows: &[ClassificationRow], layout: &Layout) -> Screen {
         });
     }
 
-    let is_unknown = |row: &&ClassificationRow| {
-        row.judgement.as_ref().map(|judgement| judgement.cause) == Some(ErrorCause::Unknown)
-    };
-    let mut unknown = rows.iter().filter(is_unknown);
-    if let Some(signature) = unknown.find_map(|row| row.signature.as_deref()) {
-        screen.gap().append(draw_rule(signature));
+    if let Some(rule) = rows.iter().find_map(draw_rule) {
+        screen.gap().append(rule);
     }
     screen
 }
 
-fn draw_rule(signature: &str) -> Screen {
+/// Offers a rule for an error about which only the team can decide.
+fn draw_rule(row: &ClassificationRow) -> Option<Screen> {
+    let judgement = row.judgement.as_ref().filter(|it| !it.is_configured)?;
+    let signature = row.signature.as_deref()?;
+    let (introduction, verdict) = match judgement.cause {
+        ErrorCause::Unknown => (
+            "Once you know the cause, add a rule to your team's configuration file:",
+            r#""retry"  # or "quarantine" if it needs a fix"#,
+        ),
+        ErrorCause::Rejected => (
+            "If this error is always final, a rule in your team's configuration file lets a job \
+             refund such sagas:",
+            r#""compensate""#,
+        ),
+        _ => return None,
+    };
+
     let mut screen = Screen::default();
-    screen.line("Once you know the cause, add a rule to your team's configuration file:");
+    screen.line(introduction);
     screen.indented(|rule| {
         rule.lines(
             [
                 "[[classify]]".to_owned(),
                 format!("name = \"error-{signature}\""),
                 format!("signature = \"{signature}\""),
-                "verdict = \"retry\"  # or \"quarantine\" if it needs a fix".to_owned(),
+                format!("verdict = {verdict}"),
             ]
             .map(Text::data),
         );
     });
-    screen
+    Some(screen)
 }
 
 /// Names a stored message and says where it is. An error on standard input has no message.
@@ -78,11 +90,11 @@ fn describe_message(row: &ClassificationRow) -> Option<String> {
     Some(format!("{name} {id}, in the {place}"))
 }
 
-fn describe_rule(row: &ClassificationRow, judgement: &Judgement) -> String {
-    // The rule that matched is the last one that was tried.
-    let origin = match row.rules.last() {
-        Some(rule) if rule.is_configured => "from your configuration",
-        _ => "built in",
+fn describe_rule(judgement: &Judgement) -> String {
+    let origin = if judgement.is_configured {
+        "from your configuration"
+    } else {
+        "built in"
     };
     format!("{} ({origin})", judgement.rule)
 }

@@ -17,6 +17,7 @@ use crate::changes::report::preview_screen::{PreviewScreen, draw_warnings};
 use crate::changes::{self, OneStepChange, PromptPolicy, report};
 use crate::commands::saga::manual_repair::find_planned_saga;
 use crate::commands::saga::sources::SagaWithDefinition;
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::operation::ApprovalDecision;
 use crate::domain::saga::repair::{SagaPosition, SagaRepair};
@@ -239,11 +240,23 @@ async fn record_decision(
     let holds_messages = decision == ApprovalDecision::Rejected
         && warn_about_holds(context, spec, reserved_count).await?;
 
+    let may_apply = context
+        .store
+        .read_without_service(async |tx| Ok(tx.capabilities().may_record_operations))
+        .await?;
     let deadline = describe_deadline(spec, context.now());
     let sentence = match (decision, operation.tally().done) {
         (ApprovalDecision::Approved, _) if is_requested => format!(
             "Approved. Its requester (role {}) can apply it {deadline}.",
             operation.database_role
+        ),
+        (ApprovalDecision::Approved, _) if spec.action == ChangeAction::Reconcile => format!(
+            "Approved. The next `reconcile --apply` of role {} applies it, if that runs {deadline}.",
+            operation.database_role
+        ),
+        (ApprovalDecision::Approved, _) if !may_apply => format!(
+            "Approved. {} or another operator can apply it {deadline} with `operation apply`.",
+            operation.actor
         ),
         (ApprovalDecision::Approved, _) => format!("Approved. It can be applied {deadline}."),
         (ApprovalDecision::Rejected, 0) if holds_messages => {
@@ -267,10 +280,6 @@ async fn record_decision(
         context.console.note(&sentence);
     }
 
-    let may_apply = context
-        .store
-        .read_without_service(async |tx| Ok(tx.capabilities().may_record_operations))
-        .await?;
     if decision == ApprovalDecision::Approved && !is_requested && may_apply {
         let apply = NextStep::new(&command!("operation apply {id}"), "apply it");
         context.console.suggest_in_any_format(apply);

@@ -83,7 +83,7 @@ fn draw_title(service: &ServiceVitals, database: &str, layout: &Layout) -> Scree
 
 /// Draws the problems and the unknowns as one list, so that their commands line up.
 fn draw_problems(service: &ServiceVitals) -> Screen {
-    let problems = attention::list_items(&service.check_results);
+    let problems = attention::list_joined_items(&service.check_results);
     let unknowns = unknown_entries(service);
 
     let mut screen = Screen::default();

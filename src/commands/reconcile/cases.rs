@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::ReconcileLimits;
+use crate::base::amount::Amount;
 use crate::base::instant::Instant;
 use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::domain::change::ItemResult;
@@ -12,17 +13,20 @@ use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::activity::SagaActivity;
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::need::{SagaNeed, UNFINISHED_COMPENSATION};
+use crate::domain::saga::probed::ProbedSaga;
 use crate::domain::saga::repair::{
     NextRepairStep, ParticipantAnswer, RecordedRepair, RepairFacts, RepairProposal,
     RepairRejection, SagaRepair, StepAnswer, StepFacts, has_taken_effect,
 };
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::sagas::findings::FindingScope;
 use crate::sagas::needs::command_for_message;
 use crate::sagas::probe::Prober;
 use crate::sagas::repair::{RepairHistory, RepairReport};
 use crate::session::context::Context;
-use crate::store::ReadTx;
+use crate::store::{CommitMode, ReadTx};
 
 /// One reason why a saga needs reconciling.
 #[derive(Clone, Debug)]
@@ -70,6 +74,8 @@ pub struct SagaCase {
     /// The participants' answers to the probes.
     pub answers: Vec<ParticipantAnswer>,
     pub probed_at: Option<Instant>,
+    /// What to store about those answers.
+    pub(super) probed: Option<ProbedSaga>,
     pub(super) activity: SagaActivity,
     /// What the saga needs first, if its messages are why it isn't compensated.
     pub(super) need: Option<SagaNeed>,
@@ -125,8 +131,25 @@ impl SagaCase {
 
     /// Names the message that the saga waits for, with the command that deals with it.
     pub(super) fn advise_on_message(&self) -> Option<String> {
-        let (command, purpose) = command_for_message(self.need.as_ref()?)?;
+        let need = self.need.as_ref()?;
+        if need.is_for_presumed_rejection() {
+            let id = need.message_id()?;
+            return Some(format!(
+                "If that is final, run {}, or add the rule that {} shows.",
+                command!("dlq give-up {id}"),
+                command!("classify {id}")
+            ));
+        }
+
+        let (command, purpose) = command_for_message(need)?;
         Some(format!("Run {command} to {purpose}."))
+    }
+
+    /// The first probe that gave no answer.
+    pub(super) fn silent_probe(&self) -> Option<&str> {
+        let mut answers = self.answers.iter();
+        let silent = answers.find(|reply| reply.answer.unknown_reason().is_some())?;
+        Some(&silent.probe)
     }
 
     /// Why no repair is proposed, or `None` if one is.
@@ -431,10 +454,50 @@ impl Reconciliation {
             {
                 proposal = RepairProposal::Human(why);
             }
+            if let Some((saga, at)) = case.saga.as_ref().zip(case.probed_at) {
+                case.probed = ProbedSaga::new(saga, &case.answers, &proposal, at);
+            }
             case.proposal = Some(proposal);
         }
 
         Ok(())
+    }
+
+    /// Stores what the probes have said, unless it is a dry run or the role may not.
+    pub(super) async fn record_probes(
+        &self,
+        context: &mut Context<'_>,
+        definition: &SagaDefinition,
+        scope: FindingScope<'_>,
+    ) -> Result<()> {
+        let probed = Vec::from_iter(self.cases.iter().filter_map(|case| {
+            let mut probed = case.probed.clone()?;
+            probed.is_held_up = case.need.is_some();
+            Some((case.saga_id.clone(), probed))
+        }));
+        if probed.is_empty() || scope.mode == CommitMode::DryRun {
+            return Ok(());
+        }
+
+        let store = &mut context.store;
+        match store
+            .record_probes(scope.service, &definition.name, &probed)
+            .await
+        {
+            // The warning about the findings has already said so.
+            Err(error) if error.status() == ExitStatus::Forbidden => Ok(()),
+            result => result,
+        }
+    }
+
+    /// Puts the sagas with captured money first, and those without any effect last, so that
+    /// abandoned carts don't use up the repairs of a run.
+    pub(super) fn put_paid_first(&mut self) {
+        self.cases.sort_by_cached_key(|case| {
+            let facts = case.facts().unwrap_or_default();
+            let is_paid = facts.captured().is_some_and(Amount::is_positive);
+            (!is_paid, !facts.has_step_done())
+        });
     }
 
     pub(super) fn unprobed_count(&self) -> usize {

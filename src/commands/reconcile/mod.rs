@@ -9,18 +9,22 @@ mod repairs;
 pub mod report;
 mod screen;
 mod search;
+mod unfinished;
 
 use clap::Args;
 
-use self::cases::Reconciliation;
+use self::cases::{Reconciliation, SagaCase};
 use self::ledger::LedgerFlags;
 use self::report::ReconcileRun;
+use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::base::text::escape_terminal;
 use crate::changes::engine::bulk::pace::parse_percent;
 use crate::changes::{self, check_expected, request, warn_about_unused_flags};
+use crate::commands::runbook::report_unfinished_step;
 use crate::commands::saga::sources::{SagaFlags, SagaSource};
 use crate::domain::change::ItemTally;
+use crate::domain::runbook::UnfinishedStep;
 use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -32,10 +36,12 @@ use crate::sagas::probe::Prober;
 use crate::sagas::{findings, repair};
 use crate::session::context::Context;
 use crate::session::single_run::SingleRunArgs;
+use crate::store::postgres::named_lock::NamedLock;
 use crate::store::service::configured::explain_query_failure;
 use crate::store::{CommitMode, ReadTx};
 
-const DEFAULT_MAX_UNKNOWN: &str = "10%";
+const DEFAULT_MAX_UNKNOWN_PERCENT: u32 = 10;
+const MAX_SKIPPED_SAGAS: u64 = 5;
 const DEFAULT_LIMIT: u32 = 500;
 
 #[derive(Args, Clone, Debug)]
@@ -63,14 +69,10 @@ pub struct ReconcileArgs {
     #[arg(long, value_name = "N", default_value_t = 10)]
     max_repairs: u64,
     /// Repair nothing if more than this percentage of probes get no answer, which suggests a
-    /// participant is down
-    #[arg(
-        long,
-        value_name = "P%",
-        value_parser = parse_percent,
-        default_value = DEFAULT_MAX_UNKNOWN
-    )]
-    max_unknown: u32,
+    /// participant is down [default: 10%, but up to 5 sagas are only skipped if others get
+    /// answers]
+    #[arg(long, value_name = "P%", value_parser = parse_percent)]
+    max_unknown: Option<u32>,
     /// Run at most N probes per second
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = at_least(1_u32))]
     rate: u32,
@@ -89,8 +91,8 @@ pub struct ReconcileArgs {
 struct ReconcileLimits {
     /// The maximum number of new repairs.
     max_repairs: u64,
-    /// The percentage of probes that may go unanswered.
-    max_unanswered_percent: u32,
+    /// The percentage of probes that may go unanswered, if the operator has set one.
+    max_unanswered_percent: Option<u32>,
     /// The maximum number of sagas to examine.
     max_cases: usize,
     /// Whether a person is there to decide, so that the quiet period need not be over.
@@ -101,8 +103,20 @@ impl ReconcileLimits {
     /// Whether too many probes are unanswered to repair anything, even if the `remaining` ones all
     /// get answers.
     fn too_many_unanswered(self, prober: Prober, remaining: u64) -> bool {
-        prober.unknown_count * 100
-            > u64::from(self.max_unanswered_percent) * (prober.probe_count + remaining)
+        // A few sagas whose probes always fail must not stop the repair of all others.
+        let may_be_outage = match prober.silent_saga_count {
+            _ if self.max_unanswered_percent.is_some() => true,
+            0 | 1 => false,
+            2..=MAX_SKIPPED_SAGAS => remaining == 0 && !prober.has_full_answers,
+            _ => true,
+        };
+        let allowed = u64::from(self.allowed_percent()) * (prober.probe_count + remaining);
+        may_be_outage && prober.unknown_count * 100 > allowed
+    }
+
+    fn allowed_percent(self) -> u32 {
+        self.max_unanswered_percent
+            .unwrap_or(DEFAULT_MAX_UNKNOWN_PERCENT)
     }
 }
 
@@ -164,11 +178,12 @@ impl ReconcileArgs {
         result
             .require_quiet(context, &definition, scope, limits.is_attended)
             .await?;
+        result.record_probes(context, &definition, scope).await?;
         if limits.too_many_unanswered(prober, 0) {
             report::print(context, &run, &result, prober, RepairIntent::Refuse)?;
-            context
-                .console
-                .warn(&self.participant_down_warning(&result, prober));
+            let outage = describe_outage(&result, prober, limits);
+            context.console.warn(&outage);
+            report_unfinished_step(context, &UnfinishedStep::from_iter([as_sentence(&outage)]));
             return Ok(ExitStatus::Failed);
         }
 
@@ -177,30 +192,45 @@ impl ReconcileArgs {
             return report::print(context, &run, &result, prober, RepairIntent::Propose);
         }
 
-        // An invalid actor must fail the run, and not each of its repairs.
-        context.actor()?;
-        let preview = repairs::preview(context, &definition, &result, limits).await?;
-        if !preview.due.is_empty() {
-            let reason = preview.confirm(context, &service, &self.change)?;
-            repairs::apply(
-                context,
-                &definition,
-                &mut result,
-                &reason,
-                &mut prober,
-                limits,
-                &mut lock,
-            )
-            .await?;
-        }
-
-        findings::record_failed_compensations(context, &definition, &service).await?;
-        if result.any_repaired() {
-            refresh_findings(context, &definition, &service).await;
-        }
+        self.repair(
+            context,
+            &definition,
+            &service,
+            &mut result,
+            &mut prober,
+            &mut lock,
+        )
+        .await?;
         let status = report::print(context, &run, &result, prober, RepairIntent::Apply)?;
+        report_unfinished_step(context, &unfinished::describe(&result));
         fail_if_stopped(context)?;
         Ok(status)
+    }
+
+    async fn repair(
+        &self,
+        context: &mut Context<'_>,
+        definition: &SagaDefinition,
+        service: &str,
+        result: &mut Reconciliation,
+        prober: &mut Prober,
+        lock: &mut NamedLock,
+    ) -> Result<()> {
+        // An invalid actor must fail the run, and not each of its repairs.
+        context.actor()?;
+        let limits = self.limits(context);
+        result.put_paid_first();
+        let preview = repairs::preview(context, definition, result, limits).await?;
+        if !preview.due.is_empty() {
+            let reason = preview.confirm(context, service, &self.change)?;
+            repairs::apply(context, definition, result, &reason, prober, limits, lock).await?;
+        }
+
+        findings::record_failed_compensations(context, definition, service).await?;
+        if result.any_repaired() {
+            refresh_findings(context, definition, service).await;
+        }
+        Ok(())
     }
 
     /// Rejects unknown columns and warns about unused flags, before any work is done.
@@ -223,8 +253,7 @@ impl ReconcileArgs {
 
     /// The flags with which another run finds the same cases, if no others than `--id` are needed.
     fn scope_flags(&self) -> Option<String> {
-        let has_default_limits = self.limit == DEFAULT_LIMIT
-            && parse_percent(DEFAULT_MAX_UNKNOWN).is_ok_and(|percent| percent == self.max_unknown);
+        let has_default_limits = self.limit == DEFAULT_LIMIT && self.max_unknown.is_none();
         let flags = self.ids.iter().map(|id| format!(" --id={}", quote(id)));
         has_default_limits.then(|| flags.collect())
     }
@@ -239,26 +268,25 @@ impl ReconcileArgs {
             max_cases: usize::try_from(self.limit).unwrap_or(usize::MAX),
         }
     }
+}
 
-    fn participant_down_warning(&self, result: &Reconciliation, prober: Prober) -> String {
-        let Prober {
-            probe_count: probes_run,
-            unknown_count: unknown,
-            ..
-        } = prober;
-        let mut warning = format!(
-            "repairs were skipped because a participant seems to be down: \
-             {unknown} of {probes_run} probes got no answer, and --max-unknown allows {}%",
-            self.max_unknown
-        );
+fn describe_outage(result: &Reconciliation, prober: Prober, limits: ReconcileLimits) -> String {
+    let silent = result.cases.iter().find_map(SagaCase::silent_probe);
+    let mut warning = format!(
+        "repairs were skipped because the participant behind the probe {} seems to be down: \
+         {} of {} probes got no answer, and --max-unknown allows {}%",
+        silent.unwrap_or_default(),
+        prober.unknown_count,
+        prober.probe_count,
+        limits.allowed_percent()
+    );
 
-        let unprobed_count = result.unprobed_count();
-        if unprobed_count > 0 {
-            let sagas = counted(unprobed_count, "remaining saga was", "remaining sagas were");
-            warning.push_str(&format!("; {sagas} not probed"));
-        }
-        warning
+    let unprobed_count = result.unprobed_count();
+    if unprobed_count > 0 {
+        let sagas = counted(unprobed_count, "remaining saga was", "remaining sagas were");
+        warning.push_str(&format!("; {sagas} not probed"));
     }
+    warning
 }
 
 /// Returns the service's name. Fails unless the operator schema can record findings and, if `apply`

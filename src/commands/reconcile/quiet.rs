@@ -54,7 +54,7 @@ impl SagaCase {
             saga_id: self.saga_id.clone(),
             digest: None,
         };
-        if let Some(need) = SagaNeed::unless_quiet(self.status?, &self.activity) {
+        if let Some(need) = SagaNeed::before_refund(self.status?, &self.activity, is_attended) {
             self.wait_for(need);
             return Some(sighting);
         }

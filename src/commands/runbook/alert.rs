@@ -22,6 +22,19 @@ pub(super) fn build(context: &Context<'_>, run: &RunbookRun<'_>, reports: &[Step
             alert.problems.push(problem);
         } else if report.result == StepResult::NotRun {
             alert.unchecked.push(report.name.clone());
+        } else if let Some(unfinished) =
+            report.output.as_ref().and_then(|it| it.unfinished.as_ref())
+            && step.access.makes_change
+        {
+            let name = &report.name;
+            let command = preview_command(step, &run.redactor).in_profile(context.profile_name());
+            let text = format!("Step `{name}` didn't finish its work. {unfinished}");
+            // It has a key of its own, so that it is news after a failure.
+            alert.problems.push(AlertProblem {
+                key: Some(format!("{name} unfinished")),
+                names: unfinished.subjects.clone(),
+                ..AlertProblem::new(CheckState::Warning, text, Some(command.line()))
+            });
         } else if has_acknowledged_checks(report) {
             let name = &report.name;
             alert.acknowledged.push(name.clone());
@@ -81,10 +94,11 @@ fn describe_failure(report: &StepReport) -> String {
     };
 
     let failure = format!("Step `{name}` failed with exit code {}", output.exit_code);
-    match &output.error {
+    match (&output.error, &output.unfinished) {
         _ if message == Some(SKIPPED_MESSAGE) => format!("{failure}. {SKIPPED_MESSAGE}"),
-        Some(error) => format!("{failure}: {error}."),
-        None => format!("{failure}. Run its command to see why:"),
+        (Some(error), _) => format!("{failure}: {error}."),
+        (None, Some(unfinished)) => format!("{failure}. {unfinished}"),
+        (None, None) => format!("{failure}. Run its command to see why:"),
     }
 }
 

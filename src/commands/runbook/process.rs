@@ -7,14 +7,14 @@ use std::io;
 use std::process::{self, Stdio};
 use std::time::Duration;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::io::AsyncReadExt;
 use tokio::process::{Child, Command};
 
 use crate::base::duration;
 use crate::base::text::{first_chars, first_line};
 use crate::changes::HANDED_OVER;
-use crate::domain::runbook::{RunbookStep, StepOutput};
+use crate::domain::runbook::{RunbookStep, StepOutput, UnfinishedStep};
 use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{ConnectionFlags, program_name};
@@ -32,6 +32,8 @@ const MAX_OUTPUT_BYTES: u64 = 16 * 1024 * 1024;
 /// Starts the last line of a step's output if the step has failed. Its standard error can't be read
 /// instead, because that has to remain the user's terminal.
 const ERROR_PREFIX: &str = "whizbang-step-error: ";
+/// Starts the line before that, or else the last, if the step has left work unfinished.
+const UNFINISHED_PREFIX: &str = "whizbang-step-unfinished: ";
 const MAX_ERROR_CHARS: usize = 300;
 
 /// The result of a step's process.
@@ -167,13 +169,12 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
         .and_then(|code| u8::try_from(code).ok())
         .unwrap_or(ExitStatus::Failed as u8);
     let text = String::from_utf8_lossy(stdout);
-    let (stdout, error) = match text.trim_end().rsplit_once(ERROR_PREFIX) {
-        Some((rest, error)) if exit != 0 && !error.contains('\n') => (rest, Some(error.to_owned())),
-        _ => (&*text, None),
-    };
+    let (stdout, error) = split_last_line(&text, ERROR_PREFIX);
+    let (stdout, unfinished) = split_last_line(stdout, UNFINISHED_PREFIX);
     let mut output = StepOutput {
         exit_code: exit,
-        error,
+        error: error.filter(|_| exit != 0),
+        unfinished: unfinished.and_then(|json| serde_json::from_str(&json).ok()),
         was_killed: status.code().is_none(),
         ..StepOutput::default()
     };
@@ -196,6 +197,14 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
     FinishedStep {
         output,
         message: Some(text).filter(|text| !text.is_empty()),
+    }
+}
+
+/// Takes the last line off the output if it has this prefix, and returns the rest of that line too.
+fn split_last_line<'t>(output: &'t str, prefix: &str) -> (&'t str, Option<String>) {
+    match output.trim_end().rsplit_once(prefix) {
+        Some((rest, line)) if !line.contains('\n') => (rest, Some(line.to_owned())),
+        _ => (output, None),
     }
 }
 
@@ -228,6 +237,15 @@ pub fn report_to_parent(console: &mut Console, error: &Error) {
     let line = first_chars(first_line(&message), MAX_ERROR_CHARS);
     // The exit code still says that it has failed.
     let _ = console.print(&format!("{ERROR_PREFIX}{line}\n"));
+}
+
+/// Tells the runbook what this step has left unfinished, if it is a step. This must follow its report.
+pub fn report_unfinished_step(context: &mut Context<'_>, work: &UnfinishedStep) {
+    if is_step(&context.env) && !work.sentences.is_empty() {
+        let _ = context
+            .console
+            .print(&format!("{UNFINISHED_PREFIX}{}\n", json!(work)));
+    }
 }
 
 /// Makes this process stop when its parent exits, if it is a step of a runbook that makes changes.

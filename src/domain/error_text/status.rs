@@ -277,10 +277,10 @@ fn is_dotnet_name(text: &str, phrase: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use crate::base::instant::Instant;
-    use crate::domain::judgement::{FailureCase, Judge, Verdict};
+    use crate::domain::judgement::FailureCase;
 
     #[test]
-    fn a_rejection_is_recognized_in_any_language() {
+    fn a_status_is_recognized_in_any_language() {
         for text in [
             "System.Net.WebException: Der Remoteserver hat einen Fehler zurückgegeben: (400) \
              Ungültige Anforderung.",
@@ -298,11 +298,6 @@ mod tests {
         ] {
             let case = FailureCase::from_error(Some(text), Instant::Infinity);
             assert_eq!(case.status, Some(400), "{text}");
-            assert_eq!(
-                Judge::default().judge(&case).unwrap().verdict,
-                Verdict::Compensate,
-                "{text}"
-            );
         }
     }
 

@@ -149,6 +149,7 @@ impl ConfiguredRule {
             cause: ErrorCause::of_recognized(verdict),
             rule: self.name.clone(),
             why,
+            is_configured: true,
             attempts_used_up: case.attempts_used_up(limits),
         }
     }

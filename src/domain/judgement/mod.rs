@@ -118,6 +118,8 @@ pub struct Judgement {
     pub rule: String,
     /// Why the rule matched, without a full stop.
     pub why: String,
+    /// Whether the rule is the team's own. A built-in one only advises.
+    pub is_configured: bool,
     /// Whether [`JudgementLimits::attempts`] is reached. This says nothing about the error, so it
     /// never changes the verdict.
     pub attempts_used_up: bool,
@@ -167,14 +169,6 @@ impl Judge {
             }
         }
         limits
-    }
-
-    /// The lowest [`JudgementLimits::same_error`] of any message type.
-    pub fn min_same_error_limit(&self) -> i32 {
-        self.overrides
-            .iter()
-            .filter_map(|limit_override| limit_override.same_error)
-            .fold(self.limits.same_error, i32::min)
     }
 
     /// Judges a case, or returns `None` if no failure is known.

@@ -42,7 +42,7 @@ pub static BUILT_IN_RULES: &[BuiltInRule] = &[
     },
     BuiltInRule {
         name: "declined",
-        description: "a decline (status 402 or a decline message) is final, unless it may pass",
+        description: "a declined payment is probably final, unless the error also looks transient",
         evaluate: check_declined,
     },
     BuiltInRule {
@@ -87,11 +87,6 @@ pub static BUILT_IN_RULES: &[BuiltInRule] = &[
         evaluate: check_repeated,
     },
     BuiltInRule {
-        name: "rejected",
-        description: "any other 4xx is a business rejection, unless it asks for a later attempt",
-        evaluate: check_rejected,
-    },
-    BuiltInRule {
         name: LAST_RULE,
         description: "no other rule matches",
         evaluate: check_unknown,
@@ -106,6 +101,7 @@ impl BuiltInRule {
             cause: self.cause(case, verdict),
             rule: rule.clone(),
             why,
+            is_configured: false,
             attempts_used_up: case.attempts_used_up(limits),
         });
 
@@ -268,12 +264,8 @@ fn check_declined(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict
         return None;
     }
 
-    let why = if case.status == Some(402) {
-        "status 402".to_owned()
-    } else {
-        let phrase = case.find_phrase(phrases::DECLINED)?;
-        format!("the error contains `{phrase}`")
-    };
+    let phrase = case.find_phrase(phrases::DECLINED)?;
+    let why = format!("the error contains `{phrase}`");
     Some((Verdict::Compensate, why))
 }
 
@@ -377,11 +369,6 @@ fn describe_attempts(case: &FailureCase<'_>, limits: JudgementLimits) -> String 
 }
 
 fn check_repeated(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
-    // These statuses describe the receiver's state, so repeats do not make the message poison.
-    if matches!(case.status, Some(404 | 410)) {
-        return None;
-    }
-
     let repeat_count = case.same_error_count()?;
     let threshold = limits.same_error;
     if repeat_count < i64::from(threshold) {
@@ -390,14 +377,6 @@ fn check_repeated(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Ve
 
     let why = format!("attempts with this error: {repeat_count} (poison threshold: {threshold})");
     Some((Verdict::Quarantine, why))
-}
-
-fn check_rejected(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
-    let status = case.status.filter(|status| (400..500).contains(status))?;
-
-    // A job may refund what was rejected, so the answer must be final.
-    let may_change = matches!(status, 423 | 425) || find_transient_text(case).is_some();
-    (!may_change).then(|| (Verdict::Compensate, format!("status {status}")))
 }
 
 fn check_no_outcome(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {

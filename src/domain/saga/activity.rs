@@ -17,6 +17,7 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::{PostponementKind, Postponer};
+use crate::domain::status::Disposition;
 
 /// How long screens take a requeued message to be on its way, if no quiet period is set.
 const ASSUMED_QUIET_PERIOD: Duration = Duration::from_secs(3600);
@@ -34,6 +35,8 @@ pub struct SagaMessage {
     /// Who has postponed it, if that is recorded.
     pub postponed_by: Option<String>,
     pub cause: Option<ErrorCause>,
+    /// Whether the cause comes from one of the team's own rules, or a person has accepted it.
+    pub is_cause_confirmed: bool,
     /// A few words that tell its error from others.
     pub error: Option<String>,
     pub recovery_attempts: i32,
@@ -43,12 +46,19 @@ pub struct SagaMessage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SagaMessageState {
     Queued,
+    /// The application has scheduled it for this time, which is more than the saga's SLA away.
+    ScheduledFar(Instant),
     /// It is a dead letter that the service will requeue.
     WillBeRetried,
     /// It is a dead letter that nobody has decided about.
     Undecided,
     Postponed(PostponementKind),
+    /// A person has given it up.
     GivenUp,
+    /// The service has used up its retries, which a long outage can cause too.
+    GivenUpByService,
+    /// The service has closed its dead letter without running it.
+    Discarded,
     /// It has run, or a newer row, a newer dead letter or a compensation has taken its place.
     Settled,
 }
@@ -64,7 +74,12 @@ impl SagaMessageState {
 
     pub fn of_dead_letter(letter: &DeadLetter, postponed_as: Option<PostponementKind>) -> Self {
         match (letter.state, postponed_as) {
-            (DeadLetterState::GivenUp, _) => Self::GivenUp,
+            (DeadLetterState::GivenUp, _)
+                if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED =>
+            {
+                Self::GivenUp
+            }
+            (DeadLetterState::GivenUp, _) => Self::GivenUpByService,
             (DeadLetterState::Requeued | DeadLetterState::Replaced, _)
             | (_, Some(PostponementKind::Compensated)) => Self::Settled,
             (_, Some(kind)) => Self::Postponed(kind),
@@ -86,13 +101,20 @@ impl SagaMessage {
         self.dead_letter_id.unwrap_or(self.message_id)
     }
 
-    /// Whether it is known never to take effect.
+    /// Whether it is known never to take effect. A built-in rule only guesses that, and a job must
+    /// not pay on a guess.
     pub fn is_abandoned(&self) -> bool {
-        match self.state {
-            SagaMessageState::GivenUp => true,
-            SagaMessageState::Undecided => self.cause == Some(ErrorCause::Rejected),
-            _ => false,
-        }
+        self.state == SagaMessageState::GivenUp || (self.is_rejected() && self.is_cause_confirmed)
+    }
+
+    pub fn is_presumed_rejected(&self) -> bool {
+        self.is_rejected() && !self.is_cause_confirmed
+    }
+
+    fn is_rejected(&self) -> bool {
+        use SagaMessageState::{GivenUpByService, Undecided};
+        matches!(self.state, Undecided | GivenUpByService)
+            && self.cause == Some(ErrorCause::Rejected)
     }
 
     pub fn is_finished(&self) -> bool {
@@ -115,14 +137,20 @@ impl SagaMessage {
                 Some(actor) => format!("was {} by {actor}", kind.participle()),
                 None => format!("was {}", kind.participle()),
             },
+            (SagaMessageState::ScheduledFar(at), _) => {
+                format!("is scheduled for {}", at.date_and_time())
+            }
             (SagaMessageState::GivenUp, _) => "was given up".to_owned(),
+            (SagaMessageState::Discarded, _) => "was discarded by the service".to_owned(),
             (SagaMessageState::Settled, _) => "is no longer waiting".to_owned(),
             (_, Some(ErrorCause::NeedsAFix)) => format!("fails with {error}"),
             (SagaMessageState::Queued, _) => "is still in its queue".to_owned(),
             (SagaMessageState::WillBeRetried, _) => "will be retried".to_owned(),
-            (_, Some(ErrorCause::Rejected)) => "was rejected".to_owned(),
+            (_, Some(ErrorCause::Rejected)) if self.is_cause_confirmed => "was rejected".to_owned(),
+            (_, Some(ErrorCause::Rejected)) => "seems to have been rejected".to_owned(),
             (_, Some(ErrorCause::CheckFirst)) => "may have taken effect".to_owned(),
             (SagaMessageState::Undecided, _) => format!("failed with {error}"),
+            (SagaMessageState::GivenUpByService, _) => "has used up its retries".to_owned(),
         }
     }
 }
@@ -133,7 +161,7 @@ pub struct SagaActivity {
     pub messages: Vec<SagaMessage>,
     /// The ticks of the library's watchdog, which don't keep a saga from being quiet.
     pub ticks: Vec<SagaMessage>,
-    /// When changes returned one of its messages to its queue.
+    /// When changes let one of its messages run.
     pub release_times: Vec<Instant>,
     /// How many events its own streams have. An event stays after its message is published.
     pub event_count: i64,
@@ -149,14 +177,23 @@ impl SagaActivity {
         }
     }
 
+    /// The same, for a person who has been warned about the rejections that are only presumed.
+    #[must_use]
+    pub fn with_causes_confirmed(mut self) -> Self {
+        for message in &mut self.messages {
+            message.is_cause_confirmed = true;
+        }
+        self
+    }
+
     pub fn unfinished(&self) -> impl Iterator<Item = &SagaMessage> {
         self.messages
             .iter()
             .filter(|message| !message.is_finished())
     }
 
-    /// Says that a message was requeued within the quiet period, if one was.
-    pub fn describe_recent_requeue(
+    /// Says that a message was requeued or released within the quiet period, if one was.
+    pub fn describe_recent_release(
         &self,
         definition: &SagaDefinition,
         now: Instant,
@@ -170,7 +207,7 @@ impl SagaActivity {
 
         (latest.saturating_add(period) > now).then(|| {
             format!(
-                "a message was requeued in the last {}",
+                "a message was released in the last {}",
                 format_coarse(period)
             )
         })
@@ -197,7 +234,7 @@ impl SagaActivity {
             warnings.push(format!("{others} unfinished."));
         }
         if warnings.is_empty()
-            && let Some(requeue) = self.describe_recent_requeue(definition, now)
+            && let Some(requeue) = self.describe_recent_release(definition, now)
         {
             warnings.push(format!("A receiver may still act, because {requeue}."));
         }

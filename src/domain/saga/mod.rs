@@ -12,6 +12,7 @@ pub mod ledger;
 pub mod library;
 pub mod money;
 pub mod need;
+pub mod probed;
 pub mod repair;
 pub mod report;
 pub mod row;

@@ -5,6 +5,7 @@ use uuid::Uuid;
 use super::activity::{SagaActivity, SagaMessage, SagaMessageState};
 use super::aftermath::AFTER_COMPENSATION;
 use super::library::TICK_TYPE_SUFFIX;
+use super::probed::ProbedSaga;
 use super::stuck::StuckCriterion;
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::instant::Instant;
@@ -13,20 +14,32 @@ use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::Postponer;
 
 /// If a saga has several messages, the first of these kinds decides.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
-#[strum(serialize_all = "kebab-case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum NeedKind {
     Fix,
     Decision,
     Replay,
+    /// A compensation of a saga that is known to be paid.
     Refund,
+    /// A compensation of a saga that may or may not be paid.
+    Compensation,
+    /// A compensation that has nothing to undo.
+    Cancellation,
+    Completion,
     /// A message is on its way.
     Time,
 }
 
 impl NeedKind {
+    /// The value of the released field, which makes fewer distinctions.
     pub fn name(self) -> &'static str {
-        self.into()
+        match self {
+            Self::Fix => "fix",
+            Self::Decision | Self::Completion => "decision",
+            Self::Replay => "replay",
+            Self::Refund | Self::Compensation | Self::Cancellation => "refund",
+            Self::Time => "time",
+        }
     }
 
     fn of_message(message: &SagaMessage) -> Self {
@@ -59,16 +72,18 @@ pub struct SagaNeed {
     pub is_left_to_person: bool,
     /// The saga's status, which is a failed compensation also if it was ours that failed.
     pub status: SagaStatus,
+    /// When the probes gave the answers that it follows from, if it does.
+    pub probed_at: Option<Instant>,
 }
 
 impl SagaNeed {
-    /// Finds what a saga needs, as far as its row and its messages show. Only its probes know
-    /// whether it was paid.
+    /// Finds what a saga needs, as far as its row, its messages and its last probes show.
     pub fn find(
         definition: &SagaDefinition,
         saga: &Saga,
         status: SagaStatus,
         activity: &SagaActivity,
+        probed: Option<&ProbedSaga>,
         now: Instant,
     ) -> Self {
         let dead_ticks = activity.ticks.iter();
@@ -92,35 +107,60 @@ impl SagaNeed {
             .find(|message| message.is_abandoned());
         let can_compensate = definition.compensate.is_some();
 
+        let mut probed_at = None;
+        let probed = probed.filter(|probed| {
+            probed.revision == saga.revision()
+                && activity.doubt.is_none()
+                && activity.release_times.iter().all(|at| *at < probed.at)
+        });
+
         let (kind, reason) =
-            if let Some(requeue) = activity.describe_recent_requeue(definition, now) {
+            if let Some(requeue) = activity.describe_recent_release(definition, now) {
                 (NeedKind::Time, requeue)
             } else if status == SagaStatus::CompensationFailed {
-                (NeedKind::Refund, "its compensation failed".to_owned())
+                (NeedKind::Compensation, "its compensation failed".to_owned())
             } else if status == SagaStatus::Compensating {
                 (NeedKind::Decision, UNFINISHED_COMPENSATION.to_owned())
+            } else if let Some(probed) = probed {
+                probed_at = Some(probed.at);
+                probed.need()
             } else if let Some(symptom) = symptom {
                 (NeedKind::Decision, symptom.why)
             } else if let Some(doubt) = &activity.doubt {
                 (NeedKind::Decision, doubt.clone())
             } else if let Some(message) = abandoned {
                 let kind = if can_compensate {
-                    NeedKind::Refund
+                    NeedKind::Compensation
                 } else {
                     NeedKind::Decision
                 };
                 (kind, format!("{} {}", message.name, message.predicate()))
             } else {
-                (NeedKind::Decision, "it has no messages left".to_owned())
+                (NeedKind::Decision, "nothing is queued for it".to_owned())
             };
         Self {
             is_left_to_person: activity.doubt.is_some(),
+            probed_at,
             ..Self::without_message(kind, reason, status)
         }
     }
 
+    /// Finds what keeps `reconcile` from compensating a saga. Only a person at its prompt may accept
+    /// that a message was rejected if no rule of the team says so.
+    pub fn before_refund(
+        status: SagaStatus,
+        activity: &SagaActivity,
+        is_attended: bool,
+    ) -> Option<Self> {
+        if is_attended {
+            Self::unless_quiet(status, &activity.clone().with_causes_confirmed())
+        } else {
+            Self::unless_quiet(status, activity)
+        }
+    }
+
     /// Finds what keeps a saga from being quiet, if anything does.
-    pub fn unless_quiet(status: SagaStatus, activity: &SagaActivity) -> Option<Self> {
+    fn unless_quiet(status: SagaStatus, activity: &SagaActivity) -> Option<Self> {
         Self::for_messages(status, activity.unfinished()).or_else(|| {
             let doubt = activity.doubt.clone()?;
             Some(Self::without_message(NeedKind::Decision, doubt, status))
@@ -152,14 +192,15 @@ impl SagaNeed {
         status: SagaStatus,
         messages: impl Iterator<Item = &'m SagaMessage>,
     ) -> Option<Self> {
-        let message = messages.min_by_key(|message| NeedKind::of_message(message))?;
+        // A distant message matters only once the others are finished.
+        let message = messages.min_by_key(|message| {
+            let is_distant = matches!(message.state, SagaMessageState::ScheduledFar(_));
+            (is_distant, NeedKind::of_message(message))
+        })?;
+        let reason = format!("{} {}", message.name, message.predicate());
         Some(Self {
-            kind: NeedKind::of_message(message),
-            reason: format!("{} {}", message.name, message.predicate()),
             message: Some(message.clone()),
-            operation_id: None,
-            is_left_to_person: false,
-            status,
+            ..Self::without_message(NeedKind::of_message(message), reason, status)
         })
     }
 
@@ -171,6 +212,7 @@ impl SagaNeed {
             operation_id: None,
             is_left_to_person: false,
             status,
+            probed_at: None,
         }
     }
 
@@ -184,6 +226,11 @@ impl SagaNeed {
         self.message.as_ref().is_some_and(|message| {
             message.dead_letter_id.is_some() && message.name.contains(TICK_TYPE_SUFFIX)
         })
+    }
+
+    pub fn is_for_presumed_rejection(&self) -> bool {
+        let message = self.message.as_ref();
+        message.is_some_and(SagaMessage::is_presumed_rejected)
     }
 
     /// Whether a person has already chosen to let the saga wait.
@@ -200,7 +247,10 @@ impl SagaNeed {
             (NeedKind::Replay, Some(message)) => format!("a replay of {}", message.name),
             (NeedKind::Fix, _) => format!("a fix: {reason}"),
             (NeedKind::Decision | NeedKind::Replay, _) => format!("a decision: {reason}"),
-            (NeedKind::Refund, _) => format!("a refund, if paid: {reason}"),
+            (NeedKind::Refund, _) => format!("a refund: {reason}"),
+            (NeedKind::Compensation, _) => format!("a refund, if paid: {reason}"),
+            (NeedKind::Cancellation, _) => format!("a cancellation: {reason}"),
+            (NeedKind::Completion, _) => format!("a completion: {reason}"),
             (NeedKind::Time, _) => format!("time: {reason}"),
         }
     }
@@ -211,11 +261,25 @@ impl SagaNeed {
 
     /// Says what to do about its message, if there is a choice.
     pub fn advice(&self) -> Option<&'static str> {
-        let has_choice =
-            self.message.is_some() && matches!(self.kind, NeedKind::Fix | NeedKind::Decision);
-        has_choice.then_some(
-            "Give the message up only if it must never run. The saga can then be refunded.",
-        )
+        if self.is_for_presumed_rejection() {
+            return Some(
+                "If the rejection is final, give the message up, or add a [[classify]] rule for \
+                 its error. A job can then refund the saga.",
+            );
+        }
+
+        match self.message.as_ref()?.state {
+            SagaMessageState::Discarded => {
+                Some("The message never ran, and no job refunds the saga because of that.")
+            }
+            SagaMessageState::GivenUpByService => Some(
+                "The service has given the message up. A job refunds the saga only if you give it \
+                 up too.",
+            ),
+            _ => matches!(self.kind, NeedKind::Fix | NeedKind::Decision).then_some(
+                "Give the message up only if it must never run. The saga can then be refunded.",
+            ),
+        }
     }
 }
 

@@ -1,15 +1,23 @@
 //! Checks for the violations that `invariant check` has recorded. The invariants' queries can be
 //! slow, so they are not run here.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration::format_largest_unit;
 use crate::base::instant::Instant;
+use crate::base::sentences::{Sentences, capitalize};
 use crate::domain::check::MeasuredValue;
+use crate::domain::finding::{InvariantFinding, OPEN};
 use crate::domain::invariant::{Invariant, InvariantQuery, InvariantSeverity, InvariantVerdict};
+use crate::domain::saga::aftermath::AFTER_COMPENSATION;
+use crate::domain::saga::money::MoneyTotals;
+use crate::domain::saga::stuck::PAST_DEADLINE;
+use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
-use crate::store::operator::findings::{self, LastCheck};
+use crate::invocation::suggest::quote;
+use crate::store::operator::findings::{self, FindingFilter, LastCheck};
 use crate::store::service::health::invariants;
 use crate::store::{Capabilities, ReadTx};
 
@@ -21,7 +29,8 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
             "invariants",
             "0",
             "",
-            "Open findings, as `invariant check` has last stored them.",
+            "Open findings, as `invariant check` and `reconcile` have last stored them. Overdue \
+             sagas count only in `stuck-sagas`.",
         ),
         MeasureDefinition::count("invariants-critical", "", "0", "Open critical findings."),
         MeasureDefinition::age(
@@ -38,19 +47,28 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 /// The default warning threshold of `invariants-checked`.
 const MAX_AGE: Duration = Duration::from_secs(90_000);
 
+/// How many of the compensations that have gone wrong a post names.
+const MAX_NAMED_LOSSES: usize = 3;
+
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     tx.capabilities().require_findings()?;
     tx.capabilities().forbid_hidden_audit_log()?;
-    let last_checks = findings::fetch_last_checks(tx).await?;
+    // `stuck-sagas` counts the overdue sagas.
+    let mut last_checks = findings::fetch_last_checks(tx).await?;
+    last_checks.retain(|check| !is_of_saga(&check.invariant, PAST_DEADLINE));
 
     // Don't report UNKNOWN forever for a service that does not use invariants.
-    if last_checks.is_empty() && !cache.options.requested_by_name {
+    let configured = cache.invariants().unwrap_or_default();
+    let is_unused = last_checks
+        .iter()
+        .all(|check| check.open == 0 && is_checked_by_reconcile(check, configured));
+    if is_unused && !cache.options.requested_by_name {
         // Someone who configured an invariant relies on it, so people are still told.
-        let configured = cache.invariants().unwrap_or_default();
         let is_configured =
             |invariant: &Invariant| matches!(invariant.query, InvariantQuery::Configured(_));
         if configured.iter().any(is_configured) {
-            cache.invariant_gaps = InvariantCoverage::of(configured, &[], tx.capabilities()).gaps;
+            cache.invariant_gaps =
+                InvariantCoverage::of(configured, &last_checks, tx.capabilities()).gaps;
         }
         return Ok(CheckReading::omitted());
     }
@@ -93,22 +111,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     if open_count > 0 {
         let reading = CheckReading::new(values, message, "finding list --state open");
-        let postponed_count = count_postponed(tx, cache).await?;
-        cache.postponed_finding_count = postponed_count;
-
-        let advice = match open_count - postponed_count {
-            0 => return Ok(reading),
-            count if postponed_count > 0 => format!(
-                "{count} of {open_count} findings {} attention",
-                if count == 1 { "needs" } else { "need" }
-            ),
-            count => counted(
-                count,
-                "invariant finding is open",
-                "invariant findings are open",
-            ),
-        };
-        return Ok(reading.with_advice(advice, None));
+        return advise(tx, cache, reading, &last_checks).await;
     }
 
     let reading = CheckReading::new(values, message, "invariant check");
@@ -118,6 +121,114 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     } else {
         Ok(reading)
     }
+}
+
+/// Whether `reconcile` records this check, so that it doesn't show that anyone runs the others.
+fn is_checked_by_reconcile(check: &LastCheck, invariants: &[Invariant]) -> bool {
+    match invariants.iter().find(|it| it.name == check.invariant) {
+        Some(invariant) => invariant.saga.is_some(),
+        None => check.invariant.contains(':'),
+    }
+}
+
+/// Whether `invariant` is the built-in one with this name, of any kind of saga.
+fn is_of_saga(invariant: &str, name: &str) -> bool {
+    invariant.split_once(':').is_some_and(|(_, it)| it == name)
+}
+
+/// Says what to do about the open findings.
+async fn advise(
+    tx: &mut ReadTx<'_>,
+    cache: &mut ServiceCache,
+    reading: CheckReading,
+    last_checks: &[LastCheck],
+) -> Result<CheckReading> {
+    let open_count: i64 = last_checks.iter().map(|check| check.open).sum();
+    let postponed_count = count_postponed(tx, cache).await?;
+    cache.postponed_finding_count = postponed_count;
+
+    let advice = match open_count - postponed_count {
+        0 => return Ok(reading),
+        count if postponed_count > 0 => format!(
+            "{count} of {open_count} findings {} attention",
+            if count == 1 { "needs" } else { "need" }
+        ),
+        count => counted(
+            count,
+            "invariant finding is open",
+            "invariant findings are open",
+        ),
+    };
+
+    // Each of these is money that is already lost, so each is news, whatever else is open.
+    let losses = fetch_losses(tx, last_checks).await?;
+    let Some(newest) = losses.first() else {
+        return Ok(reading.with_advice(advice, None));
+    };
+    let mut headline = summarize_losses(&losses);
+    if open_count > losses.len() as i64 {
+        headline += &format!(". {} in all", capitalize(&advice));
+    }
+    let mut text = Sentences::from_iter(losses.iter().take(MAX_NAMED_LOSSES).map(describe_loss));
+    text.extend((losses.len() > MAX_NAMED_LOSSES).then_some("`finding list` has the others."));
+    let saga_id = quote(newest.saga_id.as_deref().unwrap_or(&newest.key));
+    Ok(reading
+        .with_advice(headline.clone(), Some(&format!("saga show {saga_id}")))
+        .with_short_command("finding list --state open")
+        .with_alert_text(format!("{headline}. {text}"))
+        .with_names(losses.iter().map(|finding| finding.key.clone())))
+}
+
+/// Fetches the open findings about sagas that have gone on after their compensation, newest first.
+async fn fetch_losses(
+    tx: &mut ReadTx<'_>,
+    last_checks: &[LastCheck],
+) -> Result<Vec<InvariantFinding>> {
+    const MAX_LOSSES: i64 = 100;
+
+    let violated = last_checks
+        .iter()
+        .filter(|check| check.open > 0 && is_of_saga(&check.invariant, AFTER_COMPENSATION));
+    let filter = FindingFilter {
+        services: vec![tx.capabilities().service.clone()],
+        invariants: violated.map(|check| check.invariant.clone()).collect(),
+        states: vec![OPEN.to_owned()],
+        ..FindingFilter::default()
+    };
+    if filter.invariants.is_empty() {
+        return Ok(Vec::new());
+    }
+    findings::list(tx, &filter, TimeOrder::Newest, None, MAX_LOSSES).await
+}
+
+/// Counts the sagas and their money. One saga can have a finding for each of its steps.
+fn summarize_losses(losses: &[InvariantFinding]) -> String {
+    let sagas = BTreeMap::from_iter(losses.iter().map(|it| (&it.saga_id, &it.details)));
+    let mut money = MoneyTotals::default();
+    for details in sagas.values() {
+        let amount = details["amount"].as_str().and_then(|it| it.parse().ok());
+        money.add(amount, details["currency"].as_str());
+    }
+
+    let subject = match sagas.len() {
+        1 => "a compensated saga needs attention".to_owned(),
+        count => format!("{count} compensated sagas need attention"),
+    };
+    if money.has_amounts() {
+        format!("{subject}, with {money} at stake")
+    } else {
+        subject
+    }
+}
+
+fn describe_loss(finding: &InvariantFinding) -> String {
+    let problem = finding.details["problem"].as_str();
+    format!(
+        "The {} saga {} was refunded, but {}.",
+        finding.saga.as_deref().unwrap_or_default(),
+        finding.saga_id.as_deref().unwrap_or(&finding.key),
+        problem.unwrap_or("has a new problem"),
+    )
 }
 
 /// Counts the open findings that follow from a saga being postponed.
@@ -134,6 +245,7 @@ async fn count_postponed(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Resul
     let ids = Vec::from_iter(postponed.iter().map(|(_, id)| id.clone()));
     let mut found = findings::look_up(tx, &services, &[], &ids).await?;
     found.retain(|finding| finding.is_open() && finding.follows_from(postponed));
+    found.retain(|finding| !finding.is_past_deadline());
     Ok(found.len() as i64)
 }
 

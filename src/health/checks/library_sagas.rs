@@ -87,11 +87,25 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         ),
     };
 
-    Ok(if sagas.stuck_count == 0 {
-        reading
+    if sagas.stuck_count == 0 {
+        return Ok(reading);
+    }
+
+    let reading = reading
+        .with_advice(message, None)
+        .with_short_command("saga stuck");
+    if cache.options.requested_by_name {
+        return Ok(reading);
+    }
+    let Ok(configured) = cache.sagas(tx).await else {
+        return Ok(reading);
+    };
+    let other_count = configured.other_stuck_count();
+    let other = if other_count < configured.stuck_count {
+        " other"
     } else {
-        reading
-            .with_advice(message, None)
-            .with_short_command("saga stuck")
-    })
+        ""
+    };
+    let total = other_count + sagas.stuck_count;
+    Ok(reading.joined_with("stuck-sagas", format!("{total}{other} sagas are stuck")))
 }

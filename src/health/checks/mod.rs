@@ -227,6 +227,8 @@ pub struct CheckAdvice {
     pub is_explained: bool,
     /// What the all-clear has to say, as a sentence.
     pub closing_note: Option<&'static str>,
+    /// Another check, and a text for both with which the overview can give them one line.
+    pub joined_with: Option<(&'static str, String)>,
 }
 
 impl CheckReading {
@@ -307,6 +309,13 @@ impl CheckReading {
     fn with_remedy(mut self, remedy: &str) -> Self {
         if let Some(advice) = &mut self.advice {
             advice.remedy = Some(remedy.to_owned());
+        }
+        self
+    }
+
+    fn joined_with(mut self, check: &'static str, text: String) -> Self {
+        if let Some(advice) = &mut self.advice {
+            advice.joined_with = Some((check, text));
         }
         self
     }

@@ -33,7 +33,8 @@ impl RepairSession<'_> {
             return self.check_planned_messages(&activity);
         };
 
-        if let Some(need) = SagaNeed::unless_quiet(task.definition.status(task.saga), &activity) {
+        let status = task.definition.status(task.saga);
+        if let Some(need) = SagaNeed::before_refund(status, &activity, is_attended) {
             // The message may be gone by the next attempt, but its receiver needs the full period.
             quiet::restart(context, task.definition, self.key).await?;
 

@@ -19,6 +19,7 @@ pub mod migrate;
 mod notifications;
 pub mod operations;
 pub mod outcomes;
+pub mod probed_sagas;
 pub mod quiet_sagas;
 pub mod repairs;
 pub mod requests;

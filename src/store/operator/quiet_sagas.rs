@@ -34,7 +34,7 @@ queries! {
         JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
         WHERE (i.message_id = ANY ($messages) OR i.stream_id = ANY ($streams))
           AND i.result = 'done' AND i.source_table <> 'perspective'
-          AND o.service = $service AND returns_messages(o)"];
+          AND o.service = $service AND lets_message_run(o, i)"];
 }
 
 /// The time since which every run has found a saga quiet, and in the same state.
@@ -85,7 +85,7 @@ impl Store {
     }
 }
 
-/// A change that returned a message to its queue.
+/// A change that let a message run.
 #[derive(FromRow)]
 pub struct MessageRelease {
     pub message_id: Option<Uuid>,

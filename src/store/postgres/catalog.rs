@@ -57,6 +57,8 @@ pub struct Capabilities {
     pub may_track_jobs: bool,
     /// Our schema records since when a saga has been quiet (migration 22).
     pub has_quiet_sagas: bool,
+    /// Our schema records what the probes of a saga have said (migration 23).
+    pub has_probed_sagas: bool,
     /// This role may call `cancel_operation`, which needs no write privilege.
     pub may_cancel_operations: bool,
     /// This role may record changes of its own.

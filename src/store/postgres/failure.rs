@@ -100,6 +100,19 @@ pub struct ServerError {
     message: String,
 }
 
+/// Says why a statement failed, without anything that could be a row's value. Only the server's
+/// messages about syntax, names and privileges are quoted.
+pub fn describe_without_values(error: &Error) -> String {
+    const SYNTAX_OR_ACCESS_CLASS: &str = "42";
+
+    let source = std::error::Error::source(error);
+    match source.and_then(|cause| cause.downcast_ref::<ServerError>()) {
+        Some(cause) if cause.code.starts_with(SYNTAX_OR_ACCESS_CLASS) => cause.message.clone(),
+        Some(cause) => format!("its query failed with SQLSTATE {}", cause.code),
+        None => error.to_string(),
+    }
+}
+
 /// Whether our schema refused a change because it needs an approver.
 pub fn needs_approver(error: &Error) -> bool {
     has_sqlstate(error, NEEDS_APPROVER)

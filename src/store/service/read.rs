@@ -228,6 +228,7 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
         has_operation_lifecycle: exists("cancel_operation()"),
         has_repaired_messages: exists("repairs_messages_idx"),
         has_quiet_sagas: exists("findings_quiet_idx"),
+        has_probed_sagas: exists("findings_probed_idx"),
         may_track_jobs: may_use("jobs") && may_use("finish_job_run()"),
         service_boundary: find_service_boundary(relations),
         may_cancel_operations: may_use("cancel_operation()"),

@@ -10,7 +10,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 const TIMEOUT: &str = "System.TimeoutException: no answer";
-const REJECTION: &str = "Shop.PaymentException: status 422 for 'Erika'";
+const REJECTION: &str = "Shop.PaymentException: card declined for 'Erika'";
 
 async fn add_dead_letters(db: &TestDatabase, count: usize, error: &str, tenant: &str) {
     let hop = json!({"sc": {"v": {"Sc": {"t": tenant}}}});
@@ -71,7 +71,7 @@ async fn a_new_cause_is_posted_with_the_command_that_says_what_to_do() {
     assert_eq!(old["advice"], "The error is transient. See what to do:");
     assert_eq!(
         new["error"],
-        "Shop.PaymentException: status 422 for <quoted>"
+        "Shop.PaymentException: card declined for <quoted>"
     );
     assert_eq!(new["tenants"], json!([{"name": "big", "count": 2}]));
     assert_eq!(

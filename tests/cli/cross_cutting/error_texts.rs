@@ -11,7 +11,7 @@ use crate::support::row::Row;
 #[suite::test]
 async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
     let db = TestDatabase::new(Era::EPlus).await;
-    for (status, code) in [(503, 71), (503, 72), (503, 73), (402, 71)] {
+    for (status, code) in [(503, 71), (503, 72), (503, 73), (400, 71)] {
         db.insert(
             DeadLetter::outbox()
                 .reason(99)
@@ -29,7 +29,7 @@ async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
     };
     assert_eq!(groups(&[])[0]["count"], 3);
 
-    for (verdict, count) in [("retry", 2), ("compensate", 1), ("probe", 1)] {
+    for (verdict, count) in [("retry", 2), ("quarantine", 1), ("probe", 1)] {
         assert_eq!(
             groups(&["--verdict", verdict])[0]["count"],
             count,

@@ -79,7 +79,7 @@ impl Webhook {
         );
         let now = Utc::now() + TimeDelta::minutes(self.minutes_passed.get());
         let output = program
-            .config(&config)
+            .more_config(&config)
             .with_clock(&now.to_rfc3339())
             .args(args)
             .args(["--notify", "team", "-vv"])

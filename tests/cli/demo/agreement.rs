@@ -58,7 +58,6 @@ fn the_screens_repeat_the_numbers_of_the_overview() {
             "saga stuck",
             "# failed compensations",
         ),
-        ("# library saga", "saga stuck", "# library saga"),
         ("# other sagas", "saga stuck", "# others"),
         (
             "backlog is # messages",
@@ -80,7 +79,7 @@ fn the_screens_repeat_the_numbers_of_the_overview() {
     ));
     assert_adds_up(&numbers(
         &screen("saga stuck"),
-        "# sagas are stuck (# failed compensations, # library saga and #",
+        "# sagas are stuck (# failed compensations and #",
     ));
 
     let backlog = screen("backlog");
@@ -216,7 +215,7 @@ async fn a_missing_grant_is_one_problem_and_hides_nothing_silently() {
         1,
         "{overview}"
     );
-    assert!(overview.contains("10 other sagas are stuck"), "{overview}");
+    assert!(overview.contains("11 other sagas are stuck"), "{overview}");
 
     let saga = run_as("reader", "saga show 2000e4d7").expect_status(0);
     saga.assert_stderr_contains("can't read the audit log");

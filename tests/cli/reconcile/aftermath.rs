@@ -11,7 +11,7 @@ use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
 /// Moves the compensations and the last check into the past.
-async fn pass_days(db: &TestDatabase, days: u32) {
+pub(super) async fn pass_days(db: &TestDatabase, days: u32) {
     db.execute(&format!(
         "ALTER TABLE whizbang_operator.repairs DISABLE TRIGGER repairs_are_done_once;
          UPDATE whizbang_operator.repairs SET changed_at = changed_at - interval '{days} days';

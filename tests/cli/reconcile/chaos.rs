@@ -119,7 +119,8 @@ async fn an_overdue_compensation_of_the_service_is_only_a_finding() {
     let repairs = "SELECT count(*) FROM whizbang_operator.repairs";
     assert_eq!(db.scalar::<i64>(repairs).await, 0);
     let check = Whizbang::new(&db).config(&config);
-    check.args(["check", "invariants"]).run().expect_status(2);
+    let open = ["finding", "list", "--state", "open", "--fail-if-found"];
+    check.args(open).run().expect_status(12);
 }
 
 #[suite::test]

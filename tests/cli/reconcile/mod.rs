@@ -13,7 +13,9 @@ use crate::support::screens::Screens;
 
 mod aftermath;
 mod chaos;
+mod guesses;
 mod ledger;
+mod posts;
 mod quiet;
 mod scenarios;
 mod screens;
@@ -74,9 +76,9 @@ async fn a_participant_that_is_down_stops_all_repairs() {
         insert_captured_checkout(&db, n, "PAID").await;
     }
 
-    // One of the eight probes gets no answer.
+    // Six of the eight probes get no answer.
     let silent = format!(
-        "CASE WHEN $1 = '{}' THEN NULL ELSE count(*) > 0 END AS durable",
+        "CASE WHEN $1::text >= '{}' THEN NULL ELSE count(*) > 0 END AS durable",
         checkout_id(3)
     );
     let config = config_with_policy("compensate").replace("count(*) > 0 AS durable", &silent);
@@ -90,13 +92,13 @@ async fn a_participant_that_is_down_stops_all_repairs() {
     let proposed = reconcile(&db, &config, &[]).expect_status(1);
     assert!(!proposed.stderr.contains(advice), "{}", proposed.stderr);
 
-    let proposed = reconcile(&db, &config, &["--max-unknown", "20%"]).expect_status(0);
-    proposed.assert_stderr_contains(&format!("{advice} 7`"));
+    let proposed = reconcile(&db, &config, &["--max-unknown", "80%"]).expect_status(0);
+    proposed.assert_stderr_contains(&format!("{advice} 2`"));
 
     let output =
-        reconcile(&db, &config, &[APPLY, &["--max-unknown", "20%"]].concat()).expect_status(0);
-    assert_eq!(output.json()["summary"]["wait"], 1);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 7);
+        reconcile(&db, &config, &[APPLY, &["--max-unknown", "80%"]].concat()).expect_status(0);
+    assert_eq!(output.json()["summary"]["wait"], 6);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
 }
 
 #[suite::test]

@@ -15,11 +15,10 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-const DECLINED: &str = "HttpRequestException: Response status code does not indicate success: \
-                        402 (Payment Required).";
+pub(super) const DECLINED: &str = "PaymentException: The card was declined.";
 const UNREADABLE: &str = "System.Text.Json.JsonException: The JSON value could not be converted.";
 
-/// A configuration with a quiet period, and with a shipment that can't be undone.
+/// A configuration with a quiet period, a shipment that can't be undone, and a rule for declines.
 pub(super) fn quiet_config() -> String {
     let config = config_with_policy("compensate");
     let config = config.replace("settle =", "quiet_period = \"1h\"\nsettle =");
@@ -30,7 +29,8 @@ pub(super) fn quiet_config() -> String {
     );
     format!(
         "{config}[saga.checkout.probes.shipment]\nirreversible = true\n\
-         sql = 'SELECT count(*) > 0 AS durable FROM checkout_steps WHERE checkout = $1::uuid'\n"
+         sql = 'SELECT count(*) > 0 AS durable FROM checkout_steps WHERE checkout = $1::uuid'\n\
+         [[classify]]\nname = 'card'\nverdict = 'compensate'\nexception = 'PaymentException'\n"
     )
 }
 
@@ -61,8 +61,20 @@ pub(super) fn change(db: &TestDatabase, line: &str) -> Output {
     command.args(["--reason", "r", "--yes"]).run()
 }
 
+/// Plans a compensation that the policy covers, and approves it. Returns the id of the plan.
+pub(super) async fn approve_compensation(db: &TestDatabase, saga: Uuid) -> String {
+    change(db, &format!("saga compensate {saga}")).expect_status(5);
+    let newest = "SELECT operation_id::text FROM whizbang_operator.operations
+                      WHERE action = 'compensate' ORDER BY started_at DESC LIMIT 1";
+    let plan: String = db.scalar(newest).await;
+    let approve = ["operation", "approve", &plan, "--reason", "r", "--yes"];
+    let approver = Whizbang::new(db).by_owner().config(&quiet_config());
+    approver.args(approve).run().expect_status(0);
+    plan
+}
+
 /// A dead letter that the service won't retry.
-fn undecided(saga: Uuid) -> Row {
+pub(super) fn undecided(saga: Uuid) -> Row {
     DeadLetter::outbox_in_era_e()
         .stream(saga)
         .column("recovery_status", 2)
@@ -77,7 +89,7 @@ async fn pass_quiet_period(db: &TestDatabase) {
 }
 
 /// Runs the job, and returns all sagas that have been refunded so far.
-async fn run_job(db: &TestDatabase, config: &str) -> Vec<Uuid> {
+pub(super) async fn run_job(db: &TestDatabase, config: &str) -> Vec<Uuid> {
     reconcile(db, config, APPLY).expect_status(0);
     db.scalar("SELECT ARRAY(SELECT checkout FROM refunds ORDER BY 1)")
         .await
@@ -142,7 +154,7 @@ async fn an_unfinished_message_protects_its_saga(db: TestDatabase) {
     let overview = run(&["overview"]);
     overview.assert_stdout_contains("1 stuck saga waits for a message on hold");
     overview.assert_stdout_contains("5 other sagas are stuck");
-    overview.assert_stdout_contains("5 of 6 findings need attention");
+    assert!(!overview.stdout.contains("finding"), "{}", overview.stdout);
     run(&["check", "stuck-sagas"]).assert_stdout_contains("6 sagas are stuck");
 }
 
@@ -264,24 +276,14 @@ async fn a_persons_plan_is_refused_after_a_replay(db: TestDatabase) {
         "INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('compensate', 0)",
     )
     .await;
-    let make_approved_plan = async || {
-        change(&db, &format!("saga compensate {saga}")).expect_status(5);
-        let newest = "SELECT operation_id::text FROM whizbang_operator.operations
-                      WHERE action = 'compensate' ORDER BY started_at DESC LIMIT 1";
-        let plan: String = db.scalar(newest).await;
-        let approve = ["operation", "approve", &plan, "--reason", "r", "--yes"];
-        let approver = Whizbang::new(&db).by_owner().config(&quiet_config());
-        approver.args(approve).run().expect_status(0);
-        plan
-    };
 
-    let plan = make_approved_plan().await;
+    let plan = approve_compensation(&db, saga).await;
     change(&db, &format!("replay {letter} --allow-unknown-order")).expect_status(0);
     db.execute("DELETE FROM wh_outbox").await;
     let refused = change(&db, &format!("operation apply {plan}")).expect_status(6);
     refused.assert_stderr_contains("requeued message");
 
-    let plan = make_approved_plan().await;
+    let plan = approve_compensation(&db, saga).await;
     change(&db, &format!("operation apply {plan}")).expect_status(0);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
 }

@@ -74,6 +74,7 @@ async fn a_compensation_needs_approval_if_its_holds_do_and_break_glass_covers_th
 #[suite::test]
 async fn a_job_asks_once_for_the_approval_of_its_holds_and_then_goes_on() {
     let config = sql_compensation_config().replace("settle =", "repair = \"compensate\"\nsettle =");
+    let config = config + "[[classify]]\nname = 'unpaid'\nverdict = 'compensate'\nstatus = 402\n";
     let (team, saga) = strict_team(&config).await;
     // Any message but a rejected dead letter would keep the saga from being quiet.
     let letter = DeadLetter::outbox().stream(saga.parse().unwrap());

@@ -62,7 +62,7 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.press(":", "saga co");
     screen.press("\u{3}", "q quit");
     screen.select_problem("Stuck sagas");
-    screen.press("/no messages\r", "c repair 5");
+    screen.press("/nothing is queued\r", "c repair 5");
     screen.use_offer("c repair 5");
     screen.confirm("they have no messages left");
     screen.press("/\r", "Unchecked invariants");
@@ -77,8 +77,8 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.press("\r", "q quit");
     screen.expect_number("Unchecked invariants", None);
 
-    // The first eight findings are those of the postponed sagas.
-    for (last, left) in [("10 of 10", Some(9)), ("9 of 9", None)] {
+    // The first four findings are those of the postponed sagas.
+    for (last, left) in [("6 of 6", Some(5)), ("5 of 5", None)] {
         screen.select_problem("Invariant findings");
         screen.press("l", "││>");
         screen.press("G", last);

@@ -149,14 +149,10 @@ fn streams_losing_a_message<'a>(
     items: impl Iterator<Item = &'a DoneItem>,
     action: ChangeAction,
 ) -> BTreeSet<Uuid> {
-    match action {
-        ChangeAction::Replay
-        | ChangeAction::Unhold
-        | ChangeAction::RetryByService
-        | ChangeAction::Sweep
-        | ChangeAction::ReleaseCohort => items.filter_map(|item| item.stream_id).collect(),
-        _ => BTreeSet::new(),
+    if !action.revives_dead_letters() {
+        return BTreeSet::new();
     }
+    items.filter_map(|item| item.stream_id).collect()
 }
 
 /// Plans the undo of each id: the checks of [`find`], and those for messages that would run again.

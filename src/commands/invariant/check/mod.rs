@@ -12,10 +12,13 @@ use super::details::describe_details;
 use super::selection;
 use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
+use crate::base::text::counted;
 use crate::base::time_input::parse_duration;
+use crate::commands::runbook::report_unfinished_step;
 use crate::domain::invariant::{
     Invariant, InvariantQuery, InvariantVerdict, Violation, ViolationRemedy,
 };
+use crate::domain::runbook::UnfinishedStep;
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::format::{Cell, Column, ReportKind, ReportShape, Summary};
 use crate::sagas::findings::FindingScope;
@@ -25,7 +28,7 @@ use crate::settings::Origin;
 use crate::store::operator::findings::without_resolved_earlier;
 use crate::store::operator::findings::{InvariantCheck, RecordedFinding, without_resolved};
 use crate::store::service::health::invariants::{self, InvariantOutcome};
-use crate::store::{CommitMode, ReadTx};
+use crate::store::{CommitMode, ReadTx, describe_without_values};
 
 /// The timeout for a query, unless the invariant or the user sets one.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -491,12 +494,29 @@ fn print_results(
         context.console.note(&screen::headline(results));
     }
     context.console.suggest(screen::next_steps(results));
+    report_unfinished_step(context, &describe_for_post(results));
 
     Ok(match (unresolved_count, unknown) {
         (0, 0) => ExitStatus::Ok,
         (0, _) => ExitStatus::Partial,
         _ => ExitStatus::Failed,
     })
+}
+
+/// Names the invariants that are violated or could not be checked.
+fn describe_for_post(results: &[InvariantResult]) -> UnfinishedStep {
+    let describe = |result: &InvariantResult| {
+        let name = &result.invariant.name;
+        let Some(error) = &result.error else {
+            let violations = counted(result.unresolved_count(), "violation", "violations");
+            let is_violated = result.unresolved_count() > 0;
+            return is_violated.then(|| format!("The invariant {name} has {violations}."));
+        };
+
+        let why = describe_without_values(error);
+        Some(format!("The invariant {name} could not be checked: {why}."))
+    };
+    results.iter().filter_map(describe).collect()
 }
 
 pub static KIND: ReportKind<InvariantResult> = ReportKind {

@@ -14,7 +14,7 @@ use crate::session::context::Context;
 pub(super) struct SagaAdvice {
     /// What it needs, if it is stuck or has an open finding.
     pub need: Option<SagaNeed>,
-    /// What to do about that, or what happens if nobody does anything.
+    /// What to do about that.
     pub remark: Option<&'static str>,
     pub steps: Vec<NextStep>,
     /// The step that follows any look at the saga's messages.
@@ -67,16 +67,11 @@ pub(super) async fn find(
     }
 
     steps.extend(needs::suggest_step(definition, saga, &need, policy));
+    steps.extend(needs::suggest_decisions(&need));
     steps.extend(probe);
 
-    let is_left_to_job = policy.is_some_and(|policy| policy != RepairPolicy::Human)
-        && need.status == SagaStatus::Running
-        && need.message.is_none()
-        && !need.is_left_to_person;
-    let job_remark =
-        is_left_to_job.then_some("A job that runs `reconcile --apply` may be able to repair it.");
     Ok(SagaAdvice {
-        remark: need.advice().or(job_remark),
+        remark: need.advice(),
         need: Some(need),
         steps,
         last_resort: None,

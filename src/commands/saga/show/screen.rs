@@ -4,10 +4,11 @@ use super::SagaDetails;
 use super::timeline::SagaTimelineEntry;
 use crate::base::sentences::capitalize;
 use crate::commands::saga::list::SagaRow;
+use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::steps::SagaCompletion;
 use crate::domain::saga::stuck::StuckCriterion;
 use crate::domain::saga::{SagaStatus, library};
-use crate::output::format::{Cell, Column, Entry, Field, Layout, Mark, Screen, Text, Tone};
+use crate::output::format::{Cell, Column, Entry, Field, Layout, Mark, Screen, Text};
 use crate::reporting::columns::ERROR;
 use crate::store::service::sagas::library::LibrarySagaItem;
 
@@ -20,20 +21,18 @@ pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
     let mut screen = Screen::default();
     for row in rows {
         let details = &row.details;
-        screen.heading(headline(row)).indented(|body| {
-            body.entries(symptoms(row))
-                .gap()
-                .fields(fields(row, layout));
-        });
         // The advice for one of the library's sagas is more specific than its need.
         let need = details.advice.need.as_ref();
-        match details.next_step {
-            Some(advice) => screen.gap().line(advice),
-            None => screen
-                .gap()
-                .lines(need.map(|need| Text::from(need.sentence()).toned(Tone::Strong)))
-                .lines(details.advice.remark),
-        };
+        let need = need.filter(|_| details.next_step.is_none());
+
+        screen
+            .heading(headline(row, need))
+            .lines(details.next_step.or(details.advice.remark))
+            .indented(|body| {
+                body.entries(symptoms(row))
+                    .gap()
+                    .fields(fields(row, layout));
+            });
 
         let steps = details.completion.iter().flat_map(step_entries);
         add_section(
@@ -98,7 +97,12 @@ fn add_section(screen: &mut Screen, title: &str, entries: impl Iterator<Item = E
     }
 }
 
-fn headline(row: &SagaRow<SagaDetails>) -> String {
+fn headline(row: &SagaRow<SagaDetails>, need: Option<&SagaNeed>) -> String {
+    let subject = format!("The {} saga {}", row.kind, row.saga.saga_id);
+    if let Some(need) = need {
+        return format!("{subject} needs {}.", need.summary());
+    }
+
     let predicate = match row.status {
         SagaStatus::CompensationFailed => "needs attention, because its compensation failed",
         _ if !row.details.judgement.reasons.is_empty() => "is stuck",
@@ -112,7 +116,7 @@ fn headline(row: &SagaRow<SagaDetails>) -> String {
         SagaStatus::Ended => "has ended, with an unknown outcome",
         SagaStatus::Unknown => "may or may not have ended",
     };
-    format!("The {} saga {} {predicate}.", row.kind, row.saga.saga_id)
+    format!("{subject} {predicate}.")
 }
 
 /// Lists why the saga is stuck, and what could not be tested or read.
@@ -120,9 +124,12 @@ fn symptoms(row: &SagaRow<SagaDetails>) -> Vec<Entry> {
     let judgement = &row.details.judgement;
     let mut entries = Vec::new();
     for reason in &judgement.reasons {
-        // The headline reports a failed compensation.
-        if reason.criterion != StuckCriterion::State || row.status != SagaStatus::CompensationFailed
-        {
+        // The headline reports a failed compensation, unless something else is needed first.
+        let need = row.details.advice.need.as_ref();
+        let is_in_headline = reason.criterion == StuckCriterion::State
+            && row.status == SagaStatus::CompensationFailed
+            && need.is_none_or(|need| need.kind == NeedKind::Compensation);
+        if !is_in_headline {
             entries.push(Entry::marked(Mark::Warning, capitalize(&reason.why)));
         }
     }
@@ -148,8 +155,9 @@ fn symptoms(row: &SagaRow<SagaDetails>) -> Vec<Entry> {
     entries
 }
 
-fn fields(row: &SagaRow<SagaDetails>, layout: &Layout) -> [(&'static str, Option<Text>); 5] {
+fn fields(row: &SagaRow<SagaDetails>, layout: &Layout) -> [(&'static str, Option<Text>); 6] {
     let saga = &row.saga;
+    let probed_at = row.details.advice.need.as_ref().and_then(|it| it.probed_at);
     let next_tick = library::next_tick_at(saga);
     [
         ("State", saga.state.clone()),
@@ -157,6 +165,7 @@ fn fields(row: &SagaRow<SagaDetails>, layout: &Layout) -> [(&'static str, Option
         ("Progress", saga.progress.clone()),
         ("Next tick", next_tick.map(|at| layout.format_due(at))),
         ("Deadline", saga.deadline.map(|at| layout.format_due(at))),
+        ("Probed", probed_at.map(|at| layout.format_past(at))),
     ]
     .map(|(label, value)| (label, value.map(Text::data)))
 }

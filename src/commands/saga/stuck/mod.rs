@@ -95,7 +95,7 @@ impl SagaStuckArgs {
 
                 let row = StuckSaga::new(definition, saga, judgement);
                 counts.unreadable += u64::from(!row.saga.problems.is_empty());
-                totals.add(definition, &row);
+                totals.add(&row);
                 collector.add(sort_key(&row, puts_worst_first), row);
             })
             .await?;
@@ -110,10 +110,17 @@ impl SagaStuckArgs {
             }
         }
         let suggestions = suggest_for_page(&page, &definitions);
+        let needs = page.iter().filter_map(|row| row.need.as_ref());
+        let probed_at = needs.filter_map(|need| need.probed_at).min();
 
         let footer = (query_status == ExitStatus::Ok).then(|| totals.describe());
         let shown_count = collector.print(context, &KIND, &counts.summary(), footer)?;
         context.console.suggest(suggestions);
+        if let Some(at) = probed_at {
+            let when = context.console.layout().format_past(at);
+            let note = format!("NEEDS relies on the last probes of `reconcile` ({when}).");
+            context.console.note(&note);
+        }
         for note in counts.notes(&definitions) {
             context.console.note(&note);
         }

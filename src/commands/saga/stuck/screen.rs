@@ -4,9 +4,9 @@ use super::StuckSaga;
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::commands::saga::columns::{AMOUNT, ID, id_cell};
+use crate::domain::saga::SagaStatus;
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::stuck::{StuckCriterion, StuckReason};
-use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::output::format::{Cell, Column, ColumnLookup, Field, Tone};
 
 pub(super) const TABLE: &[Field<StuckSaga>] = &[
@@ -56,17 +56,14 @@ pub fn need_cell(row: &StuckSaga) -> Cell {
 pub(super) struct StuckTotals {
     count: u64,
     failed_compensations: u64,
-    library_sagas: u64,
     money: MoneyTotals,
 }
 
 impl StuckTotals {
-    pub fn add(&mut self, definition: &SagaDefinition, row: &StuckSaga) {
+    pub fn add(&mut self, row: &StuckSaga) {
         self.count += 1;
         if row.status == SagaStatus::CompensationFailed {
             self.failed_compensations += 1;
-        } else if definition.is_library_saga() {
-            self.library_sagas += 1;
         }
         self.money
             .add(row.saga.amount, row.saga.currency.as_deref());
@@ -83,14 +80,13 @@ impl StuckTotals {
     /// Gives the total, and the parts into which the overview divides it.
     fn describe_counts(&self) -> String {
         let total = counted(self.count, "saga is stuck", "sagas are stuck");
-        let others = self.count - self.failed_compensations - self.library_sagas;
+        let others = self.count - self.failed_compensations;
         let parts = [
             (
                 self.failed_compensations,
                 "failed compensation",
                 "failed compensations",
             ),
-            (self.library_sagas, "library saga", "library sagas"),
             (others, "other", "others"),
         ];
         let parts: Vec<String> = parts

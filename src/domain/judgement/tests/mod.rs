@@ -46,18 +46,19 @@ fn error_with_status(status: u16) -> String {
 fn a_status_is_classified_by_its_code_attempts_and_deadline() {
     let later = NOW.saturating_add(std::time::Duration::from_secs(600));
     for (code, attempts, deadline, verdict, rule) in [
-        // A decline is compensated at once, however often it was tried.
-        (402, 1, None, Verdict::Compensate, "declined"),
-        (402, 6, None, Verdict::Compensate, "declined"),
+        // A status alone never means that the request was rejected.
+        (402, 1, None, Verdict::Page, "unknown"),
+        (402, 6, None, Verdict::Quarantine, "repeated"),
+        (404, 4, None, Verdict::Page, "unknown"),
+        (410, 6, None, Verdict::Quarantine, "repeated"),
         (409, 1, None, Verdict::Probe, "duplicate"),
-        (404, 4, None, Verdict::Compensate, "rejected"),
         // These are retried although they are 4xx.
         (408, 1, None, Verdict::Retry, "transient"),
         (408, 6, None, Verdict::Retry, "transient"),
         (429, 7, None, Verdict::Retry, "transient"),
         // The same 400 becomes poison on the fifth attempt.
-        (400, 1, None, Verdict::Compensate, "rejected"),
-        (400, 4, None, Verdict::Compensate, "rejected"),
+        (400, 1, None, Verdict::Page, "unknown"),
+        (400, 4, None, Verdict::Page, "unknown"),
         (400, 5, None, Verdict::Quarantine, "repeated"),
         (400, 6, None, Verdict::Quarantine, "repeated"),
         // A transient error is retried until its deadline. The cap of eight attempts only changes
@@ -274,8 +275,7 @@ fn an_at_most_once_message_is_never_retried() {
         (503, Verdict::Probe),
         (408, Verdict::Probe),
         (404, Verdict::Probe),
-        (402, Verdict::Compensate),
-        (422, Verdict::Compensate),
+        (422, Verdict::Page),
     ] {
         let text = error_with_status(code);
         let at_most_once_case = FailureCase {
@@ -297,7 +297,7 @@ fn a_status_outranks_the_exception_and_the_reason() {
         reason: Some(FailureReason::TRANSPORT_EXCEPTION),
         ..case(&text, 1)
     };
-    assert_decision(&case, Verdict::Compensate, "rejected");
+    assert_decision(&case, Verdict::Page, "unknown");
 }
 
 #[test]

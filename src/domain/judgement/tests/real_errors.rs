@@ -78,8 +78,6 @@ const ERRORS_BY_VERDICT: &[(Verdict, &[&str])] = &[
             "Shop.Payments.PaymentException: 402 card declined: insufficient_funds",
             "Stripe.StripeException: Your card was declined.",
             "Stripe.StripeException: Your card has insufficient funds.",
-            "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
-             404 (Not Found).",
         ],
     ),
     (
@@ -303,7 +301,7 @@ fn an_aggregate_is_only_transient_if_all_of_its_errors_are() {
     for (first, second, verdict) in [
         ("no customer", "status 503", Verdict::Page),
         ("status 429", "no customer", Verdict::Page),
-        ("status 503", "status 400", Verdict::Compensate),
+        ("status 503", "card declined", Verdict::Compensate),
         ("status 503", "timed out", Verdict::Retry),
     ] {
         let text = aggregate(first, second);

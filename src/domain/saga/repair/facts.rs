@@ -13,7 +13,7 @@ use crate::domain::saga::activity::SagaActivity;
 use crate::domain::saga::call::ProbeAnswer;
 use crate::domain::saga::money::format_money;
 
-const MESSAGES_CHANGED: &str = "the saga has had a new or requeued message";
+const MESSAGES_CHANGED: &str = "the saga has had a new, released or requeued message";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 pub struct RepairFacts {

@@ -1,10 +1,11 @@
 -- Lists a page of the operations that pass a filter, by the time at which they ran. A null parameter turns its
 -- condition off.
 WITH operation AS NOT MATERIALIZED (
-    -- A new rule of the policy asks for approval without changing the recorded state.
+    -- A new rule of the policy asks for approval without changing the recorded state, and so does an expiry.
     SELECT o.*,
            CASE WHEN o.state = 'planned' AND o.glass_broken_at IS NULL AND (
-               SELECT a.decision IS NULL FROM whizbang_operator.approvals AS a WHERE a.operation_id = o.operation_id
+               SELECT a.decision IS NULL OR a.expires_at <= now() AND a.used_at IS NULL
+               FROM whizbang_operator.approvals AS a WHERE a.operation_id = o.operation_id
            ) THEN 'awaiting-approval' ELSE o.state END AS current_state
     FROM dated_operations AS o
 ), passing AS NOT MATERIALIZED (

@@ -10,7 +10,7 @@ CROSS JOIN LATERAL (
         WHERE i.operation_id > $operation AND i.result IN ('done', 'pending')
     ) AS i
     JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
-    WHERE o.action IN ('replay', 'unhold', 'retry-by-service', 'sweep', 'release-cohort')
+    WHERE revives_dead_letters(o)
       AND NOT EXISTS (
           SELECT FROM whizbang_operator.operations AS u
           WHERE is_undo_of(u, o.operation_id) AND u.done > 0

@@ -43,7 +43,8 @@ WHERE c.relname = ANY ('{
     wh_role_assignments, wh_published_partition_assignment, wh_perspective_registry, wh_unique_emission_claims,
     wh_multi_stream_runs, wh_multi_stream_run_streams,
     operations, items, approvals, findings, repairs, pruned, requests, notifications, jobs,
-    idx_outbox_stream_run, wh_dead_letters_source_lookup_idx, repairs_messages_idx, findings_quiet_idx
+    idx_outbox_stream_run, wh_dead_letters_source_lookup_idx, repairs_messages_idx, findings_quiet_idx,
+    findings_probed_idx
 }'::name[])
 UNION ALL
 -- The service functions that whizbang adapts to.

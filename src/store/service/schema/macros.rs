@@ -17,6 +17,7 @@ use std::sync::LazyLock;
 
 use super::capabilities::Capabilities;
 use crate::domain::backoff::{MAX_DELAY, MAX_RETRY_WAIT, REPEATED_FAILURE};
+use crate::domain::change::{ChangeAction, MessageEffect};
 use crate::domain::circuit_breaker::renewal;
 use crate::domain::claim_window::SET_ASIDE_MARK;
 use crate::domain::diagnosis::cause::USUAL_WAIT;
@@ -91,6 +92,7 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "has_status" => |args, _| has_code(args, "recovery_status", RecoveryStatus::as_i32),
         "has_disposition" => |args, _| has_code(args, "operator_disposition", Disposition::as_i32),
         "has_reason" => |args, _| has_code(args, "failure_reason", FailureReason::as_i32),
+        "has_effect" => |args, _| has_effect(args),
         "status_code" => |args, _| codes(args, RecoveryStatus::as_i32),
         "disposition_code" => |args, _| codes(args, Disposition::as_i32),
         "reason_code" => |args, _| codes(args, FailureReason::as_i32),
@@ -127,6 +129,18 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         }
         _ => return None,
     })
+}
+
+/// Expands `has_effect(o, 'requeues', ..)` to a list of the actions with those effects.
+fn has_effect(arguments: &[&str]) -> Option<String> {
+    let (operation, names) = arguments.split_first()?;
+    let parse = |name: &&str| name.trim_matches('\'').parse::<MessageEffect>().ok();
+    let effects: Vec<MessageEffect> = names.iter().map(parse).collect::<Option<_>>()?;
+
+    let actions = ChangeAction::ALL.iter();
+    let actions = actions.filter(|action| effects.contains(&action.effect()));
+    let names = Vec::from_iter(actions.map(|action| format!("'{}'", action.name())));
+    Some(format!("{operation}.action IN ({})", names.join(", ")))
 }
 
 fn has_code<T: FromStr>(arguments: &[&str], column: &str, number: fn(T) -> i32) -> Option<String> {

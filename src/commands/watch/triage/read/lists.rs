@@ -52,6 +52,7 @@ pub async fn fetch(
         ListSource::ErrorGroups(letters) => error_groups(context, letters).await,
         ListSource::Findings => {
             let mut findings = finding::list::fetch_open(context, MAX_ITEMS).await?;
+            findings.lines.retain(|finding| !finding.is_past_deadline());
             findings.lines.sort_by_key(|finding| !finding.is_critical());
             Ok(to_list(findings, |finding| Some(Item::Finding(finding))))
         }

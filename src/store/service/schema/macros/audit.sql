@@ -80,10 +80,23 @@ wh_table_name($name) := CASE $name WHEN 'perspective' THEN 'wh_perspective_event
 can_end_park($operation) := $operation.action IN ('park', 'unpark', 'retry', 'promote', 'replay');
 
 -- Whether an operation can return messages to their queues. They keep their time, but have only waited since then.
-returns_messages($operation) := $operation.action IN ('replay', 'edit', 'unpark', 'undo');
+returns_messages($operation) := has_effect($operation, 'requeues', 'resumes', 'reverts');
 
 -- Whether an operation can let old messages of its streams run.
-frees_messages($operation) := returns_messages($operation) OR $operation.action IN ('retry', 'promote');
+frees_messages($operation) := returns_messages($operation) OR has_effect($operation, 'makes-due', 'frees-followers');
+
+revives_dead_letters($operation) := has_effect($operation, 'requeues', 'hands-to-service');
+
+-- Whether the change of an item may have let a message run, or let it run sooner. A compensation promotes the messages
+-- that it holds, which is no such change.
+lets_message_run($operation, $item) :=
+    NOT has_effect($operation, 'frees-followers', 'postpones', 'nothing')
+    OR has_effect($operation, 'postpones')
+       AND (schedule_after($item) < ($item.after ->> 'scheduled_for_before')::timestamptz
+            OR $operation.parameters -> 'until_deploy' = 'true'
+               AND ($item.before ->> 'operator_disposition')::int = disposition_code('hold-indefinitely')) IS TRUE
+    OR has_effect($operation, 'frees-followers') AND $item.after ? 'followers'
+       AND (SELECT is_repair(parent) FROM recorded_operations AS parent WHERE parent.operation_id = $operation.parent_id) IS NOT TRUE;
 
 -- Whether an attempt at a repair has had an effect, or may have.
 may_have_effect($repair) := $repair.state <> 'refused' AND ($repair.state <> 'started' OR $repair.outside);

@@ -1,0 +1,86 @@
+//! What the probes of a saga have said, as `reconcile` stores it for other commands.
+
+use serde::{Deserialize, Serialize};
+
+use super::Saga;
+use super::need::NeedKind;
+use super::repair::{ParticipantAnswer, RepairFacts, RepairProposal, SagaRepair, steps_done};
+use crate::base::amount::Amount;
+use crate::base::instant::Instant;
+use crate::base::sentences::list_in_prose;
+
+/// This only advises. A repair asks the participants again.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct ProbedSaga {
+    pub at: Instant,
+    /// The saga's revision at that time.
+    pub revision: String,
+    /// The name of the repair that the answers call for, whether or not the saga is quiet.
+    repair: Option<String>,
+    steps_done: Vec<String>,
+    /// Whether money was captured, or `None` if no probe reports a sum.
+    is_paid: Option<bool>,
+    /// The first probe that gave no answer.
+    pub silent_probe: Option<String>,
+    /// Whether an unfinished message ruled out a compensation.
+    pub is_held_up: bool,
+}
+
+impl ProbedSaga {
+    /// Returns `None` if the saga has no probes.
+    pub fn new(
+        saga: &Saga,
+        answers: &[ParticipantAnswer],
+        proposal: &RepairProposal,
+        at: Instant,
+    ) -> Option<Self> {
+        if answers.is_empty() {
+            return None;
+        }
+
+        let mut silent = answers
+            .iter()
+            .filter(|it| it.answer.unknown_reason().is_some());
+        let captured = RepairFacts::new(saga, answers).captured();
+        Some(Self {
+            at,
+            revision: saga.revision(),
+            repair: match proposal {
+                RepairProposal::Make(repair) => Some(repair.name().to_owned()),
+                _ => None,
+            },
+            steps_done: steps_done(answers).into_iter().map(str::to_owned).collect(),
+            is_paid: captured.map(Amount::is_positive),
+            silent_probe: silent.next().map(|reply| reply.probe.clone()),
+            is_held_up: false,
+        })
+    }
+
+    /// What the saga needs if it has no unfinished message, and why.
+    pub(super) fn need(&self) -> (NeedKind, String) {
+        let steps = match &self.steps_done[..] {
+            [] => "no step has taken effect".to_owned(),
+            [step] => format!("its step {step} took effect"),
+            steps => format!("its steps {} took effect", list_in_prose(steps)),
+        };
+        let calls_for = |repair: SagaRepair| self.repair.as_deref() == Some(repair.name());
+
+        if let Some(probe) = &self.silent_probe {
+            (
+                NeedKind::Decision,
+                format!("the probe {probe} gave no answer"),
+            )
+        } else if calls_for(SagaRepair::Complete) {
+            (NeedKind::Completion, "every step took effect".to_owned())
+        } else if !calls_for(SagaRepair::Compensate) {
+            (NeedKind::Decision, steps)
+        } else if self.is_paid == Some(true) {
+            let reason = "it was paid, and nothing is queued for it";
+            (NeedKind::Refund, reason.to_owned())
+        } else if self.steps_done.is_empty() {
+            (NeedKind::Cancellation, steps)
+        } else {
+            (NeedKind::Compensation, steps)
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! What the team is told about the nightly jobs and their findings.
+
+use serde_json::Value;
+
+use super::aftermath::pass_days;
+use super::guesses::{prompt_config, silent_for};
+use super::quiet::{change, insert_sagas, ship, undecided};
+use super::{APPLY, reconcile};
+use crate::cross_cutting::notify::Webhook;
+use crate::saga::rows;
+use crate::support::command::Whizbang;
+use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
+
+struct Team<'d> {
+    db: &'d TestDatabase,
+    webhook: Webhook,
+    screens: Screens,
+    /// Has the runbook, whose path identifies the job.
+    folder: tempfile::TempDir,
+}
+
+impl<'d> Team<'d> {
+    fn new(db: &'d TestDatabase) -> Self {
+        Self {
+            db,
+            webhook: Webhook::start(),
+            screens: Screens::new(),
+            folder: tempfile::tempdir().unwrap(),
+        }
+    }
+
+    /// Runs a command, and returns the problems that it posts.
+    fn run(&mut self, label: &str, config: &str, args: &[&str]) -> Vec<Value> {
+        let program = Whizbang::new(self.db).config(config);
+        let (_, posts) = self.webhook.run(program, "json", args);
+        let problems = posts.iter().flat_map(|post| post["problems"].as_array());
+        let problems = Vec::from_iter(problems.flatten().cloned());
+
+        let describe = |problem: &Value| {
+            let field = |name| problem[name].as_str().unwrap();
+            format!(
+                "{}: {}\n{}\n",
+                field("state"),
+                field("text"),
+                field("command")
+            )
+        };
+        let events = posts
+            .iter()
+            .map(|post| format!("event {}\n", post["event"]));
+        let text = String::from_iter(events.chain(problems.iter().map(describe)));
+        self.screens.add_text(label, text);
+        problems
+    }
+
+    fn run_job(&mut self, label: &str, config: &str, step: &str) -> Vec<Value> {
+        let path = self.folder.path().join("nightly.toml");
+        let runbook = format!("reason = 'r'\nyes = true\n[[step]]\n{step}");
+        std::fs::write(&path, runbook).unwrap();
+        self.run(label, config, &["runbook", path.to_str().unwrap()])
+    }
+}
+
+#[suite::test(era(EPlus))]
+async fn a_look_is_no_news_but_each_shipment_after_a_refund_is(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    let [first, second, _] = insert_sagas(&db).await;
+    let config = prompt_config();
+    team.run("at first", &config, &["check"]);
+
+    reconcile(&db, &config, &[]).expect_status(0);
+    assert!(team.run("after a look", &config, &["check"]).is_empty());
+
+    for saga in [first, second] {
+        change(&db, &format!("saga compensate {saga}")).expect_status(0);
+    }
+    for saga in [first, second] {
+        ship(&db, saga).await;
+        pass_days(&db, 1).await;
+        reconcile(&db, &config, &[]).expect_status(0);
+
+        let problems = team.run("after a shipment", &config, &["check"]);
+
+        let text = problems[0]["text"].as_str().unwrap();
+        assert!(text.contains(&first.to_string()) && text.contains(&saga.to_string()));
+    }
+}
+
+#[suite::test(era(EPlus))]
+async fn a_job_says_why_it_failed_and_what_is_left(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    let sagas @ [silent, _, _, _] = insert_sagas(&db).await;
+    let repair = "name = 'repair'\nallow = [3]\n\
+                  run = ['reconcile', 'checkout', '--apply', '--max-repairs', '2']";
+
+    team.run_job("an outage", &silent_for(&sagas), repair);
+    team.run_job("the next night", &silent_for(&[silent]), repair);
+    let problems = team.run_job("less is left", &silent_for(&[silent]), repair);
+    assert!(problems.is_empty());
+
+    let invariants = r#"
+        [[invariant]]
+        name = "paid"
+        query = "SELECT id AS saga_id FROM renamed"
+        [[invariant]]
+        name = "numbered"
+        query = "SELECT state::int AS saga_id FROM checkouts"
+        [[invariant]]
+        name = "ended"
+        query = "SELECT id AS saga_id FROM checkouts WHERE state = 'PAID'"
+    "#;
+    let check = "name = 'check'\nrun = ['invariant', 'check']";
+    let problems = team.run_job("invariants", invariants, check);
+    assert!(!problems[0].to_string().contains("invalid input"));
+}
+
+#[suite::test(era(EPlus))]
+async fn an_expired_approval_is_reported_only_if_its_plan_can_still_run(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let [shipped, completed, held, _] = insert_sagas(&db).await;
+    db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('reconcile', 0)")
+        .await;
+    let config = prompt_config();
+    let planned = rows(&reconcile(&db, &config, APPLY).expect_status(3));
+    for row in &planned {
+        let plan = row["operation_id"].as_str().unwrap();
+        let approve = ["operation", "approve", plan, "--reason", "r", "--yes"];
+        let approver = Whizbang::new(&db).by_owner().config(&config);
+        let approved = approver.args(approve).run().expect_status(0);
+        approved.assert_stdout_contains("The next `reconcile --apply`");
+    }
+
+    ship(&db, shipped).await;
+    db.insert(undecided(held)).await;
+    db.execute(&format!(
+        "UPDATE checkouts SET state = 'COMPLETED' WHERE id = '{completed}';
+         SET session_replication_role = replica;
+         UPDATE whizbang_operator.approvals SET expires_at = now() - interval '1 hour';
+         RESET session_replication_role"
+    ))
+    .await;
+    reconcile(&db, &config, &[]).expect_status(0);
+
+    let check = Whizbang::new(&db)
+        .args(["check", "pending-approvals"])
+        .run();
+    screens.add(&check);
+    check.assert_stdout_contains("1 operation is waiting");
+    let list = ["audit", "list", "--state", "awaiting-approval", "-o", "ids"];
+    assert!(!Whizbang::new(&db).args(list).run().stdout.is_empty());
+}
