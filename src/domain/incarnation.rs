@@ -51,6 +51,7 @@ impl Incarnation {
                 .any(|note| {
                     note.starts_with("auto-settled by maintenance")
                         || note.contains("auto-discarded")
+                        || note.starts_with("discarded:")
                 })
     }
 }

@@ -270,7 +270,7 @@ impl SagaNeed {
 
         match self.message.as_ref()?.state {
             SagaMessageState::Discarded => {
-                Some("The message never ran, and no job refunds the saga because of that.")
+                Some("The message never ran. No job refunds the saga, but `saga compensate` can.")
             }
             SagaMessageState::GivenUpByService => Some(
                 "The service has given the message up. A job refunds the saga only if you give it \

@@ -70,7 +70,7 @@ async fn a_job_does_not_pay_because_the_service_has_given_up(db: TestDatabase) {
     db.execute("SELECT mark_dead_letter_permanently_failed(dead_letter_id) FROM wh_dead_letters")
         .await;
     let other = db.insert(undecided(discarded)).await;
-    let discard = format!("SELECT mark_dead_letter_discarded('{other}', 'auto-discarded: off')");
+    let discard = format!("SELECT mark_dead_letter_discarded('{other}', 'discarded: turned off')");
     db.execute(&discard).await;
     let config = prompt_config();
 

@@ -123,8 +123,8 @@ was_requeued_by_service($letter) :=
 -- The service marks some dead letters as recovered although their messages never ran. Maintenance does that if the
 -- stream is gone (facts §1.17), and the recovery worker if the message's subsystem is switched off.
 was_closed_without_running($letter) :=
-    (strpos($letter.operator_notes COLLATE "C", 'auto-') > 0
-     AND notes_without_remarks($letter) ~ '(?n)^auto-settled by maintenance|auto-discarded') IS TRUE;
+    (strpos($letter.operator_notes COLLATE "C", 'auto-') + strpos($letter.operator_notes COLLATE "C", 'discarded:') > 0
+     AND notes_without_remarks($letter) ~ '(?n)^auto-settled by maintenance|auto-discarded|^discarded:') IS TRUE;
 
 -- Whether the service itself has recovered this outbox dead letter. A replay leaves the same values in the row, so only
 -- the audit log tells the two apart.
