@@ -6,6 +6,11 @@
 //!
 //! The mark is in the row itself, so that every operator can tell such a row from a parked one, and
 //! the service removes it with its next lease.
+//!
+//! Newer events overtake projection items that are set aside, so that is done only from 200, when
+//! their queue would otherwise stop. The events behind a parked inbox event stay leased. If there
+//! are about 100, the instance looks at only 8 messages in each other queue. They can't be set
+//! aside, because the service's maintenance would then delete them.
 
 use uuid::Uuid;
 

@@ -1,4 +1,12 @@
 //! Decides which messages a circuit breaker pauses, and describes a pause.
+//!
+//! A new message is tried before the breaker sees it. Once it has failed twice, it joins a renewed
+//! pause of its type. One run parks no more than the policy allows without approval, so releasing
+//! the messages of several runs may need one. An undo releases the messages that one run has
+//! parked, even after renewals.
+//!
+//! A parked message holds up the later messages of its stream, so the job also sets those aside. It
+//! does that for projections only once they have stopped, because it costs them their order.
 
 pub mod renewal;
 

@@ -11,6 +11,10 @@
 //!
 //! A renewal moves a schedule by whole [`STEP`]s. That marks the row as still being in its recorded
 //! pause, so the audit log needs no new item for it.
+//!
+//! The tenants of a type share one trial. If only one of them recovers, it may wait longer, or the
+//! others may lose an attempt. The pause of an inbox message that arrived more than a day ago isn't
+//! renewed, because the service deletes old ones.
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::time::Duration;

@@ -1,5 +1,14 @@
 //! Determines whether later messages of the stream ran while a message was dead-lettered. The
 //! answer is only yes or no if the evidence proves it.
+//!
+//! A sent command leaves no trace, so it counts as in order in only two cases. Either whizbang
+//! promoted it, 1 to 100 messages waited behind it, and all of them are still queued and unclaimed.
+//! That says nothing about the time before its promotion. Or `migrate run --stand-alone` created
+//! the tables, and no instance has run on them.
+//!
+//! A message that was never claimed from the inbox may be an event or a command, which is inferred
+//! from other messages of its type. If there are none, and its stream has newer events, its order
+//! is unknown.
 
 use super::arrival::ArrivalGap;
 use crate::domain::tables::WorkTable;

@@ -3,6 +3,9 @@
 //! Scripts, rules and requests contain signatures, and those must keep selecting the same errors.
 //! So the rules of each release are kept, as [`version_1`] or as a case of [`SignatureRules`]. The
 //! tests pin the values.
+//!
+//! Calls to different hosts share a signature if they fail in the same way. A projection stores
+//! only the exception's message, so its errors are grouped by that alone.
 
 mod dates_and_pods;
 mod group_selector;

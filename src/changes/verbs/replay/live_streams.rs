@@ -1,4 +1,10 @@
 //! Keeps a replay in order while workers claim the other rows of its streams.
+//!
+//! Workers are kept away from a stream for up to 3 seconds, which leaves these gaps. A message that
+//! arrives at that moment can overtake the others, and causes a warning if it is noticed. If the
+//! change is rolled back, a running claim can reorder the stream unnoticed. A worker that is
+//! already processing a projection's stream takes its due items, even behind one that was just
+//! parked. On old versions of the library, a running claim can take a row that was just parked.
 
 use std::collections::{BTreeMap, BTreeSet};
 

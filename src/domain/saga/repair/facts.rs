@@ -1,5 +1,8 @@
 //! What a repair was decided on. Its plan stores this, everybody who agrees to it sees this, and
 //! it is refused if this has changed.
+//!
+//! The facts are the saga's state and amount, and the probes' answers and details. Times and
+//! redacted values don't count.
 
 use serde::{Deserialize, Serialize};
 
