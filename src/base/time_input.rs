@@ -373,10 +373,15 @@ fn is_infinite(text: &str) -> bool {
 /// Suggests a correction for an invalid time.
 fn correction_hint(text: &str) -> String {
     let duration = text.trim_start_matches('-');
-    if parse_duration(duration).is_ok() {
-        return format!("expected a time, not a duration; use `+{duration}` or `{duration} ago`");
+    if parse_duration(duration).is_err() {
+        return format!("not a time; {FORMATS_HINT}");
     }
-    format!("not a time; {FORMATS_HINT}")
+
+    let times = match spell_out_capital_m(duration) {
+        Some([minutes, months]) => format!("`+{minutes}`, `+{months}` or `{minutes} ago`"),
+        None => format!("`+{duration}` or `{duration} ago`"),
+    };
+    format!("expected a time, not a duration; use {times}")
 }
 
 /// Parses a humantime duration: `90s`, `1h 30m`, `2days`. `M` is a month, `m` a minute.
@@ -465,6 +470,7 @@ mod tests {
             ("infinity", "can't be infinite"),
             ("-infinity", "can't be infinite"),
             ("2h", "use `+2h` or `2h ago`"),
+            ("30M", "use `+30m`, `+30months` or"),
             ("-2h", "use `+2h` or `2h ago`"),
             ("22:00", "use `today 22:00`, `yesterday 22:00`"),
             ("22:00 UTC", "ambiguous time"),

@@ -8,7 +8,9 @@ use super::comments::{block_comment_error, find_block_opener, split_comment};
 use super::ids::{IdEntry, REPORT_ID_FIELDS, for_each_entry};
 use super::limits::MAX_MALFORMED_IDS;
 use super::records::error_at;
-use super::report_rows::{ReportLine, has_word, is_csv_row};
+use super::report_rows::{
+    IdColumn, ReportLine, has_ids_between_tabs, has_word, is_csv_row, mentions_id,
+};
 use crate::base::ids::parse_uuid;
 use crate::error::{Error, Result};
 
@@ -37,6 +39,8 @@ pub struct IdList {
     pub title_lines: Vec<u64>,
     /// Whether it has rows of whizbang's own tables, whose other columns are ignored.
     pub has_report_rows: bool,
+    /// Set below the headings of a table that has values from payloads.
+    id_column: Option<IdColumn>,
 }
 
 /// Text found where an id was expected.
@@ -52,14 +56,17 @@ impl IdList {
     /// Adds the ids in `source`. `name` identifies the source in errors.
     pub fn read(&mut self, name: &str, source: impl Read) -> Result<()> {
         let mut block_comment = None;
-        let mut csv_line = None;
+        let mut headless_table = None;
+        self.id_column = None;
         for_each_entry(name, source, REPORT_ID_FIELDS, |line, entry| {
             if let IdEntry::Text(text) = entry {
                 if let Some(opener) = find_block_opener(text) {
                     block_comment.get_or_insert((line, opener));
                 }
                 if is_csv_row(text) {
-                    csv_line.get_or_insert(line);
+                    headless_table.get_or_insert((line, "CSV"));
+                } else if has_ids_between_tabs(text) {
+                    headless_table.get_or_insert((line, "a table"));
                 }
             }
             self.add_entry(line, entry);
@@ -69,9 +76,11 @@ impl IdList {
             return Err(block_comment_error(name, line, opener));
         }
         // Its rows may span lines, so no line can be trusted.
-        if let Some(line) = csv_line {
-            let problem = "this seems to be CSV without a header, so its column of ids is unknown";
-            return Err(error_at(name, line, None, problem)
+        if let Some((line, format)) = headless_table {
+            let problem = format!(
+                "this seems to be {format} without a header, so its column of ids is unknown"
+            );
+            return Err(error_at(name, line, None, &problem)
                 .hint("keep the header, or list only the ids with `-o ids`"));
         }
         if self.has_too_many_malformed() {
@@ -100,7 +109,16 @@ impl IdList {
 
         match entry {
             IdEntry::Text(text) => match ReportLine::parse(text) {
-                Some(ReportLine::Headings) => self.has_report_rows = true,
+                Some(ReportLine::Headings(id_column)) => {
+                    self.has_report_rows = true;
+                    self.id_column = id_column;
+                }
+                _ if self.id_column.is_some() && mentions_id(text) => {
+                    match self.id_column.and_then(|column| column.find_in(text)) {
+                        Some(id) => self.add_words(Some(line), id),
+                        None => self.add_missing_id(line),
+                    }
+                }
                 Some(ReportLine::Row(id)) => {
                     self.has_report_rows = true;
                     self.add_words(Some(line), id);

@@ -79,6 +79,9 @@ fn read_any_format(
             return read_table(records, &header, id_column, on_entry);
         }
 
+        if is_empty_row(line) {
+            continue;
+        }
         if is_comment(line) {
             on_entry(records.line(), IdEntry::Comment(line));
         } else if !possible_titles.add(records.line(), line) {
@@ -120,6 +123,15 @@ impl PossibleTitles {
             }
         }
     }
+}
+
+/// Whether a line is a spreadsheet's row without any value, such as `,,`.
+fn is_empty_row(line: &str) -> bool {
+    const SEPARATORS: [char; 3] = [',', ';', '\t'];
+    line.contains(SEPARATORS)
+        && line
+            .split(SEPARATORS)
+            .all(|it| matches!(it.trim(), "" | "\"\""))
 }
 
 fn is_phrase(line: &str) -> bool {

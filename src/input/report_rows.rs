@@ -3,11 +3,14 @@
 //! The other columns may have ids too, such as that of another message in an error.
 
 use super::comments::split_comment;
+use super::ids::REPORT_ID_FIELDS;
+use super::table::is_same_name;
 use crate::base::ids::{ShortId, parse_uuid};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ReportLine<'l> {
-    Headings,
+    /// The headings, with the place of the id if the table also has values from payloads.
+    Headings(Option<IdColumn>),
     /// A row, with the cell that identifies it. That may be an abbreviated id.
     Row(&'l str),
 }
@@ -15,17 +18,16 @@ pub(super) enum ReportLine<'l> {
 impl<'l> ReportLine<'l> {
     /// Returns `None` for any other line.
     pub fn parse(line: &'l str) -> Option<Self> {
-        // A chat program may have quoted the line.
-        let (content, _) = split_comment(line);
-        let content = content.trim_start_matches(['>', ' ']);
-
-        let cells = split_cells(content);
+        let cells = split_cells(line);
         let is_from_psql = cells.iter().skip(1).any(|cell| cell.starts_with('|'));
         if cells.len() < 2 || is_from_psql {
             return None;
         }
-        if cells.iter().all(|cell| is_heading(cell)) {
-            return Some(Self::Headings);
+        if cells
+            .iter()
+            .all(|cell| is_heading(cell) || is_payload_path(cell))
+        {
+            return Some(Self::Headings(IdColumn::among_payloads(&cells)));
         }
 
         // A label, as in `replay:  ID  ID`, doesn't make a list a table.
@@ -34,6 +36,41 @@ impl<'l> ReportLine<'l> {
         let id = whole.or_else(|| cells.iter().find(|cell| resembles_id(cell)))?;
         cells.iter().find(is_text).map(|_| Self::Row(id))
     }
+}
+
+/// The place of the id in a table whose other columns may consist of ids too.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct IdColumn {
+    index: Option<usize>,
+    column_count: usize,
+}
+
+impl IdColumn {
+    fn among_payloads(headings: &[&str]) -> Option<Self> {
+        let position = |field: &&str| headings.iter().position(|it| is_same_name(it, field));
+        headings.iter().any(|it| is_payload_path(it)).then(|| Self {
+            index: REPORT_ID_FIELDS.iter().find_map(position),
+            column_count: headings.len(),
+        })
+    }
+
+    /// Returns `None` if the id isn't certain, because a value has spaces that look like a gap.
+    pub fn find_in(self, row: &str) -> Option<&str> {
+        let cells = split_cells(row);
+        let index = self
+            .index
+            .filter(|index| *index == 0 || cells.len() == self.column_count)?;
+        cells.get(index).copied()
+    }
+}
+
+/// Whether a line has several cells that are ids, as a row from a spreadsheet can.
+pub(super) fn has_ids_between_tabs(line: &str) -> bool {
+    let (content, _) = split_comment(line);
+    let cells = content
+        .split('\t')
+        .map(|cell| cell.trim_matches([' ', '"']));
+    cells.filter(|cell| parse_uuid(cell).is_ok()).count() > 1
 }
 
 /// Whether a line has a field with an id directly beside one with text.
@@ -45,7 +82,11 @@ pub(super) fn is_csv_row(line: &str) -> bool {
 }
 
 /// Splits a line at its bars if it is Markdown, and otherwise wherever it has two spaces.
-fn split_cells(content: &str) -> Vec<&str> {
+fn split_cells(line: &str) -> Vec<&str> {
+    // A chat program may have quoted the line.
+    let (content, _) = split_comment(line);
+    let content = content.trim_start_matches(['>', ' ']);
+
     let separator = if content.starts_with('|') { "|" } else { "  " };
     let cells = content
         .split(separator)
@@ -56,6 +97,10 @@ fn split_cells(content: &str) -> Vec<&str> {
 fn is_heading(cell: &str) -> bool {
     cell.bytes()
         .all(|byte| byte.is_ascii_uppercase() || matches!(byte, b'_' | b' '))
+}
+
+fn is_payload_path(cell: &str) -> bool {
+    cell.starts_with("payload.") || cell.starts_with("payload[")
 }
 
 /// Whether a cell is an abbreviated id, or one to which `grep -n` has added a prefix.

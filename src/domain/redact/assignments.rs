@@ -5,11 +5,13 @@ use std::ops::Range;
 
 use serde::de::IgnoredAny;
 
-use super::Redactor;
 use super::explanations::is_explained;
+use super::{NAME_KEYS, Redactor, VALUE_KEYS, is_one_of};
 
 /// The longest key that is examined, in characters.
 const MAX_KEY_CHARS: usize = 80;
+/// How far from its value the name of a field is looked for, in characters.
+const MAX_PAIR_CHARS: usize = 500;
 /// URL parameters that hold a credential, but whose names are too common to be sensitive elsewhere.
 const CREDENTIAL_URL_PARAMETERS: [&str; 4] = ["sig", "signature", "key", "code"];
 /// The sequences that end an unquoted value. A space does not, because passwords and names may
@@ -61,6 +63,7 @@ pub(super) fn find_sensitive_value(
             is_credential_parameter || redactor.is_sensitive(key)
         }
         '>' => before.ends_with('<') && redactor.is_sensitive(key),
+        _ if is_one_of(key, &VALUE_KEYS) && is_in_sensitive_pair(text, at, redactor) => true,
         _ => {
             !is_stack_trace_name(key)
                 && !SQL_CASTS.iter().any(|cast| text[at..].starts_with(cast))
@@ -89,6 +92,29 @@ pub(super) fn find_sensitive_value(
         },
     };
     Some(start + value.start..start + value.end)
+}
+
+/// Whether the JSON object around `at` names a sensitive field, before or after that position.
+fn is_in_sensitive_pair(text: &str, at: usize, redactor: &Redactor) -> bool {
+    let is_inside = |c: &char| !matches!(c, '{' | '}');
+    let before = text[..at]
+        .chars()
+        .rev()
+        .take(MAX_PAIR_CHARS)
+        .take_while(is_inside);
+    let after = text[at..]
+        .chars()
+        .take(MAX_PAIR_CHARS)
+        .take_while(is_inside);
+    let start = at - before.map(char::len_utf8).sum::<usize>();
+    let end = at + after.map(char::len_utf8).sum::<usize>();
+
+    let pieces = Vec::from_iter(text[start..end].split('"'));
+    pieces.windows(3).any(|member| {
+        is_one_of(member[0], &NAME_KEYS)
+            && member[1].trim() == ":"
+            && redactor.is_sensitive(member[2])
+    })
 }
 
 /// Measures the value of a JSON object's member. Returns `None` if it is invalid or cut off.

@@ -26,14 +26,15 @@ pub use text::{redact_credentials, redact_formats};
 pub const REDACTED: &str = "[redacted]";
 
 /// The names that are sensitive unless configured otherwise.
-pub const DEFAULT_KEYS: [&str; 26] = [
+pub const DEFAULT_KEYS: [&str; 27] = [
     "password",
     "passwd",
     "passphrase",
     "pwd",
     "psw",
-    // A validator's answer repeats the value of any field under this key.
+    // A validator's answer repeats the value of any field under these keys.
     "attempted-value",
+    "rejected-value",
     "token",
     "secret",
     "authorization",
@@ -55,6 +56,10 @@ pub const DEFAULT_KEYS: [&str; 26] = [
     "cvc",
     "email",
 ];
+
+/// The keys of a pair such as `{"field": "password", "value": ".."}`.
+const NAME_KEYS: [&str; 5] = ["name", "key", "header", "field", "property"];
+const VALUE_KEYS: [&str; 2] = ["value", "values"];
 
 /// The maximum depth of JSON embedded in strings. Deeper text is redacted whole if it mentions a
 /// sensitive key.
@@ -128,13 +133,12 @@ impl Redactor {
 
     fn redact_object(&self, object: &mut Map<String, Value>, nesting: Nesting) -> usize {
         let is_sensitive_pair = object.iter().any(|(key, value)| {
-            is_one_of(key, &["name", "key", "header"])
-                && value.as_str().is_some_and(|name| self.is_sensitive(name))
+            is_one_of(key, &NAME_KEYS) && value.as_str().is_some_and(|name| self.is_sensitive(name))
         });
 
         let mut count = 0;
         for (key, value) in object {
-            let is_pair_value = is_sensitive_pair && is_one_of(key, &["value", "values"]);
+            let is_pair_value = is_sensitive_pair && is_one_of(key, &VALUE_KEYS);
             if is_pair_value || is_personal(key, value, nesting) || self.rules.matches(key) {
                 count += redact_value(value);
             } else {
@@ -239,6 +243,28 @@ mod tests {
     fn redacted(mut value: Value) -> Value {
         Redactor::default().redact(&mut value);
         value
+    }
+
+    #[test]
+    fn a_value_is_redacted_if_its_field_is_named_beside_it() {
+        for text in [
+            r#"422: {"field":"password","value":"tulip"}"#,
+            r#"422: {"value": "tulip", "Field": "email"}"#,
+            r#"422: {\"field\":\"password\",\"value\":\"tulip\"}"#,
+            r#"422: {"field":"phone","rejectedValue":"tulip"}"#,
+        ] {
+            assert!(
+                !Redactor::default().redact_text(text).contains("tulip"),
+                "{text}"
+            );
+        }
+
+        let harmless = r#"[{"field":"password"}, {"field":"colour","value":"red"}]"#;
+        assert_eq!(Redactor::default().redact_text(harmless), harmless);
+        assert_eq!(
+            redacted(json!({"field": "password", "value": "x"}))["value"],
+            REDACTED
+        );
     }
 
     #[test]

@@ -8,6 +8,8 @@ pub mod names;
 pub mod row_verdicts;
 pub mod verdict_filter;
 
+use std::collections::BTreeMap;
+
 use serde_json::{Value, json};
 use sqlx::types::Json;
 
@@ -192,11 +194,16 @@ pub(super) fn substring_pattern(text: &str) -> String {
     format!("%{escaped}%")
 }
 
-/// Converts the conditions of `--where` to the input of `jsonb_to_recordset`.
+/// Converts the conditions of `--where` to the input of `jsonb_to_recordset`. The values of one path
+/// are alternatives.
 pub(in crate::store) fn where_clauses_to_json(clauses: &[WhereClause]) -> Option<Json<Value>> {
-    let clauses: Vec<Value> = clauses
-        .iter()
-        .map(|clause| json!({"path": clause.stored_path(), "value": clause.value}))
-        .collect();
+    let mut by_path: BTreeMap<Vec<&str>, Vec<&str>> = BTreeMap::new();
+    for clause in clauses {
+        let alternatives = by_path.entry(clause.stored_path()).or_default();
+        alternatives.push(&clause.value);
+    }
+
+    let to_json = |(path, alternatives)| json!({"path": path, "alternatives": alternatives});
+    let clauses = Vec::from_iter(by_path.into_iter().map(to_json));
     non_empty(clauses).map(|clauses| Json(Value::Array(clauses)))
 }

@@ -28,6 +28,13 @@ dead_letter_scope($letter) :=
         (SELECT e.scope FROM wh_event_store AS e WHERE e.event_id = projected_event_of($letter))
     );
 
+-- The dead letter of a projection item has the payload of its event.
+dead_letter_payload($letter) :=
+    coalesce(
+        payload_of($letter.envelope -> 'event_data'),
+        CASE WHEN is_projection_item($letter) THEN (SELECT e.event_data FROM events AS e WHERE e.event_id = projected_event_of($letter)) END
+    );
+
 -- Whether the message was received, so that it returns to the inbox.
 is_received($letter) := $letter.source_table IN ('wh_inbox', 'broker');
 

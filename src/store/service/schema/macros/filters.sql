@@ -47,25 +47,26 @@ has_any_status($letter, $numbers, $names) :=
     $numbers IS NOT NULL AND $letter.recovery_status = ANY ($numbers)
     OR $names IS NOT NULL AND has_named_status($letter, $names);
 
--- Whether a condition holds for each `--where`. They come as JSON, and the condition sees one as `wanted`, which has a
--- path and a value.
+-- Whether a condition holds for each path of `--where`. They come as JSON, and the condition sees one as `wanted`, which has a
+-- path and its alternative values.
 holds_for_each($wanted_values, $condition) :=
     NOT EXISTS (
-        SELECT FROM jsonb_to_recordset($wanted_values) AS wanted (path text[], value text) WHERE ($condition) IS NOT TRUE
+        SELECT FROM jsonb_to_recordset($wanted_values) AS wanted (path text[], alternatives text[])
+        WHERE ($condition) IS NOT TRUE
     );
 
--- Whether a document has the wanted value at a path that begins with the document's name.
-has_value_under($name, $document) := wanted.path[1] = $name AND $document #>> wanted.path[2:] = wanted.value;
+-- Whether a document has a wanted value at a path that begins with the document's name.
+has_value_under($name, $document) := wanted.path[1] = $name AND $document #>> wanted.path[2:] = ANY (wanted.alternatives);
 
 -- Like has_value_under, but the path may leave out the name.
-has_value($name, $document) := $document #>> wanted.path = wanted.value OR has_value_under($name, $document);
+has_value($name, $document) := $document #>> wanted.path = ANY (wanted.alternatives) OR has_value_under($name, $document);
 
 message_has_value($row) :=
     has_value('metadata', $row.metadata) OR has_value('scope', $row.scope) OR has_value('body', $row.event_data)
     OR has_value_under('payload', payload_of($row.event_data));
 
 outbox_message_has_value($row) :=
-    message_has_value($row) OR wanted.path = '{envelope_type}' AND $row.envelope_type = wanted.value;
+    message_has_value($row) OR wanted.path = '{envelope_type}' AND $row.envelope_type = ANY (wanted.alternatives);
 
 -- A stored event has no envelope.
 event_has_value($event) :=
@@ -75,7 +76,7 @@ event_has_value($event) :=
 dead_letter_has_value($letter) :=
     has_value('metadata', $letter.metadata) OR has_value('metadata', $letter.envelope -> 'metadata')
     OR has_value('body', $letter.envelope -> 'event_data')
-    OR has_value_under('payload', payload_of($letter.envelope -> 'event_data'))
+    OR has_value_under('payload', dead_letter_payload($letter))
     OR has_value('scope', dead_letter_scope($letter));
 
 -- Whether a row belongs on the next page. The key and the cursor are rows, and an inclusive cursor is shown again.
