@@ -179,6 +179,12 @@ impl Error {
         self
     }
 
+    #[must_use]
+    pub fn without_hints(mut self) -> Self {
+        self.hints.clear();
+        self
+    }
+
     /// Replaces the message, keeping the exit code, cause and hints.
     #[must_use]
     pub fn with_message(self, message: impl Into<String>) -> Self {

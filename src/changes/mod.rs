@@ -28,6 +28,7 @@ use self::engine::{any_verb, bulk, items};
 pub use self::report::closing::print_follow_up;
 use crate::base::instant::Instant;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::replay::late_types::LateTypes;
 use crate::domain::saga::closed::MessageStop;
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
@@ -110,6 +111,12 @@ pub trait Verb {
     /// When the service would make the same change by itself, if it would. The prompt mentions this
     /// when it asks about a risk.
     fn happens_anyway_at(&self, _item: &PlannedItem<Self::Facts>) -> Option<Instant> {
+        None
+    }
+
+    /// The types that may arrive late, if a stored plan keeps them instead of following the
+    /// configuration.
+    fn late_types(&self) -> Option<&LateTypes> {
         None
     }
 

@@ -260,7 +260,9 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
                 .with_wide_screen()
                 .with_ids(SAGAS)
                 .with_fleet_report("stuck-sagas"),
-            reads(CommandId::SagaShow).with_ids(SAGAS),
+            reads(CommandId::SagaShow)
+                .with_wide_screen()
+                .with_ids(SAGAS),
             reads(CommandId::SagaReport).with_ids(SAGAS),
             answers(CommandId::SagaProbe).with_ids(SAGAS).requestable(),
             changes(CommandId::SagaCompensate)

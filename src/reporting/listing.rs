@@ -48,6 +48,10 @@ impl PageArgs {
         self.limit.unwrap_or(DEFAULT_LIMIT)
     }
 
+    pub fn is_requested(&self) -> bool {
+        self.limit.is_some() || self.after.is_some()
+    }
+
     /// How many rows of a page to print. A list begins with what matters most, and that must not
     /// scroll away.
     pub fn printed_limit(&self, layout: &Layout) -> u64 {
@@ -75,6 +79,11 @@ pub struct PageStart<K> {
     /// Whether the page includes a row with exactly this key, because the last row shown came from
     /// another service.
     pub inclusive: bool,
+}
+
+pub struct ListTotals {
+    pub count: u64,
+    pub headline: String,
 }
 
 /// A list that [`run`] can fetch and print a page at a time.
@@ -160,19 +169,19 @@ pub trait PagedList {
         Vec::new()
     }
 
-    /// A sentence for people that sums up the rows shown. It is printed only if those are all the
-    /// rows that match.
-    fn footer(&self) -> Option<String> {
+    /// A sentence for people that sums up the rows shown. It is printed above them, and only if
+    /// those are all the rows that match.
+    fn headline(&self) -> Option<String> {
         None
     }
 
-    /// Like [`footer`](Self::footer), for a page that is only part of the list. It sums up all
-    /// pages, so it is `None` unless they are cheap to count.
+    /// Sums up all pages, for one that is only part of the list. Returns `None` unless they are
+    /// cheap to count.
     #[allow(
         async_fn_in_trait,
         reason = "only ever called with static dispatch on one thread"
     )]
-    async fn fetch_footer(&self, _store: &mut Store) -> Result<Option<String>> {
+    async fn fetch_totals(&self, _store: &mut Store) -> Result<Option<ListTotals>> {
         Ok(None)
     }
 
@@ -194,25 +203,27 @@ pub async fn run<L: PagedList>(
         service_prefix: context.cursor_prefix(),
         chunk_size: page_args.limit().min(CHUNK_SIZE),
     };
+
+    // The headline comes first, but is known only after the rows.
+    let shows_screen = context.console.layout().shows_screen();
+    if shows_screen {
+        context.console.withhold_report();
+    }
+    let printed = print_page(context, list, &mut pager, page_args).await;
+    let withheld = shows_screen.then(|| context.console.take_withheld_report());
     let PrintedPage {
         page,
+        headline,
         is_cut_to_fit,
         warnings,
         steps,
-    } = print_page(context, list, &mut pager, page_args).await?;
+    } = printed?;
 
-    if page.count > 0
-        && context.console.layout().shows_screen()
-        && context.store.omissions().is_empty()
-    {
-        let footer = if page_args.after.is_none() && page.next.is_none() {
-            list.footer()
-        } else {
-            list.fetch_footer(&mut context.store).await?
-        };
-        if let Some(footer) = footer {
-            context.console.note(&footer);
+    if let Some(report) = withheld.flatten() {
+        if let Some(headline) = headline.filter(|_| page.count > 0) {
+            context.console.introduce_list(&headline);
         }
+        context.console.emit_recorded(report)?;
     }
     for warning in warnings {
         context.console.warn(&warning);
@@ -226,7 +237,7 @@ pub async fn run<L: PagedList>(
         context.console.note(note);
     }
     if is_cut_to_fit {
-        context.console.note_first_rows(page.count);
+        context.console.note(&page.describe_limit());
     } else {
         context.console.offer_next_page(&page);
     }
@@ -255,7 +266,8 @@ fn decode_cursor<L: PagedList>(list: &L, page_args: &PageArgs) -> Result<Option<
 /// A page that has been printed, with the messages that remain to be printed on standard error.
 struct PrintedPage {
     page: PageInfo,
-    /// Whether the terminal had no room for some rows. The footer and the steps still cover them.
+    headline: Option<String>,
+    /// Whether the terminal had no room for some rows. The headline and the steps still cover them.
     is_cut_to_fit: bool,
     warnings: Vec<String>,
     steps: Vec<NextStep>,
@@ -274,6 +286,8 @@ async fn print_page<L: PagedList>(
     let Context { console, store, .. } = context;
     let limit = page_args.limit();
     let printed_limit = page_args.printed_limit(console.layout());
+    // A script that pages shouldn't count all rows each time.
+    let needs_totals = console.layout().shows_screen() || !page_args.is_requested();
     let mut count = 0;
     let mut writer = console.begin_report(list.kind())?;
     let mut next = None;
@@ -331,10 +345,14 @@ async fn print_page<L: PagedList>(
         rows = pager.fetch(store, list).await?;
     }
 
+    let whole_count = (page_args.after.is_none() && next.is_none()).then_some(count);
+    let (total, headline) = sum_up(list, store, whole_count, needs_totals).await;
     let page = PageInfo {
         limit,
         count: writer.row_count(),
         next,
+        total: total.filter(|_| page_args.after.is_none()),
+        is_requested: page_args.is_requested(),
     };
     writer
         .finish(Some(&page), &add_omissions(list.summary(), store))
@@ -342,9 +360,30 @@ async fn print_page<L: PagedList>(
     Ok(PrintedPage {
         is_cut_to_fit: count > printed_limit,
         page,
+        headline,
         warnings,
         steps,
     })
+}
+
+/// Finds the number of rows on all pages, and the headline. `whole_count` is set if there is only
+/// one page.
+async fn sum_up<L: PagedList>(
+    list: &L,
+    store: &mut Store,
+    whole_count: Option<u64>,
+    needs_totals: bool,
+) -> (Option<u64>, Option<String>) {
+    match whole_count {
+        _ if !store.omissions().is_empty() => (None, None),
+        Some(count) => (Some(count), list.headline()),
+        None if needs_totals => {
+            // The rows are of use without their total.
+            let totals = list.fetch_totals(store).await.unwrap_or_default();
+            totals.map(|it| (it.count, it.headline)).unzip()
+        }
+        None => (None, None),
+    }
 }
 
 /// Visits every row of a list, without printing any.

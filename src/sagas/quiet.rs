@@ -49,7 +49,7 @@ impl QuietHistory {
         }
 
         Some(format!(
-            "it must first be seen unchanged for {}, because a receiver may still act on a message",
+            "it may still be in progress, so it has to stay unchanged for {} first",
             format_coarse(self.period)
         ))
     }

@@ -1,6 +1,7 @@
 //! Collects all errors and warnings for `config check`, including those of inactive profiles. It
 //! does not connect.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::connection_string::ConnectionString;
@@ -12,8 +13,9 @@ use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
 use super::resolve::{Settings, resolve_collecting_problems, resolve_connect_timeout};
-use super::risks::list_risks;
+use super::risks::{ConfigRisk, list_risks, list_risks_of_all};
 use super::{input, target};
+use crate::domain::replay::late_types::MAY_ARRIVE_LATE;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::call::{SagaCallee, SagaProbe};
 use crate::domain::saga::repair::CAPTURED;
@@ -66,6 +68,10 @@ impl ConfigFinding {
         }
     }
 
+    fn from_risk(risk: ConfigRisk) -> Self {
+        Self::warning(risk.message).with_remedy(risk.remedy)
+    }
+
     fn with_remedy(mut self, remedy: impl Into<String>) -> Self {
         self.remedies.push(remedy.into());
         self
@@ -90,15 +96,7 @@ pub fn check(flags: &ConnectionArgs, env: &Env) -> Vec<ConfigFinding> {
 
     let mut problems = ConfigProblems::default();
     let settings = resolve_collecting_problems(flags, env, &mut problems);
-    for finding in problems.into_all().iter().map(ConfigFinding::from_error) {
-        // The active profile was already checked with the others.
-        if !findings
-            .iter()
-            .any(|earlier| earlier.message == finding.message)
-        {
-            findings.push(finding);
-        }
-    }
+    findings.extend(problems.into_all().iter().map(ConfigFinding::from_error));
 
     if flags.database_url.as_deref().is_some_and(contains_password) {
         let message = "the password in --database-url is visible to other users of this machine";
@@ -109,6 +107,10 @@ pub fn check(flags: &ConnectionArgs, env: &Env) -> Vec<ConfigFinding> {
     if let Some(settings) = settings {
         findings.extend(describe_settings(&settings));
     }
+
+    // The active profile is checked twice, and a bad variable affects every profile.
+    let mut seen = BTreeSet::new();
+    findings.retain(|finding| seen.insert(finding.message.clone()));
     findings
 }
 
@@ -132,11 +134,20 @@ fn describe_settings(settings: &Settings) -> Vec<ConfigFinding> {
         )));
     }
 
+    let late_types = &settings.late_types.or_default().value.0;
+    if !late_types.is_empty() {
+        let names = Vec::from_iter(late_types.iter().map(ToString::to_string)).join(", ");
+        let message = format!("these message types may arrive late: {names}");
+        findings.push(ConfigFinding::info(message));
+    }
+
     let sagas = &settings.sagas.or_default().value;
     findings.extend(sagas.iter().filter_map(check_sum_is_reported));
-    for risk in list_risks(settings) {
-        findings.push(ConfigFinding::warning(risk.message).with_remedy(risk.remedy));
-    }
+    findings.extend(
+        list_risks(settings)
+            .into_iter()
+            .map(ConfigFinding::from_risk),
+    );
     findings
 }
 
@@ -231,6 +242,11 @@ fn check_configuration(
     findings.extend(check_profiles(env, configuration, display_path));
     findings.extend(check_invariants(configuration, display_path));
     findings.extend(check_webhooks(configuration));
+    findings.extend(
+        list_risks_of_all(configuration)
+            .into_iter()
+            .map(ConfigFinding::from_risk),
+    );
     findings
 }
 
@@ -265,7 +281,7 @@ fn profile_exists(configuration: &Configuration, name: &str) -> bool {
     is_demo(name) || configuration.profiles.contains_key(name)
 }
 
-/// Reports unknown profiles in `default_profile` and in the classification settings.
+/// Reports unknown profiles in `default_profile` and in the sections about message types.
 fn check_profile_references(
     flags: &ConnectionArgs,
     configuration: &Configuration,
@@ -283,7 +299,12 @@ fn check_profile_references(
         findings.push(ConfigFinding::new(ConfigSeverity::Error, message));
     }
 
-    for (section, name) in configuration.classification.profile_references() {
+    let mut references = configuration.classification.profile_references();
+    for section in &configuration.late_types {
+        let names = section.profiles.iter().flatten();
+        references.extend(names.map(|name| (MAY_ARRIVE_LATE.to_owned(), name.as_str())));
+    }
+    for (section, name) in references {
         if !profile_exists(configuration, name) {
             findings.push(ConfigFinding::warning(format!(
                 "{section} in {display_path} refers to the profile `{name}`, which does not exist"
@@ -307,13 +328,8 @@ fn check_profiles(
             file: display_path.to_owned(),
         };
 
-        for problem in collect_profile_problems(profile, origin, env).into_all() {
-            // A bad variable affects every profile.
-            let finding = ConfigFinding::from_error(&problem);
-            if !findings.contains(&finding) {
-                findings.push(finding);
-            }
-        }
+        let problems = collect_profile_problems(profile, origin, env).into_all();
+        findings.extend(problems.iter().map(ConfigFinding::from_error));
     }
     findings
 }

@@ -243,7 +243,7 @@ fn validate_by_type(offset: usize, path: &str, keys: &DeTable<'_>, faults: &mut 
 
 /// Calls `validate` with the offset, path and keys of each table in an array. Paths count from 1,
 /// so the second is `name[2]`.
-fn for_each_table(
+pub(super) fn for_each_table(
     value: &Spanned<DeValue<'_>>,
     name: &str,
     faults: &mut Vec<ConfigFault>,
@@ -288,6 +288,17 @@ fn deserialize_final_verdict<'de, D: Deserializer<'de>>(
 fn deserialize_one_or_many<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     deserializer: D,
 ) -> Result<Vec<T>, D::Error> {
+    let values = deserialize_any_number(deserializer)?;
+    if values.is_empty() {
+        return Err(serde::de::Error::custom("an empty list matches nothing"));
+    }
+    Ok(values)
+}
+
+/// Deserializes one value, or a list that may be empty.
+pub(super) fn deserialize_any_number<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+    deserializer: D,
+) -> Result<Vec<T>, D::Error> {
     deserializer.deserialize_any(OneOrManyVisitor(PhantomData))
 }
 
@@ -312,10 +323,6 @@ impl<'de, T: FromStr<Err: Display>> Visitor<'de> for OneOrManyVisitor<T> {
         let mut values = Vec::new();
         while let Some(ListElement(value)) = list.next_element::<ListElement<T>>()? {
             values.push(value);
-        }
-
-        if values.is_empty() {
-            return Err(serde::de::Error::custom("an empty list matches nothing"));
         }
         Ok(values)
     }

@@ -20,6 +20,7 @@ mod flags;
 mod fleet;
 mod input;
 mod invariant;
+mod late_types;
 mod lookup;
 mod mask;
 mod new_profile;

@@ -9,6 +9,7 @@ use super::file::{self, Configuration, ProfileFile};
 use super::file_setting::FileSetting;
 use super::flags::ConnectionArgs;
 use super::invariant::InvariantFile;
+use super::late_types;
 use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
@@ -20,6 +21,7 @@ use super::{demo, input};
 use crate::domain::invariant::Invariant;
 use crate::domain::judgement::Judge;
 use crate::domain::redact::Redactor;
+use crate::domain::replay::late_types::LateTypes;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::scope::ServiceScope;
 use crate::error::{Error, Result};
@@ -73,6 +75,8 @@ pub struct Settings {
     pub invariants: FileSetting<Sourced<Vec<Invariant>>>,
     /// The saga definitions that apply to the active profile, sorted by name.
     pub sagas: FileSetting<Sourced<Vec<SagaDefinition>>>,
+    /// The types that may arrive late, in the active profile.
+    pub late_types: FileSetting<Sourced<LateTypes>>,
     /// The rules and thresholds for classifying errors.
     pub judge: FileSetting<Arc<Judge>>,
     /// The error in the configuration file, if this run continues without the file. Every
@@ -122,7 +126,7 @@ impl Settings {
 }
 
 /// Keeps the sagas that apply to `profile`.
-fn active_sagas(
+pub(super) fn active_sagas(
     sections: BTreeMap<String, SagaFile>,
     profile: Option<&str>,
 ) -> Vec<SagaDefinition> {
@@ -134,7 +138,10 @@ fn active_sagas(
 }
 
 /// Keeps the invariants that apply to `profile`.
-fn active_invariants(sections: Vec<InvariantFile>, profile: Option<&str>) -> Vec<Invariant> {
+pub(super) fn active_invariants(
+    sections: Vec<InvariantFile>,
+    profile: Option<&str>,
+) -> Vec<Invariant> {
     sections
         .into_iter()
         .filter_map(|section| section.into_invariant(profile))
@@ -331,6 +338,7 @@ impl SettingSources<'_> {
             .map_or(Origin::Default, Origin::File);
         let invariants = active_invariants(configuration.invariants, profile_name);
         let sagas = active_sagas(configuration.sagas, profile_name);
+        let late_types = late_types::active(configuration.late_types, profile_name);
         let judge = configuration.classification.into_judge(profile_name);
         let redact_keys = configuration
             .redact_keys
@@ -357,6 +365,7 @@ impl SettingSources<'_> {
             reason: reason?,
             ticket: ticket?,
             invariants: self.file_setting(Sourced::new(invariants, file_origin.clone())),
+            late_types: self.file_setting(Sourced::new(late_types, file_origin.clone())),
             sagas: self.file_setting(Sourced::new(sagas, file_origin)),
             item_retention: self.file_setting(configuration.item_retention),
             redact_keys: self.file_setting(redact_keys),

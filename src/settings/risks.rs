@@ -1,7 +1,10 @@
 //! Finds valid settings that silently leave out a safeguard. `config check` and `doctor` warn about
 //! them.
 
-use super::resolve::{Settings, is_production};
+use super::file::Configuration;
+use super::resolve::{Settings, active_invariants, active_sagas, is_production};
+use crate::domain::invariant::Invariant;
+use crate::domain::saga::SagaDefinition;
 
 pub struct ConfigRisk {
     pub message: String,
@@ -9,11 +12,38 @@ pub struct ConfigRisk {
     pub remedy: String,
 }
 
+/// Lists the risks of the active profile.
 pub fn list_risks(settings: &Settings) -> Vec<ConfigRisk> {
-    let mut risks = Vec::from_iter(check_production(settings));
+    let environment = settings.environment.as_ref().map(|it| it.value.as_str());
+    let profile = settings
+        .profile
+        .as_ref()
+        .filter(|_| settings.production.is_none());
+    let mut risks = Vec::from_iter(profile.and_then(|it| check_production(&it.value, environment)));
 
     let invariants = &settings.invariants.or_default().value;
-    let sagas = settings.sagas.or_default().value.iter();
+    risks.extend(check_sagas(&settings.sagas.or_default().value, invariants));
+    risks
+}
+
+/// Lists the risks of every profile. One that several share is repeated.
+pub(super) fn list_risks_of_all(configuration: &Configuration) -> Vec<ConfigRisk> {
+    let mut risks = Vec::new();
+    for (name, profile) in &configuration.profiles {
+        if profile.production.is_none() {
+            risks.extend(check_production(name, profile.environment.as_deref()));
+        }
+
+        let sagas = active_sagas(configuration.sagas.clone(), Some(name));
+        let invariants = active_invariants(configuration.invariants.clone(), Some(name));
+        risks.extend(check_sagas(&sagas, &invariants));
+    }
+    risks
+}
+
+fn check_sagas(sagas: &[SagaDefinition], invariants: &[Invariant]) -> Vec<ConfigRisk> {
+    let mut risks = Vec::new();
+    let sagas = sagas.iter();
     for saga in sagas.filter(|saga| saga.may_be_compensated_by_job(invariants)) {
         if saga.messages.is_none() {
             risks.push(ConfigRisk {
@@ -41,11 +71,9 @@ pub fn list_risks(settings: &Settings) -> Vec<ConfigRisk> {
 }
 
 /// Warns about a profile that is named like production, but isn't treated as such.
-fn check_production(settings: &Settings) -> Option<ConfigRisk> {
-    let profile = &settings.profile.as_ref()?.value;
-    let environment = settings.environment.as_ref();
-    let name = environment.map_or(profile, |environment| &environment.value);
-    if settings.production.is_some() || settings.is_production() || !suggests_production(name) {
+fn check_production(profile: &str, environment: Option<&str>) -> Option<ConfigRisk> {
+    let name = environment.unwrap_or(profile);
+    if environment.is_some_and(is_production) || !suggests_production(name) {
         return None;
     }
 

@@ -124,6 +124,10 @@ fn describe_safe_items(preview: &Preview) -> Option<String> {
         .has_safe_part()
         .then(|| match preview.ready_at_most() {
             _ if preview.overrides_order() => "those that you have allowed".to_owned(),
+            count if preview.has_late_types && preview.covers_all_members() => {
+                format!("the other {count}")
+            }
+            _ if preview.has_late_types => "the others".to_owned(),
             _ if !preview.covers_all_members() => "those in order".to_owned(),
             1 => "the 1 in order".to_owned(),
             count => format!("the {count} in order"),
@@ -152,7 +156,10 @@ fn ask_which_items(
     loop {
         match terminal::ask_for_word(&question, hint)?.as_str() {
             "?" | "h" | "help" => {
-                context.console.show_before_prompt(&order::draw_help());
+                let file = &context.settings.late_types.or_default().origin;
+                context
+                    .console
+                    .show_before_prompt(&order::draw_help(preview, file));
                 context.console.prepare_prompt();
             }
             "a" | "all" => return Ok(RiskAnswer::Accepted),

@@ -9,6 +9,7 @@ use serde_json::Value;
 use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::replay::late_types::LateTypes;
 use crate::domain::rerun::{self, MessageSource, RerunEvidence, RerunRoute};
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::closed::{INCLUDE_CLOSED_SAGAS, MessageIdentity, MessageStop};
@@ -17,6 +18,7 @@ use crate::error::Result;
 use crate::settings::{FileSetting, Settings, Sourced};
 use crate::store::ReadTx;
 use crate::store::operator::closed_sagas::{self, SagaLookup};
+use crate::store::service::dead_letters;
 use crate::store::service::messages::rerun::fetch_evidence;
 
 /// A message that will run because of a change, at once or later, without any further change.
@@ -45,7 +47,8 @@ impl<'f> RunnableMessage<'f> {
     }
 }
 
-/// Refuses the messages of sagas that have ended, or that were compensated.
+/// What the guards take from the configuration: which sagas there are, so that the messages of
+/// those that have ended are refused, and which types may arrive late.
 #[derive(Clone, Debug)]
 pub struct SagaGuard {
     definitions: FileSetting<Sourced<Vec<SagaDefinition>>>,
@@ -53,6 +56,7 @@ pub struct SagaGuard {
     /// The kinds of saga that a job may compensate.
     repaired_by_job: Vec<String>,
     is_selected_by_filter: bool,
+    late_types: LateTypes,
 }
 
 impl SagaGuard {
@@ -66,6 +70,7 @@ impl SagaGuard {
             include_library: settings.library_sagas.value,
             repaired_by_job: repaired.map(|saga| saga.name.clone()).collect(),
             is_selected_by_filter: false,
+            late_types: settings.late_types.or_default().value.clone(),
         }
     }
 
@@ -112,6 +117,9 @@ pub async fn plan<V: Verb>(
 ) -> Result<Vec<PlannedItem<V::Facts>>> {
     let mut planned = verb.plan(tx, batch).await?;
     check_evidence(tx, verb, &mut planned).await?;
+    if let Some(late_types) = verb.late_types().or(sagas.map(|guard| &guard.late_types)) {
+        allow_late_types(tx, &mut planned, late_types).await?;
+    }
     if let Some(sagas) = sagas {
         check_sagas(tx, verb, &mut planned, sagas).await?;
         if let Some(stop) = verb.stops_messages() {
@@ -119,6 +127,31 @@ pub async fn plan<V: Verb>(
         }
     }
     Ok(planned)
+}
+
+async fn allow_late_types<F>(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<F>],
+    late_types: &LateTypes,
+) -> Result<()> {
+    if late_types.0.is_empty() {
+        return Ok(());
+    }
+
+    let items = Vec::from_iter(planned.iter_mut().filter(|item| item.has_unknown_order()));
+    let ids = Vec::from_iter(items.iter().filter_map(|item| item.dead_letter_id()));
+    if ids.is_empty() {
+        return Ok(());
+    }
+
+    let matches = dead_letters::resolve_ids(tx, &ids).await?;
+    for item in items {
+        let named = item.dead_letter_id().and_then(|id| matches.get(&id));
+        if let Some(found) = named.and_then(|named| named.resolved.first()) {
+            late_types.allow(item, &found.letter);
+        }
+    }
+    Ok(())
 }
 
 /// Applies the rules of [`rerun`].

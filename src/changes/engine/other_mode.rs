@@ -84,6 +84,8 @@ impl ChangeRun<'_> {
             // With an override, those that are ready may be out of order.
             let which = if prompt.overrides_order() {
                 format!("{about}{in_order} with the same risks")
+            } else if prompt.has_late_types {
+                format!("the {about}{in_order} that are in order or may be late")
             } else {
                 format!("the {about}{in_order} in order")
             };
@@ -132,11 +134,17 @@ fn describe_prompt(prompt: &Preview) -> String {
     let in_order = expected.of(ItemProspect::Ready);
     let about = if prompt.is_estimated() { "about " } else { "" };
 
+    let which = if prompt.has_late_types {
+        ""
+    } else {
+        " in order"
+    };
+
     let start = "On a terminal and without --yes, a prompt would offer";
     match expected.changed() - in_order {
         0 => format!("{start} {about}{in_order}, including those that failed during an outage."),
         at_risk => format!(
-            "{start} {about}{in_order} in order, and {at_risk} that may run after \
+            "{start} {about}{in_order}{which}, and {at_risk} that may run after \
              newer messages."
         ),
     }

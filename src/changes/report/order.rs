@@ -5,10 +5,13 @@ use std::time::Duration;
 use super::preview_screen::list_types;
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
+use crate::base::sentences::list_in_prose;
 use crate::changes::engine::preview::{ItemProspect, Preview};
 use crate::domain::recovery_policy::SCAN_INTERVAL;
+use crate::domain::replay::late_types::MAY_ARRIVE_LATE;
 use crate::domain::tables::WorkTable;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
+use crate::settings::Origin;
 
 /// How many of the types that may arrive late are named without `--wide`.
 const MAX_LATE_TYPES: usize = 12;
@@ -48,6 +51,8 @@ pub(super) fn draw_for_many(preview: &Preview, layout: &Layout) -> Screen {
     };
     let ready = if preview.overrides_order() {
         "will run, with the risks that you have allowed"
+    } else if preview.has_late_types {
+        "are in order, or of types that may arrive late"
     } else if !preview.ready_tables.contains(WorkTable::Outbox.name()) {
         "will run in order"
     } else if preview.ready_tables.len() == 1 {
@@ -108,7 +113,7 @@ pub(super) fn draw_for_few(preview: &Preview) -> Screen {
 }
 
 /// The answer to `?` at the prompt, which is the guide's table in brief.
-pub fn draw_help() -> Screen {
+pub fn draw_help(preview: &Preview, configuration: &Origin) -> Screen {
     let cases = [
         ("handles each message on its own", "all"),
         ("ignores outdated messages by version or time", "all"),
@@ -128,16 +133,52 @@ pub fn draw_help() -> Screen {
         list.entries(cases.map(|(case, answer)| Entry::new(format!("It {case}.")).cell(answer)));
     });
     screen.line("If the answer differs between types, answer n, and select each with --type.");
+
+    // Pasting these lines must not allow more than their reader has thought about.
+    let types = preview.description.type_counts(ItemProspect::AtRisk);
+    let file = match configuration {
+        Origin::File(path) => path,
+        _ => "your configuration file",
+    };
+    screen.gap().line(format!(
+        "To record the answer, add this to {file}, and remove the # before each harmless type:"
+    ));
+    screen.indented(|lines| {
+        lines.lines(
+            [
+                format!("[[{MAY_ARRIVE_LATE}]]"),
+                "message_type = [".to_owned(),
+            ]
+            .map(Text::data),
+        );
+        let names = types.iter();
+        lines.lines(names.map(|(name, _)| Text::data(format!("  # \"{name}\","))));
+        lines.line(Text::data("]"));
+    });
     screen
 }
 
-/// Says how to decide about the messages that may be late, if there are any.
-pub(super) fn advise(preview: &Preview) -> Option<&'static str> {
-    (preview.offer.count > 0).then_some(if preview.has_safe_part() {
-        "A late message can overwrite newer data. If in doubt, take only those in order."
-    } else {
-        "A late message can overwrite newer data. If in doubt, ask its owners."
-    })
+/// Says who can decide about the messages that may be late, if there are any.
+pub(super) fn advise(preview: &Preview) -> Option<String> {
+    if preview.offer.count == 0 {
+        return None;
+    }
+
+    let destinations = preview.description.destinations_at_risk();
+    let who = match &destinations[..] {
+        // The dialog for a single message has little room.
+        _ if preview.member_count == 1 => {
+            let advice = "whizbang can't know. Ask the receiver's team whether that is safe.";
+            return Some(advice.to_owned());
+        }
+        [only] => format!("The team behind {only} knows"),
+        [_, _] | [_, _, _] => format!("The teams behind {} know", list_in_prose(&destinations)),
+        _ => "The receivers' teams know".to_owned(),
+    };
+    Some(format!(
+        "Finished messages leave no record, so whizbang can't check the order. {who} whether a \
+         late message is safe."
+    ))
 }
 
 /// Says that leaving the items out doesn't avoid the risk, if the service retries them anyway.

@@ -11,6 +11,7 @@ use crate::changes::consent::approver::ApprovalNeed;
 use crate::changes::engine::preview::{ItemProspect, Preview, SkipReason, error_headline};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::error_activity::ActivitySummary;
+use crate::domain::objection::ObjectionCode;
 use crate::error::Result;
 use crate::output::format::short_type;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text};
@@ -22,6 +23,8 @@ const MAX_REASONS: usize = 5;
 
 /// The lines below a dry run's preview, which say what the real run needs.
 const DRY_RUN_NOTE_LINES: usize = 7;
+
+const TOO_LATE: &str = "It is too late to undo this change.";
 
 /// The types and errors of items, by the id that was requested.
 type ItemSubjects = BTreeMap<String, ItemSubject>;
@@ -94,6 +97,7 @@ pub fn draw_warnings(warnings: impl IntoIterator<Item = String>) -> Screen {
 pub struct PreviewScreen {
     wording: ActionWording,
     is_dry_run: bool,
+    is_undo: bool,
     draws_warnings: bool,
 }
 
@@ -102,6 +106,7 @@ impl PreviewScreen {
         Self {
             wording: ActionWording::of(action),
             is_dry_run: false,
+            is_undo: action == ChangeAction::Undo,
             draws_warnings: true,
         }
     }
@@ -211,6 +216,12 @@ impl PreviewScreen {
         screen
     }
 
+    /// Whether this is an undo, and all its items have changed since.
+    fn is_too_late(self, items: &[ItemOutcome]) -> bool {
+        let has_moved_on = |it: &ItemOutcome| it.objection_code() == Some(ObjectionCode::MovedOn);
+        self.is_undo && !items.is_empty() && items.iter().all(has_moved_on)
+    }
+
     fn begin_without_changes(self, matched_count: u64) -> Screen {
         Screen::with_headline(if matched_count == 0 {
             format!("No {}s match.", self.wording.noun)
@@ -237,6 +248,7 @@ impl PreviewScreen {
     ) -> Screen {
         let ready = Vec::from_iter(items.iter().filter(|item| is_changed(item)));
         match ready[..] {
+            [] if self.is_too_late(items) => Screen::with_headline(TOO_LATE),
             [] => self.begin_without_changes(items.len() as u64),
             [only] => self.begin(&self.name(only, subjects), causes),
             _ => self.begin(&self.wording.count(ready.len() as u64), causes),
@@ -298,6 +310,9 @@ impl PreviewScreen {
                 let mut screen = Screen::with_headline(headline);
                 screen.append(draw_warnings(causes.warning()));
                 screen
+            }
+            0 if preview.items.len() as u64 == matched && self.is_too_late(&preview.items) => {
+                Screen::with_headline(TOO_LATE)
             }
             0 => self.begin_without_changes(matched),
             _ if preview.has_unsampled_stream_ends || preview.checked_count == 0 => {

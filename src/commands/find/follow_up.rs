@@ -155,12 +155,11 @@ impl HitGroup {
                 FollowUp::Caveat(if is_shared {
                     format!("A replay would skip all of them. {}", first.about_many)
                 } else {
-                    "A replay would skip all of them, and explain why.".to_owned()
+                    "None of them can be replayed without a further decision.".to_owned()
                 })
             }
             _ => FollowUp::Caveat(format!(
-                "A replay would requeue {replayable_count} of them and explain why it skips the \
-                 rest."
+                "Only {replayable_count} of them can be replayed without a further decision."
             )),
         })
     }

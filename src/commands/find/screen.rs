@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::follow_up::FollowUp;
 use super::group::{GroupKind, HitGroup, HitState, TICKET};
-use super::timeline::Timeline;
+use super::timeline::{SearchResult, Timeline};
 use super::{SearchExtent, SearchGap, SearchLine};
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_sentence;
@@ -22,8 +22,8 @@ use crate::store::service::messages::search::{MatchedField, SearchPlace};
 
 pub(super) type Line = InService<SearchLine>;
 
-/// The lines around a timeline: the headline, the gaps, an error, the next steps and the prompt.
-const OTHER_LINES: usize = 10;
+/// The lines around a timeline: the verdict, the gaps, an error, the next steps and the prompt.
+const OTHER_LINES: usize = 13;
 
 pub(super) fn draw(
     query: &ContentSearch,
@@ -32,7 +32,19 @@ pub(super) fn draw(
     layout: &Layout,
 ) -> Screen {
     let timeline = Timeline::new(lines, layout);
-    let mut screen = Screen::with_headline(headline(query, lines, extents, timeline.as_ref()));
+    let count = headline(query, lines, extents, timeline.as_ref());
+    let mut screen = Screen::default();
+    match &timeline {
+        Some(timeline) => {
+            let search = SearchResult {
+                is_complete: extents.iter().all(|extent| extent.gap.is_none()),
+                has_blocked_stream: lines.iter().any(|it| !it.group.blocked_lanes.is_empty()),
+            };
+            let verdict = timeline.draw_verdict(query.phrase.text(), search, layout);
+            screen.append(verdict).gap().line(count)
+        }
+        None => screen.append(Screen::with_headline(count)),
+    };
     if lines.is_empty() {
         screen.line(Text::muted(describe_extents(extents)));
         screen.lines(explain_empty_result(query));
@@ -48,7 +60,7 @@ pub(super) fn draw(
 
             let used = advice.render(layout).len() + explanations.render(layout).len();
             let room = layout.room_for_rows(used + OTHER_LINES);
-            screen.gap().indented(|list| {
+            screen.indented(|list| {
                 list.append(timeline.draw(room.unwrap_or(usize::MAX), layout));
             });
             screen.gap().append(advice);

@@ -7,7 +7,9 @@ use uuid::Uuid;
 
 use super::group::{GroupKind, HitState};
 use super::screen::{Line, name_state};
+use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
+use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Entry, Layout, Screen, Text, Tone, short_type};
@@ -22,6 +24,13 @@ struct Moment<'l> {
     hit: &'l SearchHit,
     place: SearchPlace,
     state: HitState,
+}
+
+/// What a search has found besides the messages.
+#[derive(Clone, Copy)]
+pub(super) struct SearchResult {
+    pub is_complete: bool,
+    pub has_blocked_stream: bool,
 }
 
 pub(super) struct Timeline<'l>(Vec<Moment<'l>>);
@@ -55,9 +64,68 @@ impl<'l> Timeline<'l> {
         self.0.len()
     }
 
+    /// Says whether `subject` is held up, since when and why.
+    pub fn draw_verdict(&self, subject: &str, search: SearchResult, layout: &Layout) -> Screen {
+        let count = |is_wanted: fn(HitState) -> bool, one, many| {
+            let count = self.0.iter().filter(|it| is_wanted(it.state)).count();
+            (count > 0).then(|| counted(count, one, many))
+        };
+        let reasons = [
+            count(
+                is_open_letter,
+                "message is a dead letter",
+                "messages are dead letters",
+            ),
+            count(is_failing, "message keeps failing", "messages keep failing"),
+            count(
+                is_postponed,
+                "message is parked or scheduled",
+                "messages are parked or scheduled",
+            ),
+        ];
+        let reasons = Vec::from_iter(reasons.into_iter().flatten());
+
+        let verdict = if !reasons.is_empty() {
+            let needs_person = self.0.iter().any(Moment::needs_person);
+            let state = if needs_person { "stuck" } else { "delayed" };
+            // Only a dead letter's time is that of its trouble.
+            let state = match self.0.iter().find(|it| is_open_letter(it.state)) {
+                Some(first) => format!(
+                    "has been {state} for {}",
+                    layout.format_age(first.hit.created_at)
+                ),
+                None => format!("is {state}"),
+            };
+            format!("{subject} {state}, because {}.", list_in_prose(&reasons))
+        } else if let Some(lost) = count(is_lost, "message", "messages") {
+            format!("{subject} has {lost} that will never run.")
+        } else if search.has_blocked_stream {
+            format!("{subject} is held up, because one of its streams is blocked.")
+        } else if !search.is_complete {
+            format!("No problem was found for {subject}, but the search is incomplete.")
+        } else if let Some(queued) = count(is_queued, "queued message", "queued messages") {
+            format!("{subject} has {queued}, and none has failed.")
+        } else {
+            format!("{subject} has no queued or failed messages in this service.")
+        };
+
+        let mut screen = Screen::with_headline(verdict);
+        let error = self.0.iter().find_map(Moment::error);
+        screen.indented(|reason| {
+            reason.lines(error.map(|error| Text::data(error).one_line()));
+        });
+        screen
+    }
+
     /// Draws at most `max_lines` lines. What needs attention is left out last.
     pub fn draw(&self, max_lines: usize, layout: &Layout) -> Screen {
         let mut shown = Vec::from_iter(self.0.iter().enumerate());
+        let is_open = |(_, it): &(usize, &Moment<'_>)| {
+            it.importance() != Importance::Finished || is_lost(it.state)
+        };
+        if layout.width.is_some() && !layout.wide && shown.iter().any(is_open) {
+            shown.retain(is_open);
+        }
         if shown.len() > max_lines {
             shown.sort_by_key(|(index, moment)| Reverse((moment.importance(), *index)));
             shown.truncate(max_lines - 1);
@@ -65,7 +133,16 @@ impl<'l> Timeline<'l> {
         }
 
         let mut screen = Screen::default();
-        screen.entries(shown.iter().map(|(_, moment)| moment.to_entry(layout)));
+        // The verdict has the first error.
+        let mut errors = self.0.iter().filter_map(Moment::error);
+        let first_error = errors.next();
+        let to_entry = |(_, moment): &(usize, &Moment<'_>)| {
+            let error = moment.error().filter(|it| Some(it) != first_error.as_ref());
+            moment
+                .to_entry(layout)
+                .details(error.map(|it| Text::data(it).one_line()))
+        };
+        screen.entries(shown.iter().map(to_entry));
         let omitted_count = self.0.len() - shown.len();
         if omitted_count > 0 {
             let omitted = counted(omitted_count, "other message is", "other messages are");
@@ -75,6 +152,36 @@ impl<'l> Timeline<'l> {
         }
         screen
     }
+}
+
+fn is_open_letter(state: HitState) -> bool {
+    matches!(state, HitState::DeadLetter(state) if !state.is_closed())
+}
+
+fn is_failing(state: HitState) -> bool {
+    matches!(
+        state,
+        HitState::Failing | HitState::Queued(WorkState::Retrying)
+    )
+}
+
+/// The row doesn't show whether a person or the application has chosen its time.
+fn is_postponed(state: HitState) -> bool {
+    matches!(
+        state,
+        HitState::Queued(WorkState::Parked | WorkState::Scheduled)
+    )
+}
+
+fn is_queued(state: HitState) -> bool {
+    matches!(state, HitState::Queued(state) if state != WorkState::Done)
+}
+
+fn is_lost(state: HitState) -> bool {
+    matches!(
+        state,
+        HitState::DeadLetter(DeadLetterState::GivenUp) | HitState::NeverRan
+    )
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -87,11 +194,25 @@ enum Importance {
 impl Moment<'_> {
     fn importance(&self) -> Importance {
         match self.state {
-            HitState::Stored => Importance::Finished,
-            HitState::DeadLetter(state) if state.is_closed() => Importance::Finished,
-            HitState::Queued(WorkState::Waiting | WorkState::Leased) => Importance::Waiting,
-            _ => Importance::NeedsAttention,
+            state if is_open_letter(state) || is_failing(state) || is_postponed(state) => {
+                Importance::NeedsAttention
+            }
+            state if is_queued(state) => Importance::Waiting,
+            _ => Importance::Finished,
         }
+    }
+
+    fn needs_person(&self) -> bool {
+        match self.state {
+            HitState::DeadLetter(DeadLetterState::WillBeRetried(_)) => false,
+            state => is_open_letter(state) || state == HitState::Queued(WorkState::Parked),
+        }
+    }
+
+    /// The headline of its error, if that still matters.
+    fn error(&self) -> Option<String> {
+        let error = self.hit.error.as_deref()?;
+        (self.importance() == Importance::NeedsAttention).then(|| short_headline(error).to_string())
     }
 
     fn to_entry(&self, layout: &Layout) -> Entry {
@@ -108,13 +229,10 @@ impl Moment<'_> {
             Importance::Waiting => None,
             Importance::NeedsAttention => Some(Tone::Warning),
         };
-        let error = hit.error.as_deref().filter(|_| tone == Some(Tone::Warning));
-        let error = error.map(|error| Text::data(short_headline(error)).one_line());
 
         let name = hit.message_type.as_deref().map(short_type);
         Entry::new(Text::muted(layout.format_past(hit.created_at)))
             .cell(Text::data(name.unwrap_or_default()))
             .cell(Text::from(status).toned(tone))
-            .details(error)
     }
 }

@@ -253,7 +253,7 @@ impl listing::PagedList for FindingListing {
         row.is_open() && !row.follows_from(&self.postponed_sagas)
     }
 
-    fn footer(&self) -> Option<String> {
+    fn headline(&self) -> Option<String> {
         Some(self.shown.describe())
     }
 

@@ -108,11 +108,11 @@ pub(super) fn warn_about_early<'c>(
 ) -> Option<String> {
     let period = format_coarse(definition.quiet_period?);
     let count = cases.into_iter().filter(|case| case.is_early).count();
-    let sagas = counted(count, "saga has", "sagas have");
+    let sagas = counted(count, "saga", "sagas");
     (count > 0).then(|| {
         format!(
-            "{sagas} not been seen unchanged for {period}, so a job would wait. A receiver may \
-             still act on a message that was just published."
+            "{sagas} may still be in progress, because a published message leaves no trace. A \
+             scheduled run would wait {period}."
         )
     })
 }

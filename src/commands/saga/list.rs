@@ -94,13 +94,13 @@ impl SagaListArgs {
         ids.finish(context.console, query_status);
 
         let matched_count: u64 = matched.values().sum();
-        let footer = (query_status == ExitStatus::Ok).then(|| describe_totals(&matched));
+        let headline = (query_status == ExitStatus::Ok).then(|| describe_totals(&matched));
         let summary = Summary::from_iter([("matched".to_owned(), json!(matched_count))]);
         let page = collector.page_mut();
         let show = page
             .first()
             .map(|row| command!("saga show {}", quote(&row.saga.saga_id)));
-        let shown_count = collector.print(context, &KIND, &summary, footer)?;
+        let shown_count = collector.print(context, &KIND, &summary, headline)?;
         if let Some(show) = show {
             context.suggest(&show, "look at the first one");
         }

@@ -59,6 +59,9 @@ pub struct PageCollector<R> {
     /// The prefix for this page's cursors. See [`Context::cursor_prefix`].
     prefix: String,
     limit: u64,
+    is_requested: bool,
+    /// How many rows were added, including those that were dropped.
+    total: u64,
     rows: Vec<(SagaSortKey, R)>,
 }
 
@@ -85,6 +88,8 @@ impl<R> PageCollector<R> {
             after,
             prefix: context.cursor_prefix(),
             limit: page_args.printed_limit(context.console.layout()),
+            is_requested: page_args.is_requested(),
+            total: 0,
             rows: Vec::new(),
         })
     }
@@ -96,6 +101,7 @@ impl<R> PageCollector<R> {
             return;
         }
 
+        self.total += 1;
         self.rows.push((key, row));
         if self.rows.len() > self.rows_to_keep().saturating_mul(2).max(MIN_BUFFERED_ROWS) {
             self.sort_and_truncate();
@@ -122,13 +128,13 @@ impl<R> PageCollector<R> {
         page.map(|(_, row)| row).collect()
     }
 
-    /// Prints the page and returns its number of rows. People see the `footer` below it.
+    /// Prints the page and returns its number of rows. People see the `headline` above it.
     pub fn print(
         mut self,
         context: &mut Context<'_>,
         kind: &ReportKind<R>,
         summary: &Summary,
-        footer: Option<String>,
+        headline: Option<String>,
     ) -> Result<u64> {
         self.sort_and_truncate();
         let has_more = self.rows.len() == self.rows_to_keep();
@@ -142,8 +148,16 @@ impl<R> PageCollector<R> {
             limit: self.limit,
             count: self.rows.len() as u64,
             next,
+            total: self.after.is_none().then_some(self.total),
+            is_requested: self.is_requested,
         };
 
+        if let Some(headline) = headline
+            && page.count > 0
+            && context.console.layout().shows_screen()
+        {
+            context.console.introduce_list(&headline);
+        }
         let mut writer = context.console.begin_report(kind)?;
         for (key, row) in &self.rows {
             writer.record_position(key, &self.prefix);
@@ -151,12 +165,6 @@ impl<R> PageCollector<R> {
         }
         writer.finish(Some(&page), summary).map_err(output_error)?;
 
-        if let Some(footer) = footer
-            && page.count > 0
-            && context.console.layout().shows_screen()
-        {
-            context.console.note(&footer);
-        }
         context.console.offer_next_page(&page);
         Ok(page.count)
     }

@@ -491,7 +491,7 @@ impl listing::PagedList for StreamRows {
         }
     }
 
-    fn footer(&self) -> Option<String> {
+    fn headline(&self) -> Option<String> {
         if self.is_any_unknown {
             return None;
         }

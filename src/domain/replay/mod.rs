@@ -6,6 +6,7 @@ pub mod arrival;
 pub mod choice;
 pub mod earlier;
 pub mod facts;
+pub mod late_types;
 pub mod objections;
 pub mod order;
 pub mod ownership;

@@ -489,7 +489,7 @@ fn repeated_failure_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option
         )
     } else {
         let message =
-            format!("It has failed {times} in the same way on one version of the service.");
+            format!("It has failed {times} with this error on this version of the service.");
         Objection::unless(AGAIN, ObjectionCode::DiedAgain, message)
     };
     Some(objection.with_suggestion(Some(higher_limit)))

@@ -143,8 +143,11 @@ impl MessageSaga {
             Ok(SagaStatus::Running) => {}
             Ok(SagaStatus::Compensating | SagaStatus::CompensationFailed) => {
                 return Some(Warning::new(
-                    format!("It may be the refund of its saga ({saga}), which is then still owed."),
-                    "They may be the refunds of their sagas, which are then still owed.",
+                    format!(
+                        "It may be the refund of its saga ({saga}). That customer isn't paid \
+                         until it runs."
+                    ),
+                    "They may be refunds. Those customers aren't paid until they run.",
                 ));
             }
             _ => return None,

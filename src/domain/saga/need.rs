@@ -276,8 +276,10 @@ impl SagaNeed {
                 "The service has given the message up. A job refunds the saga only if you give it \
                  up too.",
             ),
+            // The message may be the refund.
+            _ if self.status != SagaStatus::Running => None,
             _ => matches!(self.kind, NeedKind::Fix | NeedKind::Decision).then_some(
-                "Give the message up only if it must never run. The saga can then be refunded.",
+                "Give that message up only if it must never run. The saga can then be refunded.",
             ),
         }
     }

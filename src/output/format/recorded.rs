@@ -76,6 +76,8 @@ impl RecordedReport {
         let pages = || parts.iter().filter_map(|(_, part)| part.page.as_ref());
         let limit = pages().map(|page| page.limit).min();
         let any_part_has_more = pages().any(|page| page.next.is_some());
+        let total = pages().map(|page| page.total).sum();
+        let is_requested = pages().any(|page| page.is_requested);
 
         outline.columns.insert(0, Self::PROFILE);
         let mut merged = Self::new(outline);
@@ -89,12 +91,16 @@ impl RecordedReport {
         }
 
         if let Some(limit) = limit {
-            merged.keep_first_page(limit, any_part_has_more);
+            merged.page = Some(PageInfo {
+                total,
+                is_requested,
+                ..merged.keep_first_page(limit, any_part_has_more)
+            });
         }
         merged
     }
 
-    fn keep_first_page(&mut self, limit: u64, any_part_has_more: bool) {
+    fn keep_first_page(&mut self, limit: u64, any_part_has_more: bool) -> PageInfo {
         debug_assert_eq!(
             self.cursors.len(),
             self.rows.len(),
@@ -116,11 +122,12 @@ impl RecordedReport {
         } else {
             None
         };
-        self.page = Some(PageInfo {
+        PageInfo {
             limit,
             count: self.rows.len() as u64,
             next,
-        });
+            ..PageInfo::default()
+        }
     }
 
     /// Renders the report to a string, as it would be printed.

@@ -22,6 +22,25 @@ pub struct PageInfo {
     pub count: u64,
     /// The cursor to pass to `--after` for the next page, or `None` on the last page.
     pub next: Option<String>,
+    /// The number of rows on all pages, if that is known.
+    pub total: Option<u64>,
+    /// Whether `--limit` or `--after` was given, so that an incomplete list is no surprise.
+    pub is_requested: bool,
+}
+
+impl PageInfo {
+    /// Says that the list is incomplete, and how to get all of it.
+    pub fn describe_limit(&self) -> String {
+        let count = self.count;
+        match self.total.filter(|total| *total > count) {
+            Some(total) => format!(
+                "Showing only {count} of {total} rows. Use --limit {total} to list them all."
+            ),
+            None => {
+                format!("The list is cut off after row {count}. Use --limit 1000000 to list all.")
+            }
+        }
+    }
 }
 
 /// Writes one report. Call [`write_row`](Self::write_row) for each row, then

@@ -16,6 +16,7 @@ use super::status_line::StatusLine;
 use super::streams::StandardStreams;
 use super::transcript::{RemarkKind, Transcript};
 use crate::base::ids::IdSpace;
+use crate::base::sentences::as_clause;
 use crate::base::text::{counted, escape_lines, escape_terminal};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::short_ids::IdAbbreviations;
@@ -251,7 +252,9 @@ impl Console {
         }
 
         let out: &mut dyn Write = if self.layout.is_human_readable() {
-            self.last_printed = LastPrinted::Screen;
+            if !self.withholds_report {
+                self.last_printed = LastPrinted::Screen;
+            }
             self.stdout.unescaped()
         } else {
             &mut self.stdout
@@ -291,26 +294,27 @@ impl Console {
             return;
         }
 
-        // The next command of a pipe can't tell that ids are missing, and scripts often hide notes.
-        if self.layout.format == Format::Ids {
-            self.warn(&format!(
-                "the list of ids is incomplete because --limit is {}; raise it, or continue with \
-                 --after '{cursor}'",
-                page.limit
-            ));
-        } else if self.stdout_is_terminal && self.layout.shows_screen() {
-            // A cursor is for scripts. It is longer than a line, and a person just reads on.
-            self.note_first_rows(page.count);
-        } else {
-            self.note(&format!("next page: --after '{cursor}'"));
+        // A cursor is for scripts. It is longer than a line, and a person just reads on.
+        if self.stdout_is_terminal && self.layout.shows_screen() {
+            return self.note(&page.describe_limit());
         }
+
+        // The next command of a pipe can't tell that rows are missing, and scripts often hide notes.
+        let incomplete = page.describe_limit();
+        if self.layout.format == Format::Ids || !page.is_requested {
+            self.warn(&as_clause(&incomplete));
+        } else {
+            self.note(&incomplete);
+        }
+        self.note(&format!("next page: --after '{cursor}'"));
     }
 
-    /// Tells a person that a list has more than the `count` rows that were printed.
-    pub fn note_first_rows(&mut self, count: u64) {
-        self.note(&format!(
-            "Only the first {count} are listed. Raise --limit to see more."
-        ));
+    /// Prints the sentence that sums up a list, above that list.
+    pub fn introduce_list(&mut self, summary: &str) {
+        self.note(summary);
+        if !self.quiet {
+            self.write_gap();
+        }
     }
 
     /// Reports that `--limit` omitted `count` groups from a report that is not paginated.

@@ -24,6 +24,7 @@ use super::demo::demo_config_path;
 use super::env::Env;
 use super::fleet::FleetFile;
 use super::invariant::InvariantFile;
+use super::late_types::LateTypesFile;
 use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
 use super::retention::RetentionFile;
@@ -62,6 +63,7 @@ pub(super) struct Configuration {
     pub sagas: BTreeMap<String, SagaFile>,
     pub item_retention: Option<Sourced<Duration>>,
     pub classification: ClassificationConfig,
+    pub late_types: Vec<LateTypesFile>,
 }
 
 /// The top level of the file, as it is written.
@@ -90,6 +92,9 @@ struct ConfigurationFile {
     /// The thresholds of the built-in rules.
     #[serde(default)]
     judgement: JudgementFile,
+    /// The message types that may arrive after newer messages of their streams without harm.
+    #[serde(default)]
+    may_arrive_late: Vec<LateTypesFile>,
     /// Groups of profiles, by name.
     #[serde(default)]
     fleet: BTreeMap<String, FleetFile>,
@@ -321,6 +326,7 @@ fn from_text(
             .and_then(|redact| redact.keys)
             .map(|keys| Sourced::new(keys, file_origin())),
         sagas: file.saga,
+        late_types: file.may_arrive_late,
         item_retention: file
             .retention
             .and_then(|section| section.items)

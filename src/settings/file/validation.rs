@@ -8,8 +8,10 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::{ConfigurationFile, ProfileFile, RedactFile};
+use crate::domain::replay::late_types::MAY_ARRIVE_LATE;
 use crate::settings::classify::{validate_classify_rules, validate_judgement};
 use crate::settings::demo::DEMO_PROFILES;
+use crate::settings::late_types;
 use crate::settings::mask::sanitize;
 use crate::settings::retention::RetentionFile;
 use crate::settings::{fleet, invariant, saga, webhook};
@@ -62,6 +64,7 @@ pub(super) fn validate_sections(table: &DeTable<'_>, faults: &mut Vec<ConfigFaul
             }
             ("notify", DeValue::Table(webhooks)) => webhook::validate(webhooks, faults),
             ("classify", _) => validate_classify_rules(value, faults),
+            (MAY_ARRIVE_LATE, _) => late_types::validate(value, faults),
             ("judgement", DeValue::Table(keys)) => validate_judgement(keys, faults),
             ("redact", DeValue::Table(keys)) => validate_keys::<RedactFile>(keys, "redact", faults),
             ("retention", DeValue::Table(keys)) => {

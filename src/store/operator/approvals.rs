@@ -16,6 +16,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::operator::bulk::STOP;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
+use crate::store::postgres::failure::lacks_privilege;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
@@ -229,23 +230,28 @@ impl Store {
                 .param("plan_digest", digest.to_owned())
                 .param("decision", decision.name())
                 .param("attribution", Json(attribution.record.clone()));
-            tx.execute("record the approval decision", decide)
-                .await
-                .map_err(|error| with_decision_hints(error, decision, spec.operation_id))?;
+            tx.execute("record the approval decision", decide).await?;
             Ok(())
         };
 
-        Ok(self.transact(spec, CommitMode::Apply, decide).await?)
+        let result = self.transact(spec, CommitMode::Apply, decide).await;
+        result.map_err(|failure| with_decision_hints(failure.into(), decision, spec.operation_id))
     }
 }
 
+/// Replaces the hints about the grants for the change itself, which an approver must not get.
 fn with_decision_hints(error: Error, decision: ApprovalDecision, operation: Uuid) -> Error {
     if error.status() != ExitStatus::Forbidden {
         return error;
     }
 
     let grants = command!("migrate grants --role NAME --approver");
-    let error = error.hint(format!("approvers need the privileges listed by {grants}"));
+    let error = if lacks_privilege(&error) {
+        let hint = format!("approvers need the privileges listed by {grants}");
+        error.without_hints().hint(hint)
+    } else {
+        error
+    };
     match decision {
         ApprovalDecision::Approved => error,
         ApprovalDecision::Rejected => error.hint(format!(

@@ -123,6 +123,11 @@ pub fn is_lock_timeout(error: &Error) -> bool {
     has_sqlstate(error, LOCK_NOT_AVAILABLE)
 }
 
+/// Whether the role lacks a privilege.
+pub fn lacks_privilege(error: &Error) -> bool {
+    has_sqlstate(error, "42501")
+}
+
 fn has_sqlstate(error: &Error, sqlstate: &str) -> bool {
     let server_error =
         std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<ServerError>());

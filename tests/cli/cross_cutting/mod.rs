@@ -3,6 +3,7 @@
 mod alert_causes;
 mod audit_text;
 mod change_report;
+mod complete_answers;
 mod connections;
 mod conventions;
 mod csv;

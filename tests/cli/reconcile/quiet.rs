@@ -261,7 +261,7 @@ async fn an_approved_plan_is_checked_again_before_it_pays(db: TestDatabase) {
     db.execute("DELETE FROM wh_outbox").await;
     apply()
         .expect_status(6)
-        .assert_stderr_contains("seen unchanged");
+        .assert_stderr_contains("stay unchanged");
 
     reconcile(&db, &config, &[]).expect_status(0);
     pass_quiet_period(&db).await;
@@ -333,7 +333,7 @@ async fn a_person_need_not_wait_and_is_not_asked_in_vain(db: TestDatabase) {
 
     let with_reason = program().args(["--reason", "r"]);
     let mut terminal = with_reason.spawn_on_terminal();
-    terminal.expect("a job would wait");
+    terminal.expect("may still be in progress");
     terminal.expect("[y/N]");
     db.insert(undecided(disturbed)).await;
     terminal.send_line("y");
@@ -364,7 +364,7 @@ async fn a_person_need_not_wait_and_is_not_asked_in_vain(db: TestDatabase) {
     approver.args(approve).run().expect_status(0);
     change(&db, &format!("operation apply {plan}"))
         .expect_status(6)
-        .assert_stderr_contains("seen unchanged");
+        .assert_stderr_contains("stay unchanged");
 }
 
 #[suite::test(era(EPlus))]

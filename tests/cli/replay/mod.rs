@@ -7,6 +7,7 @@ mod contract;
 mod declined;
 mod earlier_messages;
 mod incarnations;
+mod late_types;
 mod later_messages;
 mod objections;
 mod ownership;

@@ -186,6 +186,16 @@ impl ChangeDescription {
             .collect()
     }
 
+    /// Lists the destinations of the items that may be late. It is empty unless each has one.
+    pub fn destinations_at_risk(&self) -> Vec<String> {
+        let cases = self.cases.iter();
+        let at_risk = cases.filter(|case| case.prospect == ItemProspect::AtRisk);
+        let destinations: Option<BTreeSet<String>> = at_risk
+            .map(|case| case.subject.as_ref()?.destination.clone())
+            .collect();
+        destinations.into_iter().flatten().collect()
+    }
+
     /// Counts the items by error. Each error is given as the headline of one item.
     pub fn error_counts(&self) -> Vec<(String, i64)> {
         let signature_of = |subject: &ItemSubject| subject.error.as_deref().and_then(signature);

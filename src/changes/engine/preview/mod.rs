@@ -85,6 +85,8 @@ pub struct Preview {
     pub offer: RiskOffer,
     /// The tables of the items that are ready.
     pub ready_tables: BTreeSet<String>,
+    /// Whether some of them may be late, because the configuration allows that for their types.
+    pub has_late_types: bool,
 }
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -401,6 +403,7 @@ impl Preview {
             if prospect == ItemProspect::Ready {
                 let table = item.target.as_ref().map(|it| it.source_table.clone());
                 self.ready_tables.extend(table);
+                self.has_late_types |= item.is_allowed_to_be_late();
             }
             if let Some(row) = item.target.as_ref().and_then(|target| target.row()) {
                 self.rows.push(PreviewedRow {

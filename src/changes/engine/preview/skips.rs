@@ -9,6 +9,9 @@ use crate::domain::objection::{
     Objection, ObjectionCode, SuggestedFlag, describe_script_flag, with_flag,
 };
 
+const ASK_RECEIVERS: &str =
+    "whizbang can't tell. Ask the receivers' teams whether late ones are safe.";
+
 #[derive(Debug, Default)]
 pub struct SkipReasons {
     /// The items by the sentences of all their objections.
@@ -25,6 +28,7 @@ struct SkippedItems {
     /// The flag for each sentence of the key.
     flags: Vec<Option<SuggestedFlag>>,
     script_flag: Option<SuggestedFlag>,
+    has_unknown_order: bool,
 }
 
 /// Why some items would be skipped.
@@ -50,6 +54,9 @@ impl SkipReasons {
                 needs_details: objections.iter().any(|known| known.code.needs_details()),
                 flags: vec![None; objections.len()],
                 script_flag: None,
+                has_unknown_order: objections
+                    .iter()
+                    .any(|known| known.code == ObjectionCode::OrderUnknown),
             }
         });
 
@@ -125,6 +132,7 @@ impl SkippedItems {
         let details = self.needs_details.then(|| self.about_one.to_string());
         with_flags
             .map(|(sentence, flag)| with_flag(sentence, *flag))
+            .chain(self.has_unknown_order.then(|| ASK_RECEIVERS.to_owned()))
             .chain(details.or(self.script_flag.map(describe_script_flag)))
             .collect()
     }

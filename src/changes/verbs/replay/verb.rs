@@ -29,6 +29,7 @@ use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::{ChangeEffect, PostponementKind};
 use crate::domain::recovery_policy::longest_wait;
 use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
+use crate::domain::replay::late_types::{LateTypes, MAY_ARRIVE_LATE};
 use crate::domain::replay::objections::script_flag;
 use crate::domain::replay::warnings::postponement_warning;
 use crate::domain::rerun::{MessageSource, RerunRoute};
@@ -53,6 +54,7 @@ pub struct ReplayVerb {
     options: ReplayOptions,
     /// The kinds of saga that are checked, which a plan records.
     saga_names: Vec<String>,
+    late_types: LateTypes,
     /// Recognizes the failures of an outage.
     judge: Option<Arc<Judge>>,
     /// The service's number of partitions, cached on first use.
@@ -65,14 +67,17 @@ pub struct ReplayVerb {
 /// Fails if the configuration has lost a saga definition that the plan used, because its closed
 /// sagas would go unnoticed.
 pub fn from_plan(parameters: &Value, settings: &Settings) -> Result<impl Verb + use<>> {
-    let verb = ReplayVerb::new(ReplayOptions::from_recorded(parameters)?, settings)?;
-    let planned_names = parameters["sagas"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .filter_map(Value::as_str);
+    let list = |key: &str| {
+        let values = parameters[key].as_array().into_iter().flatten();
+        values.filter_map(Value::as_str)
+    };
+    let late_types = list(MAY_ARRIVE_LATE).filter_map(|pattern| pattern.parse().ok());
+    let verb = ReplayVerb {
+        late_types: LateTypes(late_types.collect()),
+        ..ReplayVerb::new(ReplayOptions::from_recorded(parameters)?, settings)?
+    };
 
-    for name in planned_names {
+    for name in list("sagas") {
         if !verb.saga_names.iter().any(|known| known == name) {
             let message = format!(
                 "the plan checked {name} sagas, but the current configuration doesn't define them"
@@ -95,6 +100,7 @@ impl ReplayVerb {
         Ok(Self {
             options,
             saga_names: sagas.iter().map(|saga| saga.name.clone()).collect(),
+            late_types: settings.late_types.or_default().value.clone(),
             judge: settings.judge.if_known().cloned(),
             partition_count: Cell::new(None),
             retried_anyway: RetriedAnyway::default(),
@@ -181,7 +187,15 @@ impl Verb for ReplayVerb {
         if !self.saga_names.is_empty() {
             parameters["sagas"] = json!(self.saga_names);
         }
+        if !self.late_types.0.is_empty() {
+            let patterns = self.late_types.0.iter().map(ToString::to_string);
+            parameters[MAY_ARRIVE_LATE] = patterns.collect();
+        }
         parameters
+    }
+
+    fn late_types(&self) -> Option<&LateTypes> {
+        Some(&self.late_types)
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {

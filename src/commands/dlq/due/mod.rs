@@ -241,7 +241,7 @@ impl listing::PagedList for DueListing {
         self.shown.add(step);
     }
 
-    fn footer(&self) -> Option<String> {
+    fn headline(&self) -> Option<String> {
         self.shown.describe()
     }
 

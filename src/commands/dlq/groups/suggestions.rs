@@ -18,6 +18,8 @@ use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{InService, NextStep};
 use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::declined;
 use crate::store::service::dead_letters::groups::{MAX_NEWEST_IDS, SignatureGroup};
 
 type Step = (SuggestedCommand, String);
@@ -241,6 +243,13 @@ impl<'a> GroupAdvisor<'a> {
         let limits = self.limits(context, reason, count);
         let safe = needing_at_most(&previews, &[harmless_flag(will_prompt)]);
 
+        if was_declined(context, &self.service, &previews).await {
+            let flags = format!(" {selection}{}", self.select_undecided(&previews));
+            let histogram = command!("dlq histogram{flags} --by type");
+            let ask = "list their types, to ask the receivers' teams".to_owned();
+            return vec![self.hold_for_order(&selection, &previews), (histogram, ask)];
+        }
+
         if !is_sample && safe.iter().all(|(preview, _)| preview.follows_dead_letter) {
             // A message that has failed again has had its trial.
             let acceptable: &[&str] = match reason {
@@ -266,21 +275,9 @@ impl<'a> GroupAdvisor<'a> {
             .all(|(preview, flags)| !flags.is_empty() || preview.follows_dead_letter);
         let is_transient = matches!(reason, ReplayReason::Transient | ReplayReason::NotFailing);
         if is_transient && will_prompt && !is_sample && are_all_in_doubt {
-            // The guide's advice for someone in doubt is to hold them.
-            let status = if self.flags.conditions_by_flag().contains_key("status") {
-                String::new()
-            } else if previews.values().any(|preview| preview.is_redundant) {
-                // A replay may have handed those to the service, and a hold would cancel that.
-                self.select_decisions()
-            } else {
-                " --status undecided".to_owned()
-            };
-            let hold = "hold them until you know whether their order matters";
-            let replay = "see which types may arrive late, and decide";
-            return vec![
-                (command!("dlq hold {selection}{status}"), hold.to_owned()),
-                (command!("replay {selection}{limits}"), replay.to_owned()),
-            ];
+            let replay = "see which types may arrive late, and decide".to_owned();
+            let replay = (command!("replay {selection}{limits}"), replay);
+            return vec![self.hold_for_order(&selection, &previews), replay];
         }
 
         let purpose = reason.purpose(self.is_count_exact.then_some(count));
@@ -290,6 +287,26 @@ impl<'a> GroupAdvisor<'a> {
             all_flags(&safe).as_suffix() + &limits
         };
         vec![(command!("replay {selection}{flags}"), purpose)]
+    }
+
+    /// The guide's advice for someone who is in doubt about order.
+    fn hold_for_order(&self, selection: &str, previews: &BTreeMap<Uuid, ReplayPreview>) -> Step {
+        let hold = command!("dlq hold {selection}{}", self.select_undecided(previews));
+        (
+            hold,
+            "hold them until you know whether their order matters".to_owned(),
+        )
+    }
+
+    fn select_undecided(&self, previews: &BTreeMap<Uuid, ReplayPreview>) -> String {
+        if self.flags.conditions_by_flag().contains_key("status") {
+            String::new()
+        } else if previews.values().any(|preview| preview.is_redundant) {
+            // A replay may have handed those to the service, and a hold would cancel that.
+            self.select_decisions()
+        } else {
+            " --status undecided".to_owned()
+        }
     }
 
     /// The canary of a trial, and the flags without which the replay would be refused.
@@ -395,6 +412,31 @@ impl<'a> GroupAdvisor<'a> {
         let other_flags = self.flags.format_flags(&["--group", "--signature"]);
         format!("--group {}{other_flags}", line.selector())
     }
+}
+
+/// Whether a replay would only ask about order again, after someone has already said no.
+async fn was_declined(
+    context: &mut Context<'_>,
+    service: &str,
+    previews: &BTreeMap<Uuid, ReplayPreview>,
+) -> bool {
+    let needs_no_answer = |preview: &ReplayPreview| {
+        let flags = preview.flags_in_bulk.as_ref();
+        !preview.follows_dead_letter
+            && !preview.is_redundant
+            && flags.is_some_and(|flags| flags.is_at_most(MAX_INCARNATIONS))
+    };
+    if previews.values().any(needs_no_answer) {
+        return false;
+    }
+
+    // Without the audit log, the suggestions are those for a first look.
+    let read = async |tx: &mut ReadTx<'_>| {
+        Ok(tx.capabilities().operations_readable
+            && declined::was_any_declined(tx, previews.keys().copied().collect()).await?)
+    };
+    let result = context.store.read_service(service, read).await;
+    result.unwrap_or_default()
 }
 
 /// The dead letters that a replay would run if it had these overrides, with the flags they need.

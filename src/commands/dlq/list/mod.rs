@@ -266,14 +266,17 @@ impl listing::PagedList for DeadLetterListing {
         }
     }
 
-    fn footer(&self) -> Option<String> {
+    fn headline(&self) -> Option<String> {
         let are_all_readable = self.shown_totals.total() == self.shown_ids.len() as u64;
         are_all_readable.then(|| self.shown_totals.describe())
     }
 
-    async fn fetch_footer(&self, store: &mut Store) -> Result<Option<String>> {
+    async fn fetch_totals(&self, store: &mut Store) -> Result<Option<listing::ListTotals>> {
         let totals = totals::count_if_cheap(store, &self.filter).await?;
-        Ok(totals.map(DeadLetterTotals::describe))
+        Ok(totals.map(|totals| listing::ListTotals {
+            count: totals.total(),
+            headline: totals.describe(),
+        }))
     }
 
     fn notes(&self) -> Vec<String> {

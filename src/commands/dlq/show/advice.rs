@@ -46,7 +46,7 @@ impl ReplayAdvice {
                  refund, or redo a step that was undone.",
             ),
             (Some(replay), _) if needs_flag(replay, INCLUDE_CLOSED_SAGAS) => with_obstacle(
-                "Don't replay it before you have looked at its saga. It could repeat a refund, or \
+                "Check its saga first. A replay could repeat a refund, or \
                  redo a step that was undone.",
             ),
             _ if runs_once => {

@@ -73,6 +73,25 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         steps.push((command!("classify {id}"), "see how to record its cause"));
     }
 
+    add_step_for_state(&mut steps, details);
+
+    let message_id = details.letter().source_id;
+    steps.push((command!("message show {message_id}"), "see its history"));
+
+    let service = details.read_from.as_str();
+    steps
+        .into_iter()
+        .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
+        .collect()
+}
+
+/// Adds the step that the dead letter's state calls for, whatever its error.
+fn add_step_for_state(
+    steps: &mut Vec<(SuggestedCommand, &'static str)>,
+    details: &DeadLetterDetails,
+) {
+    let id = details.letter().dead_letter_id;
+    let needs_decision = details.state == DeadLetterState::NeedsDecision;
     let replay = details.replay.as_ref();
     let may_run_again = !details.state.is_closed() && !details.state.is_postponed();
     let has_probably_run = may_run_again && replay.is_some_and(|replay| replay.has_probably_run);
@@ -93,15 +112,6 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
     {
         steps.push((command!("dlq hold {id}"), "put it on hold"));
     }
-
-    let message_id = details.letter().source_id;
-    steps.push((command!("message show {message_id}"), "see its history"));
-
-    let service = details.read_from.as_str();
-    steps
-        .into_iter()
-        .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
-        .collect()
 }
 
 /// The replay that needs no risky override, if there is one.

@@ -14,6 +14,7 @@ use crate::base::text::counted;
 use crate::changes::engine::declined::HOLD_KEY;
 use crate::changes::verbs::replay::ReplayOptions;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::replay::late_types::MAY_ARRIVE_LATE;
 use crate::domain::rerun::MAX_INCARNATIONS;
 use crate::flags::filters::format_condition;
 use crate::output::format::{Entry, Text, Tone};
@@ -47,7 +48,8 @@ impl OperationTerms {
     /// Only the overrides. A recorded command line lacks those that were granted at the prompt.
     pub fn overrides(parameters: &Value) -> Self {
         let mut terms = Self::default();
-        for (key, value) in set_fields(parameters).filter(|(key, _)| *key == "overrides") {
+        let is_override = |(key, _): &(&str, _)| ["overrides", MAY_ARRIVE_LATE].contains(key);
+        for (key, value) in set_fields(parameters).filter(is_override) {
             terms.add_field(key, value);
         }
         terms
@@ -122,6 +124,10 @@ impl OperationTerms {
             ("holds", ids) => self.add("Holds messages", format_value(ids)),
             ("quarantine" | "blocked_stream", stream) => self.add("Stream", format_value(stream)),
             ("sagas", names) => self.add("Sagas checked", format_value(names)),
+            (MAY_ARRIVE_LATE, types) => {
+                let types = format!("{} (from the configuration)", format_value(types));
+                self.add("May be late", types);
+            }
             ("content", digest) => self.add("File digest", format_value(digest)),
 
             ("overrides", Value::Array(flags)) => {

@@ -401,7 +401,7 @@ impl listing::PagedList for PoisonListing {
         self.shown.add(candidate.as_read());
     }
 
-    fn footer(&self) -> Option<String> {
+    fn headline(&self) -> Option<String> {
         self.shown.describe()
     }
 

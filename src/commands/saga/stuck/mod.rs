@@ -113,8 +113,8 @@ impl SagaStuckArgs {
         let needs = page.iter().filter_map(|row| row.need.as_ref());
         let probed_at = needs.filter_map(|need| need.probed_at).min();
 
-        let footer = (query_status == ExitStatus::Ok).then(|| totals.describe());
-        let shown_count = collector.print(context, &KIND, &counts.summary(), footer)?;
+        let headline = (query_status == ExitStatus::Ok).then(|| totals.describe());
+        let shown_count = collector.print(context, &KIND, &counts.summary(), headline)?;
         context.console.suggest(suggestions);
         if let Some(at) = probed_at {
             let when = context.console.layout().format_past(at);
@@ -196,7 +196,7 @@ fn suggest_for_page(page: &[&mut StuckSaga], definitions: &[SagaDefinition]) -> 
     if !ids.is_empty() {
         steps.push(NextStep::new(
             &command!("replay {ids}"),
-            "let sagas continue",
+            "replay what blocks them",
         ));
     }
 

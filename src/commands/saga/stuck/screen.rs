@@ -1,4 +1,4 @@
-//! The table of stuck sagas, and the sentence below it.
+//! The table of stuck sagas, and the sentence above it.
 
 use super::StuckSaga;
 use crate::base::sentences::list_in_prose;

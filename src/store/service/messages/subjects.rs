@@ -17,6 +17,8 @@ use crate::store::service::{dead_letters, work_rows};
 pub struct ItemSubject {
     /// The message type, or the name of the projection.
     pub name: String,
+    /// Where an outbox dead letter was to be sent.
+    pub destination: Option<String>,
     pub error: Option<String>,
     /// `None` if the row has not failed, was not judged, or has nothing to judge it by.
     pub cause: Option<ErrorCause>,
@@ -64,6 +66,7 @@ pub async fn of_dead_letters(
     let subjects = letters().zip(causes).map(|(letter, cause)| {
         let subject = ItemSubject {
             name: letter.subject_name().to_owned(),
+            destination: letter.destination.clone(),
             error: letter.error_text.clone(),
             cause: cause.and_then(|cause| cause.if_informative(letter.error_text.as_deref())),
         };
@@ -91,6 +94,7 @@ async fn of_work_rows(
         let name = row.perspective_name.as_ref().or(row.message_type.as_ref());
         let subject = ItemSubject {
             name: name.cloned().unwrap_or_default(),
+            destination: None,
             error: row.error.clone(),
             cause: cause.and_then(|cause| cause.if_informative(row.error.as_deref())),
         };

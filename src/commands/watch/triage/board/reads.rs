@@ -82,8 +82,11 @@ impl Board {
             ReadResult::Sample(Err(error)) => self.refresh_error = Some(error),
             ReadResult::List(source, list) => self.inventory.set_list(source, list),
             ReadResult::Facts(key, facts) => {
-                let is_stale = false;
-                self.facts.insert(key, CachedFacts { facts, is_stale });
+                let cached = CachedFacts {
+                    facts: *facts,
+                    is_stale: false,
+                };
+                self.facts.insert(key, cached);
             }
             ReadResult::Change(id, record) => self.apply_record(id, record),
             ReadResult::Access(access) => {

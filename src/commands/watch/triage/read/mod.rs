@@ -40,7 +40,7 @@ pub enum ReadTask {
 pub enum ReadResult {
     Sample(Result<Rc<Sample>, String>),
     List(ListSource, Result<ItemList, String>),
-    Facts(SelectionKey, SelectionFacts),
+    Facts(SelectionKey, Box<SelectionFacts>),
     Change(JobId, Option<RecordStatus>),
     Access(Option<RoleAccess>),
 }
@@ -139,7 +139,8 @@ impl TriageReader<'_> {
                 ReadResult::List(source, list.map_err(|error| error.message_with_causes()))
             }
             ReadTask::Facts(selection) => {
-                ReadResult::Facts(selection.key(), facts::fetch(context, &selection).await)
+                let facts = facts::fetch(context, &selection).await;
+                ReadResult::Facts(selection.key(), Box::new(facts))
             }
             ReadTask::Change(job, operation) => {
                 ReadResult::Change(job, change::fetch(context, operation).await.ok())

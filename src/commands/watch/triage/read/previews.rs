@@ -181,27 +181,26 @@ fn describe(preview: &Preview, action: ChangeAction, total: u64) -> Option<KeyPr
     }
 
     let safe = possible - at_risk;
-    let whole = if checked < total {
-        format!("the {checked} that were checked")
-    } else {
-        total.to_string()
-    };
+    if checked < total {
+        // The counts of a sample would read like those of the whole problem.
+        let sentence = format!("Press this key to see which can be {changed}.");
+        return Some(KeyPreview::Works(sentence));
+    }
 
     let mut sentences = Sentences::default();
     match (total, safe, at_risk) {
         (1, _, 0) => sentences.push(format!("It can be {changed}.")),
         (1, ..) => sentences.push("It may run after newer messages of its stream."),
         _ if safe == total => sentences.push(format!("All can be {changed}.")),
-        _ if safe == checked => sentences.push(format!("All of {whole} can be {changed}.")),
         _ if at_risk == total => {
             sentences.push("All may run after newer messages of their streams.");
         }
         (_, 0, _) => sentences.push(format!(
-            "{at_risk} of {whole} can be {changed}, but may run after newer messages."
+            "{at_risk} of {total} can be {changed}, but may run after newer messages."
         )),
         _ => {
             let in_order = if at_risk > 0 { " in order" } else { "" };
-            sentences.push(format!("{safe} of {whole} can be {changed}{in_order}."));
+            sentences.push(format!("{safe} of {total} can be {changed}{in_order}."));
             if at_risk > 0 {
                 sentences.push(format!("{at_risk} may run after newer messages."));
             }
@@ -230,7 +229,7 @@ fn describe(preview: &Preview, action: ChangeAction, total: u64) -> Option<KeyPr
         }),
     }
 
-    Some(if checked == total && possible < total {
+    Some(if possible < total {
         KeyPreview::WorksOnSome(possible, sentences.to_string())
     } else {
         KeyPreview::Works(sentences.to_string())

@@ -92,7 +92,7 @@ impl Tester {
         };
         self.read(ReadResult::Facts(
             self.board.selection().unwrap().key(),
-            facts,
+            Box::new(facts),
         ));
     }
 

@@ -7,7 +7,7 @@ use crate::docs::manual::root;
 
 /// The heading of each table of the file, and the module below `settings` and the struct that
 /// read it.
-const SECTIONS: [(&str, &str, &str); 11] = [
+const SECTIONS: [(&str, &str, &str); 12] = [
     ("Top level", "file/mod", "ConfigurationFile"),
     ("`[profile.NAME]`", "file/mod", "ProfileFile"),
     ("`[fleet.NAME]`", "fleet", "FleetFile"),
@@ -16,6 +16,7 @@ const SECTIONS: [(&str, &str, &str); 11] = [
     ("`[retention]`", "retention", "RetentionFile"),
     ("`[[classify]]`", "classify", "ClassifyFile"),
     ("`[judgement]`", "classify", "JudgementFile"),
+    ("`[[may_arrive_late]]`", "late_types", "LateTypesFile"),
     ("`[[invariant]]`", "invariant", "InvariantFile"),
     ("`[saga.NAME]`", "saga", "SagaFile"),
     ("A saga's probes and repairs", "saga", "CallFile"),

@@ -1,0 +1,27 @@
+//! Finds out whether a person has already left dead letters out of a replay because of their order.
+
+use uuid::Uuid;
+
+use crate::domain::objection::ObjectionCode;
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    // Only a replay with a prompt includes the failures of an outage. A script wasn't asked.
+    ANY_DECLINED = ["
+        SELECT EXISTS (
+            SELECT FROM whizbang_operator.items AS i
+            JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
+            WHERE i.dead_letter_id = ANY ($ids) AND i.code = $code
+              AND o.parameters -> 'includes_outage' = 'true'
+        )"];
+}
+
+pub async fn was_any_declined(tx: &mut ReadTx<'_>, dead_letter_ids: Vec<Uuid>) -> Result<bool> {
+    let query = statement(ANY_DECLINED)
+        .param("ids", dead_letter_ids)
+        .param("code", ObjectionCode::OrderUnknown.name());
+    let (was_declined,) = tx.fetch_one("look up earlier replays", query).await?;
+    Ok(was_declined)
+}
