@@ -280,6 +280,9 @@ async fn apply_chunks(
         }
     }
 
+    if early_stop.is_none() {
+        pacer.warn_about_refailures(context).await;
+    }
     Ok(ChunkSummary {
         tally: scan.tally,
         remarks,

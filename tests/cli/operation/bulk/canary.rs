@@ -334,3 +334,21 @@ async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
 
     assert_eq!(count_requeued(&db).await, (3, 3));
 }
+
+/// Makes every requeued message fail at once, and stay queued for a retry.
+const FAIL_AT_ONCE: &str = "UPDATE wh_outbox SET status = status | 32768, attempts = 1, \
+                            error = 'down', scheduled_for = now() + interval '1 hour'";
+
+#[suite::test(any_era)]
+async fn failures_that_are_still_queued_count_towards_the_limit(db: TestDatabase) {
+    insert_dead_letters(&db, 40).await;
+    let flags = "--yes --chunk 20 --max-waiting 1 --stop-on-refailure 10%";
+    let replay = replay_command(&db, &Vec::from_iter(flags.split(' '))).spawn();
+
+    db.wait_until("SELECT count(*) = 20 FROM wh_outbox").await;
+    db.execute(FAIL_AT_ONCE).await;
+
+    replay
+        .wait()
+        .assert_stderr_contains("20 of 20 messages failed again");
+}

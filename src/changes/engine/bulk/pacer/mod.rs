@@ -12,6 +12,7 @@ use self::pause::{Pause, PauseEnd};
 use super::pace::BulkPace;
 use crate::domain::change::ItemTally;
 use crate::domain::operation::OperationWait;
+use crate::domain::outcome::Progress;
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
@@ -66,7 +67,7 @@ pub struct ChunkLimits {
 struct RefailureCounts {
     /// How many messages failed again.
     refailed: usize,
-    /// How many messages are no longer waiting.
+    /// How many messages are no longer waiting for their first attempt.
     settled: usize,
 }
 
@@ -153,7 +154,9 @@ impl Pacer {
             CanaryStatus::OperationEnded => return Ok(PacerStep::Ended),
         };
 
-        if let Some(stop) = self.check_refailures(context).await? {
+        let is_check_due =
+            self.baseline.is_none() || self.checked_at.elapsed() >= REFAILURE_CHECK_INTERVAL;
+        if is_check_due && let Some(stop) = self.check_refailures(context).await? {
             return Ok(PacerStep::Stop(stop));
         }
         if self.wait_for_backlog(context).await? == PauseEnd::OperationEnded {
@@ -204,11 +207,19 @@ impl Pacer {
         Ok(None)
     }
 
-    /// Periodically checks whether too many messages failed again.
+    /// Warns if too many messages have failed again since the last check, which a short run never
+    /// reaches. The change is complete, so an error in reading them must not fail it.
+    pub async fn warn_about_refailures(&mut self, context: &mut Context<'_>) {
+        if let Ok(Some(stop)) = self.check_refailures(context).await {
+            context
+                .console
+                .warn(&format!("{}, but it was too late to stop", stop.reason));
+        }
+    }
+
+    /// Checks whether too many messages failed again.
     async fn check_refailures(&mut self, context: &mut Context<'_>) -> Result<Option<EarlyStop>> {
-        let checked_recently =
-            self.baseline.is_some() && self.checked_at.elapsed() < REFAILURE_CHECK_INTERVAL;
-        if self.pace.max_refailure_percent().is_none() || checked_recently {
+        if self.pace.max_refailure_percent().is_none() {
             return Ok(None);
         }
 
@@ -226,7 +237,7 @@ impl Pacer {
             .count();
         let settled = messages
             .iter()
-            .filter(|message| !message.outcome.is_pending())
+            .filter(|message| message.outcome.progress() != Progress::Waiting)
             .count();
         self.refailed_count = Some(refailed);
 
