@@ -249,7 +249,8 @@ pub fn object_if_edited(objections: &mut Vec<Objection>, copy: Option<Uuid>) {
 
     let message = format!(
         "It was edited, and message {copy} has replaced it. If you also run the original, \
-         receivers will handle both."
+         receivers will handle both. If the copy was lost, repeat `dlq edit` with \
+         --override-disposition --again."
     );
     let edited = Objection::unless(AGAIN, ObjectionCode::Edited, message);
     objections.push(edited.with_suggestion(None));

@@ -102,7 +102,9 @@ impl OperationWatchArgs {
 
 fn describe_progress(id: Uuid, operation: &OperationProgress, items: &[MessageOutcome]) -> String {
     if !operation.is_open() {
-        return outcomes::summarize(items);
+        let mut sentences = vec![outcomes::summarize(items)];
+        sentences.extend(outcomes::describe_delay(items.iter()));
+        return sentences.join(" ");
     }
 
     let left = counted(operation.pending, "item", "items");

@@ -35,6 +35,7 @@ pub struct ChangedMessage {
     pub attempts: i32,
     /// Whether a replay has left it to the service to requeue the message.
     pub is_left_to_service: bool,
+    pub was_changed_again: bool,
 }
 
 /// What its dead letters show, including those that were purged.
@@ -79,6 +80,7 @@ pub struct RowTraces {
     pub waits: bool,
     pub is_parked: bool,
     pub is_behind_parked: bool,
+    pub due_at: Option<Instant>,
     pub has_failed: bool,
     pub attempts: Option<i32>,
     pub error: Option<String>,
@@ -140,6 +142,8 @@ impl MessageHistory {
             message_id: self.change.message_id,
             latest_id: self.change.latest_id,
             outcome,
+            was_changed_again: self.change.was_changed_again,
+            due_at: self.row.due_at,
             dead_letter_id: self.letters.new_letter_id,
             incarnations: self.letters.incarnations,
             error,
@@ -198,8 +202,14 @@ impl MessageHistory {
             && status == Some(RecoveryStatus::RECOVERED)
         {
             Run::HandedOver(table, Evidence::DeadLetter)
+        } else if let Some(doubt) = self.find_doubt(rules) {
+            Run::Doubtful(doubt)
+        } else if let Some(table @ (WorkTable::Outbox | WorkTable::Inbox)) = table
+            && letters.recovery_status == Some(RecoveryStatus::RECOVERED.as_i32())
+        {
+            Run::HandedOver(table, Evidence::NoNewerLetter)
         } else {
-            self.find_doubt(rules).map_or(Run::Untraced, Run::Doubtful)
+            Run::Untraced
         }
     }
 

@@ -75,7 +75,9 @@ impl OutcomeLabel {
     pub const fn words(self) -> &'static str {
         match self {
             Self::FailedAgain => "failed again",
-            Self::MaybeDeleted | Self::NotFound | Self::Gone => "unknown",
+            Self::MaybeDeleted => "maybe deleted",
+            Self::NotFound => "unknown",
+            Self::Gone => "left the queue",
             Self::NeedsDecision => "needs a decision",
             Self::GivenUp => "given up",
             Self::Deleted => "deleted",
@@ -89,6 +91,22 @@ impl OutcomeLabel {
             Self::HandedToReceptors => "handed to receptors",
             Self::Sent => "sent",
             Self::Applied => "applied",
+        }
+    }
+
+    /// Says what such an outcome doesn't prove, for someone who has waited for it.
+    pub const fn blind_spot(self) -> Option<&'static str> {
+        match self {
+            Self::Sent => {
+                Some("whizbang can't see whether a message arrives. Check at the receiver.")
+            }
+            Self::HandedToReceptors => {
+                Some("whizbang can't see whether a receptor succeeds. Check the result.")
+            }
+            Self::Gone => {
+                Some("Leaving the queue doesn't prove that a message ran. Check the result.")
+            }
+            _ => None,
         }
     }
 

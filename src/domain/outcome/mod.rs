@@ -15,6 +15,7 @@ pub use self::released::MessageFate;
 use super::change::ChangeAction;
 use super::dead_letter_state::DeadLetterState;
 use super::tables::WorkTable;
+use crate::base::instant::Instant;
 
 /// One item of an operation, and what has become of its message.
 #[derive(Clone, Debug)]
@@ -25,6 +26,10 @@ pub struct MessageOutcome {
     /// The id that it has now, after any later edits.
     pub latest_id: Uuid,
     pub outcome: Outcome,
+    /// Whether a later operation has moved it or changed its schedule.
+    pub was_changed_again: bool,
+    /// When its row is due, if that is in the future.
+    pub due_at: Option<Instant>,
     /// The message's newest dead letter since the operation, unless that was purged.
     pub dead_letter_id: Option<Uuid>,
     /// The number of the message's dead letters since the operation.
@@ -39,7 +44,9 @@ impl MessageOutcome {
         match (action, self.outcome.place) {
             (ChangeAction::Purge, _) => false,
             _ if self.latest_id != self.message_id => true,
-            _ if action.runs_messages() => self.outcome.run != Run::NotYet,
+            _ if action.runs_messages() => {
+                self.outcome.run != Run::NotYet || self.incarnations > 0 || self.was_changed_again
+            }
             (ChangeAction::Park, Place::DeadLetter(_)) => true,
             (_, place) => matches!(place, Place::Gone | Place::Purged),
         }
@@ -150,7 +157,7 @@ impl Doubt {
     }
 }
 
-/// The row from which an outcome was concluded.
+/// What an outcome was concluded from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Evidence {
@@ -164,6 +171,9 @@ pub enum Evidence {
     Receptor,
     /// The projection's cursor, which has passed the message.
     Cursor,
+    /// Its row is gone, and the dead letter that it was requeued from is still its newest. An older
+    /// service records no more than that (facts §18.10).
+    NoNewerLetter,
 }
 
 /// Whether there is anything left to wait for.
@@ -200,7 +210,8 @@ impl Outcome {
 
     /// Whether a wait for it must not end in success.
     pub fn needs_attention(self) -> bool {
-        self.progress() != Progress::Finished || (self.was_let_run && self.doubt().is_some())
+        let may_be_lost = self.doubt().is_some() || self.place == Place::Purged;
+        self.progress() != Progress::Finished || (self.was_let_run && may_be_lost)
     }
 
     pub fn has_failed_again(self) -> bool {

@@ -36,7 +36,7 @@ impl Outcome {
             Run::Failed(Failure::Damaged) => MessageFate::SentDamaged,
             Run::NotRequeued => MessageFate::NotRequeued,
             Run::NotYet => MessageFate::Waiting,
-            Run::HandedOver(_, Evidence::DeadLetter)
+            Run::HandedOver(_, Evidence::DeadLetter | Evidence::NoNewerLetter)
             | Run::Untraced
             | Run::Doubtful(Doubt::LetterMissing) => MessageFate::Settled,
             Run::HandedOver(..) => MessageFate::Processed,
@@ -47,6 +47,7 @@ impl Outcome {
     /// The field `evidence` of the same report.
     pub fn released_evidence(self) -> Option<Evidence> {
         match (self.place, self.run) {
+            (_, Run::HandedOver(_, Evidence::NoNewerLetter)) => None,
             (_, Run::HandedOver(_, evidence)) => Some(evidence),
             (_, Run::Untraced | Run::Doubtful(_)) => None,
             (Place::Queued | Place::Parked | Place::Blocked, Run::NotYet)
@@ -57,7 +58,7 @@ impl Outcome {
 
     /// The field `outcome` of `audit show --each`, which makes fewer distinctions than its screen.
     pub fn released_words(self) -> &'static str {
-        use OutcomeLabel::{Applied, HandedToReceptors, Sent};
+        use OutcomeLabel::{Applied, Gone, HandedToReceptors, MaybeDeleted, Sent};
 
         let place = match self.place {
             Place::DeadLetter(DeadLetterState::HeldUntilDeploy) => {
@@ -67,7 +68,8 @@ impl Outcome {
             place => place,
         };
         match (Self { place, ..self }).label() {
-            Sent | HandedToReceptors | Applied => "ran",
+            Sent | HandedToReceptors | Applied if self.released_evidence().is_some() => "ran",
+            Sent | HandedToReceptors | Applied | Gone | MaybeDeleted => "unknown",
             label => label.words(),
         }
     }

@@ -206,7 +206,9 @@ fn already_recovered_objection(facts: &ReplayFacts) -> Objection {
         "Its stream then refused the event, which never ran.".to_owned()
     } else if facts.details.is_in_work_table {
         format!("The message is now in the {table}.")
-    } else if can_be_resent(letter) && facts.choice.newer_id.is_none() {
+    } else if let Some(newer) = facts.choice.newer_id {
+        format!("The message failed again later, and its newer dead letter is {newer}.")
+    } else if can_be_resent(letter) {
         let resend = command!("replay {} --resend", letter.dead_letter_id);
         format!("The message has left the outbox. If it never arrived, run {resend}.")
     } else {

@@ -48,6 +48,7 @@ columns!(ChangedMessage {
     own_letter_id,
     attempts,
     is_left_to_service,
+    was_changed_again,
 });
 
 columns!(LetterTraces {
@@ -75,6 +76,7 @@ columns!(RowTraces {
     waits,
     is_parked,
     is_behind_parked,
+    due_at,
     has_failed,
     attempts,
     error,

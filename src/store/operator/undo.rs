@@ -46,6 +46,8 @@ pub struct DoneItem {
     /// Whether the service was asked to requeue the message.
     pub handed_over: bool,
     pub is_undone: bool,
+    /// The operation that has requeued the message once more. Its row can look exactly the same.
+    pub later_replay: Option<Uuid>,
     /// Whether the record has a before-image or an after-image.
     pub has_image: bool,
     /// Whether the record has the dead letter's state after the change.
@@ -80,6 +82,7 @@ impl FromRow<'_, PgRow> for DoneItem {
             stream_id: row.try_get("stream_id")?,
             handed_over: row.try_get("handed_over")?,
             is_undone: row.try_get("undone")?,
+            later_replay: row.try_get("later_replay")?,
             has_image: row.try_get("has_image")?,
             has_dead_letter_after_image: row.try_get("has_left")?,
             scheduled_after: row.try_get("scheduled_after")?,

@@ -26,6 +26,7 @@ enum Step {
 use Step::{Change, Dies, Edit, Fails, IsBlocked, IsSent};
 
 const REPLAY: Step = Change("replay --allow-out-of-order --again");
+const RESEND: Step = Change("replay --allow-out-of-order --resend");
 const PROMOTE: Step = Change("promote --generation 1");
 
 struct History {
@@ -60,12 +61,15 @@ const REPLAYS: &[History] = &[
     history("waits", &[REPLAY], ["waiting", "waiting"], None, true),
     history("fails in its queue", &[REPLAY, Fails], ["failed again", "failing"], None, false),
     history("dies", &[REPLAY, Dies], ["failed again", "dead-again"], Some(3), false),
-    history("is parked", &[REPLAY, Change("park")], ["parked", "waiting"], Some(3), true),
-    history("is parked for an hour", &[REPLAY, Change("park --until +1h")], ["waiting", "waiting"], None, true),
+    history("is parked", &[REPLAY, Change("park")], ["parked", "waiting"], Some(3), false),
+    history("is parked and unparked", &[REPLAY, Change("park"), Change("unpark")], ["waiting", "waiting"], None, true),
+    history("is parked for an hour", &[REPLAY, Change("park --until +1h")], ["waiting", "waiting"], None, false),
     history("is blocked", &[REPLAY, IsBlocked], ["waiting", "waiting"], Some(3), true),
     history("is promoted", &[REPLAY, PROMOTE], ["promoted", "dead-again"], Some(3), false),
     history("is promoted and given up", &[REPLAY, PROMOTE, Change("dlq give-up")], ["given up", "dead-again"], Some(3), false),
     history("dies and is held", &[REPLAY, Dies, Change("dlq hold")], ["on hold", "dead-again"], Some(3), false),
+    history("dies and is replayed", &[REPLAY, Dies, REPLAY], ["waiting", "waiting"], None, false),
+    history("is sent and resent", &[REPLAY, IsSent, RESEND], ["waiting", "waiting"], None, false),
     history("dies and is edited", &[REPLAY, Dies, Edit], ["waiting", "waiting"], None, false),
 ];
 
@@ -153,6 +157,9 @@ async fn check(db: &TestDatabase, histories: &[History], mut screens: Screens) {
         let audit = read("audit show").run();
         let offers_undo = audit.stderr.contains("whizbang undo");
         assert_eq!(offers_undo, history.offers_undo, "{name}");
+        let undo = read("undo --dry-run -o json").run().json();
+        let can_be_undone = undo["summary"]["ready"] == 1;
+        assert_eq!(can_be_undone, offers_undo, "{name}: {undo}");
 
         let summary = audit.stdout.lines().nth(1).unwrap();
         screens.add_text(name, summary);
@@ -234,7 +241,7 @@ async fn no_screen_takes_a_deleted_message_for_a_success(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(each_era(C, EPlus))]
 async fn messages_can_be_selected_by_outcome(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let mut died = Message::insert(&db).await;
@@ -250,10 +257,15 @@ async fn messages_can_be_selected_by_outcome(db: TestDatabase) {
         let show = ["audit", "show", operation, "-o", "ids"];
         Whizbang::new(&db).args(show).args(flags).run()
     };
+    let released = if db.era() == Era::C {
+        "unknown,waiting"
+    } else {
+        "ran,waiting"
+    };
     for (values, expected) in [
         ("failed-again", vec![died.id]),
         ("sent", vec![sent.id]),
-        ("ran,waiting", vec![sent.id, waiting.id]),
+        (released, vec![sent.id, waiting.id]),
         ("parked", vec![]),
     ] {
         let listed = show(&["--outcome", values]).expect_status(0).stdout;
@@ -263,4 +275,23 @@ async fn messages_can_be_selected_by_outcome(db: TestDatabase) {
 
     show(&["--outcome", "failed"]).expect_status(2);
     show(&["--each", "--result", "failed"]).assert_stderr_contains("--outcome failed-again");
+}
+
+#[suite::test(any_era)]
+async fn a_lost_copy_leads_to_another_edit_and_not_to_the_original(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let mut message = Message::insert(&db).await;
+    let original = message.id;
+    message.take(Edit, &mut worker).await;
+    message.take(IsSent, &mut worker).await;
+    message.id = original;
+
+    let show = Whizbang::new(&db).args(["dlq", "show", &original.to_string()]);
+    let show = show.run();
+    show.assert_stdout_contains("`dlq edit` with --override-disposition --again");
+    assert!(!show.stdout.contains("replay it anyway"), "{show:#?}");
+
+    let edit = "dlq edit --body - --allow-out-of-order --override-disposition --again";
+    let report = message.change(edit, "{}");
+    assert!(report.to_string().contains("both copies"), "{report}");
 }

@@ -66,6 +66,13 @@ impl Verb for EditVerb {
                 ));
             }
 
+            if let Some(copy) = replay.message.details.edited_copy {
+                item.warnings.push(Warning::general(format!(
+                    "It was edited before. Unless that copy, {copy}, was lost, receivers will \
+                     handle both copies."
+                )));
+            }
+
             let places = match self.changed_paths.len() {
                 1 => "1 place".to_owned(),
                 count => format!("{count} places"),

@@ -46,6 +46,8 @@ pub struct ReplayPreview {
     pub is_futile: bool,
     /// Whether a replay would only ask the service for a recovery that is already due.
     pub is_redundant: bool,
+    /// Whether an edited copy has replaced it, so that a replay would send the uncorrected body.
+    was_edited: bool,
 }
 
 impl ReplayPreview {
@@ -86,6 +88,7 @@ impl ReplayPreview {
                 .as_ref()
                 .is_some_and(|it| it.message.details.may_skip_receptors),
             is_redundant: is_handover && is_due,
+            was_edited: item.has_objection(ObjectionCode::Edited),
         }
     }
 
@@ -105,7 +108,9 @@ impl ReplayPreview {
     /// The sentence that names the override flags. It is empty if none would help.
     pub fn format_remedy(&self) -> String {
         match &self.flags {
-            Some(flags) if !flags.is_empty() => format!("Use {flags} to replay it anyway."),
+            Some(flags) if !flags.is_empty() && !self.was_edited => {
+                format!("Use {flags} to replay it anyway.")
+            }
             _ => String::new(),
         }
     }

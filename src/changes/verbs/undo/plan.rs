@@ -85,7 +85,9 @@ pub async fn find(
             .stream_id
             .and_then(|stream| requeued_since.get(&stream));
         let mut item = drift.plan_item(id, done, table, settings);
-        if let Some(later_operation) = later_operation {
+        if let Some(later_operation) = later_operation
+            && item.objections.is_empty()
+        {
             item.warnings.push(later_requeue_warning(*later_operation));
         }
         if !has_image && let Some(pruned) = pruned {
@@ -523,6 +525,11 @@ fn object_if_changed_since(
             "it was changed by an older version of whizbang, which did not record the dead \
              letter's resulting state",
         ));
+    }
+
+    if let Some(operation) = done.later_replay {
+        let message = format!("It has been replayed again since then, by operation {operation}.");
+        return Some(Objection::new(ObjectionCode::MovedOn, message));
     }
 
     let message = if done.handed_over {

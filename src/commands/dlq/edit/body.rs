@@ -143,8 +143,9 @@ fn find_changes(original: &Value, body: &Value) -> Vec<JsonDifference> {
 /// receiver can drop a body that it can't read without a trace (facts §18.10).
 pub(super) fn describe_type_changes(original: &Value, body: &Value) -> Vec<String> {
     let describe = |change: &JsonDifference| {
-        let old = type_name(change.left.as_ref()?)?;
-        let new = type_name(change.right.as_ref()?)?;
+        // A null doesn't show which type its field has.
+        let old = type_name(change.left.as_ref().filter(|it| !it.is_null())?);
+        let new = type_name(change.right.as_ref()?);
         let path = describe_path(&change.path);
         (old != new).then(|| {
             format!(
@@ -157,16 +158,15 @@ pub(super) fn describe_type_changes(original: &Value, body: &Value) -> Vec<Strin
     changes.iter().filter_map(describe).collect()
 }
 
-/// Null has no name, because it can stand for any type.
-fn type_name(value: &Value) -> Option<&'static str> {
-    Some(match value {
-        Value::Null => return None,
+fn type_name(value: &Value) -> &'static str {
+    match value {
+        Value::Null => "null",
         Value::Bool(_) => "a boolean",
         Value::Number(_) => "a number",
         Value::String(_) => "a string",
         Value::Array(_) => "an array",
         Value::Object(_) => "an object",
-    })
+    }
 }
 
 /// Whether a number's new value is exactly what a double keeps of the old one.
@@ -297,14 +297,15 @@ mod tests {
 
     #[test]
     fn only_a_change_of_type_gets_a_warning() {
-        let original = json!({"A": 1.5, "B": 1, "C": null, "D": {"E": 1}, "F": "x"});
-        let body = json!({"A": "1.5", "B": 2.5, "C": "x", "D": [1], "G": 1});
+        let original = json!({"A": 1.5, "B": 1, "C": null, "D": {"E": 1}, "F": "x", "H": 1});
+        let body = json!({"A": "1.5", "B": 2.5, "C": "x", "D": [1], "G": 1, "H": null});
 
         let warnings = describe_type_changes(&original, &body);
 
-        assert_eq!(warnings.len(), 2, "{warnings:?}");
+        assert_eq!(warnings.len(), 3, "{warnings:?}");
         assert!(warnings[0].starts_with("A was a number and is now a string"));
         assert!(warnings[1].starts_with("D was an object and is now an array"));
+        assert!(warnings[2].starts_with("H was a number and is now null"));
     }
 
     #[test]

@@ -251,7 +251,7 @@ impl OperationFacts<'_> {
             _ if self.is_stopped_runbook => "It was stopped before it finished.".to_owned(),
             (None, Some(repair)) => repair.describe().to_owned(),
             (None, None) if self.tally.pending > 0 => {
-                format!("It is still running or was interrupted, with {left} left.")
+                format!("It is still running or has stopped early, with {left} left.")
             }
             (None, None) => "It is still running or was interrupted.".to_owned(),
         }

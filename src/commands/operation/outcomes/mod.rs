@@ -3,13 +3,13 @@
 mod screen;
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::json;
 use strum::VariantArray;
 use uuid::Uuid;
 
-pub use self::screen::remarks;
+pub use self::screen::{describe_delay, remarks};
 use super::show::MAX_DEFAULT_OUTCOMES;
 use crate::base::ids::IdSpace;
 use crate::base::text::{escape_terminal, truncate_width};
@@ -89,6 +89,11 @@ pub fn suggest_steps<'i>(
     if let Some(item) = with_label(OutcomeLabel::Blocked).next() {
         let explain = command!("stream blocked {}", item.latest_id);
         console.suggest([NextStep::new(&explain, "see what blocks it")]);
+    }
+
+    if let Some(item) = with_label(OutcomeLabel::Parked).find(|it| it.outcome.was_let_run) {
+        let show = command!("message show {}", item.latest_id);
+        console.suggest([NextStep::new(&show, "see why it was parked")]);
     }
 
     let is_awaited = |item: &MessageOutcome| item.outcome.was_let_run && item.outcome.is_pending();
@@ -184,6 +189,10 @@ pub(super) fn print(
         }
     }
 
+    let labels = BTreeSet::from_iter(items.iter().map(|item| item.outcome.label()));
+    for blind_spot in labels.into_iter().filter_map(OutcomeLabel::blind_spot) {
+        console.note(blind_spot);
+    }
     suggest_steps(console, id, items.iter());
     Ok(())
 }

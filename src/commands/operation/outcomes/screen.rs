@@ -27,12 +27,12 @@ pub(super) fn draw_groups(
     screen
 }
 
-/// Explains the doubts, and says when the service is due to retry the first dead letter.
+/// Explains the doubts, and says when the messages that have to wait are due.
 pub fn remarks<'i>(
     items: impl Iterator<Item = &'i MessageOutcome> + Clone,
     layout: &Layout,
 ) -> Vec<String> {
-    let outcomes = items.map(|item| item.outcome);
+    let outcomes = items.clone().map(|item| item.outcome);
     let doubts = BTreeSet::from_iter(outcomes.clone().filter_map(|it| it.doubt()));
     let mut remarks = Vec::from_iter(doubts.into_iter().map(|it| it.explain().to_owned()));
 
@@ -48,7 +48,20 @@ pub fn remarks<'i>(
             _ => format!("The service's first retry is due {when}."),
         });
     }
+    remarks.extend(describe_delay(items));
     remarks
+}
+
+/// Says until when the queued messages are postponed, because a wait for them lasts that long.
+pub fn describe_delay<'i>(items: impl Iterator<Item = &'i MessageOutcome>) -> Option<String> {
+    let waiting =
+        items.filter(|it| it.outcome.was_let_run && it.outcome.label() == OutcomeLabel::Waiting);
+    let times = Vec::from_iter(waiting.filter_map(|it| it.due_at));
+    let last = times.iter().max()?.date_and_time();
+    Some(match times.len() {
+        1 => format!("1 message is postponed until {last}."),
+        count => format!("{count} messages are postponed, the last until {last}."),
+    })
 }
 
 /// The entry for groups that had the same setback, with a line for each of their errors.

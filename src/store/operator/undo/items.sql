@@ -3,6 +3,10 @@ SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, 
        row_id_of(i) AS row_id,
        coalesce(i.after ->> 'table', i.source_table) AS work_table,
        EXISTS undos_of($operation::uuid, i) AS undone,
+       CASE WHEN has_effect(o, 'requeues') THEN (
+           SELECT change.operation_id FROM later_changes_to(i, o) AS change
+           WHERE change.action = 'replay' ORDER BY change.started_at DESC LIMIT 1
+       ) END AS later_replay,
        was_handed_over(i) AS handed_over,
        i.before IS NOT NULL OR coalesce(i.after ? 'left', false) AS has_image,
        coalesce(i.after ? 'left', false) AS has_left,
@@ -24,6 +28,7 @@ SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, 
        NOT i.before ? 'attempts' AS state_missing,
        i.before @> '{"is_event": true, "chain_emitted_at": null, "processed_at": null}' IS TRUE AND i.stream_id IS NOT NULL AS is_unstored
 FROM whizbang_operator.items AS i
+JOIN whizbang_operator.operations AS o ON o.operation_id = $operation
 WHERE i.operation_id = $operation AND i.result = 'done'
   AND ($by_message AND i.message_id = ANY ($ids) OR NOT $by_message AND i.dead_letter_id = ANY ($ids))
 ORDER BY i.ordinal

@@ -61,7 +61,7 @@ fn find_undo_refusal(
             Some("Nothing was changed, so there is nothing to undo.".to_owned())
         }
         Ok((_, action)) if outcomes::are_all_beyond_undo(action, items) => {
-            Some("Its messages are no longer waiting, so it can't be undone.".to_owned())
+            Some("Its messages have run or changed since, so it can't be undone.".to_owned())
         }
         Ok(_) => None,
     }
