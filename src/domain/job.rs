@@ -58,8 +58,8 @@ impl WatchedJob {
 
         let age = format_coarse(self.overdue_age(self.worked_at, now)?);
         Some(match &self.failure {
-            Some(failure) => format!("the job `{name}` has been failing for {age}: {failure}"),
-            None => format!("the job `{name}` has been failing for {age}"),
+            Some(failure) => format!("the job `{name}` has not succeeded for {age}: {failure}"),
+            None => format!("the job `{name}` has not succeeded for {age}"),
         })
     }
 }
@@ -85,7 +85,7 @@ mod tests {
 
         assert_eq!(problem(10, 25, 25), "");
         assert!(problem(10, 26, 26).contains("last ran 26m ago"));
-        assert!(problem(10, 1, 26).contains("failing for 26m"));
+        assert!(problem(10, 1, 26).contains("not succeeded for 26m"));
         assert_eq!(problem(24 * 60, 25 * 60, 25 * 60), "");
         assert!(problem(24 * 60, 26 * 60, 26 * 60).contains("last ran"));
     }

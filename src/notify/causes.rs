@@ -152,7 +152,7 @@ impl CauseDescriber<'_> {
             Some(ErrorCause::Transient) => "The error is transient.",
             Some(ErrorCause::NeedsAFix) => "The code or the data needs a fix.",
             Some(ErrorCause::CheckFirst) => "They may have taken effect.",
-            Some(ErrorCause::Rejected) => "The other side rejected them.",
+            Some(ErrorCause::Rejected) => "The error looks like a rejection.",
             Some(ErrorCause::Unknown) | None => "The cause is unknown.",
         });
 

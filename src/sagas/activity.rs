@@ -94,6 +94,8 @@ struct MessageDetails {
     judgements: BTreeMap<Uuid, Judgement>,
     /// The dead letters that the service has closed without running them.
     discarded: Vec<Uuid>,
+    /// Those that were given up only because an edited copy has taken their place.
+    edited: Vec<Uuid>,
     releases: Vec<MessageRelease>,
     /// By stream.
     event_counts: BTreeMap<Uuid, i64>,
@@ -115,7 +117,7 @@ impl MessageDetails {
             EntryContent::DeadLetter(letter) => Some(DeadLetter::clone(letter)),
             EntryContent::Row(_) => None,
         });
-        let discarded = dead_letters::find_never_ran(tx, &Vec::from_iter(letters)).await?;
+        let letters = Vec::from_iter(letters);
 
         let mut failures = Vec::new();
         for content in contents() {
@@ -143,7 +145,8 @@ impl MessageDetails {
         let streams = Vec::from_iter(sagas.iter().flat_map(|saga| saga.own_streams.clone()));
         Ok(Self {
             judgements: judgements.collect(),
-            discarded,
+            discarded: dead_letters::find_never_ran(tx, &letters).await?,
+            edited: dead_letters::find_edited(tx, &letters).await?,
             horizon: horizon.unwrap_or(Instant::Infinity),
             postponements: dead_letters::fetch_postponements(tx, &open_letters).await?,
             event_counts: messages::count_events(tx, &streams).await?,
@@ -225,6 +228,8 @@ impl MessageDetails {
                     name: MessageType::new(&letter.message_type).short(),
                     state: if self.discarded.contains(&letter.dead_letter_id) {
                         SagaMessageState::Discarded
+                    } else if self.edited.contains(&letter.dead_letter_id) {
+                        SagaMessageState::Settled
                     } else {
                         SagaMessageState::of_dead_letter(letter, postponed_as)
                     },

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::activity;
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::judgement::ErrorCause;
-use crate::domain::saga::activity::SagaActivity;
+use crate::domain::saga::activity::{SagaActivity, SagaMessageState};
 use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
 use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::probed::ProbedSaga;
@@ -150,18 +150,29 @@ pub fn command_for_message(need: &SagaNeed) -> Option<(SuggestedCommand, &'stati
     })
 }
 
-/// The two ways to decide that a presumed rejection is final.
+/// The ways to decide that a message's failure is final, if a refund waits only for that.
 pub fn suggest_decisions(need: &SagaNeed) -> Vec<NextStep> {
-    let Some(id) = need
-        .message_id()
-        .filter(|_| need.is_for_presumed_rejection())
-    else {
+    let Some(message) = &need.message else {
         return Vec::new();
     };
-    vec![
-        NextStep::new(&command!("dlq give-up {id}"), "give it up if that is final"),
-        NextStep::new(&command!("classify {id}"), "see the rule to add"),
-    ]
+
+    let id = message.id();
+    let give_up = NextStep::new(
+        &command!("dlq give-up {id}"),
+        "give it up if it must never run",
+    );
+    if message.is_presumed_rejected() {
+        vec![
+            give_up,
+            NextStep::new(&command!("classify {id}"), "see the rule to add"),
+        ]
+    } else if message.state == SagaMessageState::GivenUpByService
+        && need.status == SagaStatus::Running
+    {
+        vec![give_up]
+    } else {
+        Vec::new()
+    }
 }
 
 /// Suggests the next step for a need. `policy` is the one by which `reconcile` would repair the

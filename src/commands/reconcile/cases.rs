@@ -19,14 +19,13 @@ use crate::domain::saga::repair::{
     RepairRejection, SagaRepair, StepAnswer, StepFacts, has_taken_effect,
 };
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
-use crate::sagas::findings::FindingScope;
 use crate::sagas::needs::command_for_message;
 use crate::sagas::probe::Prober;
 use crate::sagas::repair::{RepairHistory, RepairReport};
 use crate::session::context::Context;
-use crate::store::{CommitMode, ReadTx};
+use crate::store::ReadTx;
 
 /// One reason why a saga needs reconciling.
 #[derive(Clone, Debug)]
@@ -76,6 +75,8 @@ pub struct SagaCase {
     pub probed_at: Option<Instant>,
     /// What to store about those answers.
     pub(super) probed: Option<ProbedSaga>,
+    /// What an earlier run has stored.
+    pub(super) last_probed: Option<ProbedSaga>,
     pub(super) activity: SagaActivity,
     /// What the saga needs first, if its messages are why it isn't compensated.
     pub(super) need: Option<SagaNeed>,
@@ -150,6 +151,21 @@ impl SagaCase {
         let mut answers = self.answers.iter();
         let silent = answers.find(|reply| reply.answer.unknown_reason().is_some())?;
         Some(&silent.probe)
+    }
+
+    /// Whether its probes have failed before although no participant was down.
+    pub(super) fn is_known_to_fail(&self) -> bool {
+        self.last_probed.as_ref().is_some_and(|it| it.fails_alone)
+    }
+
+    fn is_known_to_be_unpaid(&self) -> bool {
+        let known = self.last_probed.as_ref().zip(self.saga.as_ref());
+        known.is_some_and(|(probed, saga)| probed.is_unpaid() && probed.revision == saga.revision())
+    }
+
+    pub(super) fn is_paid(&self) -> bool {
+        let captured = self.facts().and_then(|facts| facts.captured());
+        captured.is_some_and(Amount::is_positive)
     }
 
     /// Why no repair is proposed, or `None` if one is.
@@ -402,6 +418,11 @@ impl Reconciliation {
         let without_case = ids.iter().filter(|id| !has_case(id)).collect();
 
         self.over_limit_count = self.cases.len().saturating_sub(limit) as u64;
+        if self.over_limit_count > 0 {
+            // Otherwise old, abandoned carts would hide the paid sagas from every run.
+            self.cases
+                .sort_by_cached_key(|case| (case.urgency(), case.is_known_to_be_unpaid()));
+        }
         self.cases.truncate(limit);
         without_case
     }
@@ -444,6 +465,9 @@ impl Reconciliation {
             if case.saga.is_some() {
                 case.probed_at = context.store.server_now();
                 case.answers = prober.probe_all(context, definition, &case.saga_id).await?;
+                if case.silent_probe().is_some() && case.is_known_to_fail() {
+                    prober.silent_saga_count -= 1;
+                }
                 remaining_probes -= probes_per_saga;
                 progress.advance(probes_per_saga);
             }
@@ -463,40 +487,12 @@ impl Reconciliation {
         Ok(())
     }
 
-    /// Stores what the probes have said, unless it is a dry run or the role may not.
-    pub(super) async fn record_probes(
-        &self,
-        context: &mut Context<'_>,
-        definition: &SagaDefinition,
-        scope: FindingScope<'_>,
-    ) -> Result<()> {
-        let probed = Vec::from_iter(self.cases.iter().filter_map(|case| {
-            let mut probed = case.probed.clone()?;
-            probed.is_held_up = case.need.is_some();
-            Some((case.saga_id.clone(), probed))
-        }));
-        if probed.is_empty() || scope.mode == CommitMode::DryRun {
-            return Ok(());
-        }
-
-        let store = &mut context.store;
-        match store
-            .record_probes(scope.service, &definition.name, &probed)
-            .await
-        {
-            // The warning about the findings has already said so.
-            Err(error) if error.status() == ExitStatus::Forbidden => Ok(()),
-            result => result,
-        }
-    }
-
     /// Puts the sagas with captured money first, and those without any effect last, so that
     /// abandoned carts don't use up the repairs of a run.
     pub(super) fn put_paid_first(&mut self) {
         self.cases.sort_by_cached_key(|case| {
             let facts = case.facts().unwrap_or_default();
-            let is_paid = facts.captured().is_some_and(Amount::is_positive);
-            (!is_paid, !facts.has_step_done())
+            (!case.is_paid(), !facts.has_step_done())
         });
     }
 

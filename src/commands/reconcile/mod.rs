@@ -2,6 +2,7 @@
 //! participants, and proposes or makes the repairs.
 
 mod cases;
+mod last_probes;
 mod ledger;
 mod preview;
 mod quiet;
@@ -76,7 +77,8 @@ pub struct ReconcileArgs {
     /// Run at most N probes per second
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = at_least(1_u32))]
     rate: u32,
-    /// Maximum number of sagas to examine; invariant violations come first, then the most overdue
+    /// Maximum number of sagas to examine; invariant violations come first, then the most overdue,
+    /// and last those that an earlier run found unpaid
     #[arg(long, value_name = "N", default_value_t = DEFAULT_LIMIT, value_parser = at_least(1_u32))]
     limit: u32,
     #[command(flatten)]
@@ -166,6 +168,7 @@ impl ReconcileArgs {
         let scope = self.finding_scope(&service);
         let aftermath = aftermath::check(context, &definition, scope, self.rate).await?;
         let mut result = search::find(context, &definition, scope, ledger, aftermath).await?;
+        result.recall_probes(context, &definition).await?;
         warn_about_unmatched(context, result.narrow(&self.ids, limits.max_cases));
         if apply && let Some((invariant, error)) = result.unchecked_invariants.pop() {
             return Err(unchecked_invariant_error(&invariant, error));
@@ -178,8 +181,11 @@ impl ReconcileArgs {
         result
             .require_quiet(context, &definition, scope, limits.is_attended)
             .await?;
-        result.record_probes(context, &definition, scope).await?;
-        if limits.too_many_unanswered(prober, 0) {
+        let is_outage = limits.too_many_unanswered(prober, 0);
+        result
+            .record_probes(context, &definition, scope, is_outage)
+            .await?;
+        if is_outage {
             report::print(context, &run, &result, prober, RepairIntent::Refuse)?;
             let outage = describe_outage(&result, prober, limits);
             context.console.warn(&outage);

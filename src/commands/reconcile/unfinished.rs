@@ -1,63 +1,95 @@
 //! Says what a run has left unfinished, for the post of the job that it is a step of.
 //!
-//! A probe's error may quote a participant, so only its name is given.
+//! The error of a probe or a repair may quote a participant, so it is left to the suggested command.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::cases::{Reconciliation, SagaCase, describe_refunds};
+use super::cases::{Reconciliation, SagaCase, describe_refunds, describe_worth};
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::change::ItemResult;
 use crate::domain::runbook::UnfinishedStep;
+use crate::domain::saga::repair::NextRepairStep;
 
 const MAX_NAMED_SAGAS: usize = 2;
 
-/// Returns a sentence for each kind of work that `--apply` has left.
+/// Returns a sentence for each kind of work that `--apply` has left, the most urgent first.
 pub(super) fn describe(reconciliation: &Reconciliation) -> UnfinishedStep {
-    let select = |is_wanted: fn(&SagaCase) -> bool| {
-        Vec::from_iter(reconciliation.cases.iter().filter(|case| is_wanted(case)))
-    };
-    let mut sentences = Vec::new();
-    let mut subjects = Vec::new();
-
-    let left = select(|case| case.has_proposed_repair() && case.repair_report.is_none());
-    if !left.is_empty() {
-        let repairs = counted(left.len(), "repair is", "repairs are");
-        sentences.push(format!("{repairs} left for the next run."));
-        subjects.push("the limit".to_owned());
-        let refunds = describe_refunds(left);
-        sentences.extend(refunds.map(|refunds| format!("That run would refund {refunds}.")));
-    }
-
-    let unanswered = select(|case| case.silent_probe().is_some());
-    let probes = BTreeSet::from_iter(unanswered.iter().filter_map(|case| case.silent_probe()));
-    for probe in probes {
-        let mut skipped = unanswered.clone();
-        skipped.retain(|case| case.silent_probe() == Some(probe));
-        let sagas = name_sagas(&skipped);
-        sentences.push(format!(
-            "It skipped {sagas}, because the probe {probe} gave no answer."
-        ));
-    }
-
-    // `check` reports the repairs that await approval.
-    let unsuccessful = select(|case| {
-        let report = case.repair_report.as_ref();
-        report.is_some_and(|it| it.outcome.result != ItemResult::Done && !it.is_open)
-    });
-    let has_begun = |case: &&SagaCase| case.repair_report.iter().any(|it| it.state.is_some());
-    let (failed, refused): (Vec<_>, Vec<_>) = unsuccessful.iter().copied().partition(has_begun);
-    for (cases, verb) in [(failed, "has failed"), (refused, "was refused")] {
-        if !cases.is_empty() {
-            sentences.push(format!("The repair of {} {verb}.", name_sagas(&cases)));
+    let mut groups = BTreeMap::<Setback<'_>, Vec<&SagaCase>>::new();
+    for case in &reconciliation.cases {
+        if let Some(setback) = Setback::of(case) {
+            groups.entry(setback).or_default().push(case);
         }
     }
 
-    let sagas = unanswered.iter().chain(&unsuccessful);
-    subjects.extend(sagas.map(|case| case.saga_id.clone()));
-    UnfinishedStep {
-        sentences,
-        subjects,
+    let mut step = UnfinishedStep::default();
+    for (setback, cases) in groups {
+        step.sentences.push(setback.describe(&cases));
+
+        // Each customer who has to wait is news, but not each abandoned cart.
+        let subjects = cases.iter().map(|case| match setback {
+            Setback::OverLimit if !case.is_paid() => "--max-repairs".to_owned(),
+            _ => case.saga_id.clone(),
+        });
+        step.subjects.extend(BTreeSet::from_iter(subjects));
+    }
+
+    if reconciliation.over_limit_count > 0 {
+        let sagas = counted(
+            reconciliation.over_limit_count,
+            "more saga was",
+            "more sagas were",
+        );
+        step.sentences
+            .push(format!("{sagas} not examined (--limit)."));
+        step.subjects.push("--limit".to_owned());
+    }
+    step
+}
+
+/// Why a saga that a job would repair is still not repaired.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Setback<'c> {
+    Failed,
+    FailedEarlier,
+    Refused,
+    OverLimit,
+    SilentProbe(&'c str),
+}
+
+impl<'c> Setback<'c> {
+    fn of(case: &'c SagaCase) -> Option<Self> {
+        let next_step = case.open_repair.as_ref().map(|it| it.next_step());
+        match &case.repair_report {
+            // `check` reports the repairs that await approval.
+            Some(report) if report.outcome.result == ItemResult::Done || report.is_open => None,
+            Some(report) if report.state.is_some() => Some(Self::Failed),
+            Some(_) => Some(Self::Refused),
+            None if next_step == Some(NextRepairStep::Human) => Some(Self::FailedEarlier),
+            None if case.has_proposed_repair() => Some(Self::OverLimit),
+            None => case.silent_probe().map(Self::SilentProbe),
+        }
+    }
+
+    fn describe(self, cases: &[&SagaCase]) -> String {
+        let sagas = name_sagas(cases) + &describe_worth(cases);
+        match self {
+            Self::Failed => format!("The repair of {sagas} has failed."),
+            Self::FailedEarlier => {
+                format!("An earlier repair of {sagas} didn't succeed, and no job will retry it.")
+            }
+            Self::Refused => format!("The repair of {sagas} was refused."),
+            Self::SilentProbe(probe) => {
+                format!("The job skipped {sagas}, because the probe {probe} gave no answer.")
+            }
+            Self::OverLimit => {
+                let repairs = counted(cases.len(), "repair is", "repairs are");
+                match describe_refunds(cases.iter().copied()) {
+                    Some(refunds) => format!("{repairs} left, including the refund of {refunds}."),
+                    None => format!("{repairs} left for the next run."),
+                }
+            }
+        }
     }
 }
 

@@ -20,6 +20,8 @@ pub(super) fn build(context: &Context<'_>, run: &RunbookRun<'_>, reports: &[Step
         if report.result == StepResult::Failed {
             let problem = build_problem(step, report, &run.redactor, context.profile_name());
             alert.problems.push(problem);
+            // A failure doesn't finish the work that an earlier run has left.
+            alert.unchecked.push(unfinished_key(&report.name));
         } else if report.result == StepResult::NotRun {
             alert.unchecked.push(report.name.clone());
         } else if let Some(unfinished) =
@@ -29,9 +31,8 @@ pub(super) fn build(context: &Context<'_>, run: &RunbookRun<'_>, reports: &[Step
             let name = &report.name;
             let command = preview_command(step, &run.redactor).in_profile(context.profile_name());
             let text = format!("Step `{name}` didn't finish its work. {unfinished}");
-            // It has a key of its own, so that it is news after a failure.
             alert.problems.push(AlertProblem {
-                key: Some(format!("{name} unfinished")),
+                key: Some(unfinished_key(name)),
                 names: unfinished.subjects.clone(),
                 ..AlertProblem::new(CheckState::Warning, text, Some(command.line()))
             });
@@ -44,6 +45,11 @@ pub(super) fn build(context: &Context<'_>, run: &RunbookRun<'_>, reports: &[Step
         }
     }
     alert
+}
+
+/// Unfinished work has a key of its own, so that it is news after a failure.
+fn unfinished_key(step_name: &str) -> String {
+    format!("{step_name} unfinished")
 }
 
 fn build_problem(
@@ -78,7 +84,9 @@ fn build_problem(
 
     // New matches are reported only once, so their problem gets no key to track it by.
     let is_only_new = found_matches && repeatable.args != step.args;
+    let unfinished = output.and_then(|output| output.unfinished.clone());
     AlertProblem {
+        names: unfinished.unwrap_or_default().subjects,
         key: (!is_only_new).then(|| name.clone()),
         count,
         ..AlertProblem::new(CheckState::Critical, text, Some(command.line()))

@@ -63,7 +63,9 @@ impl ErrorCause {
         match self {
             Self::Transient => "The error looks transient, so a retry may succeed.",
             Self::NeedsAFix => "Retries will fail until this error is fixed.",
-            Self::Rejected => "The request seems to have been rejected, so a retry would fail too.",
+            Self::Rejected => {
+                "The request seems to have been rejected, so a retry is unlikely to help."
+            }
             Self::CheckFirst => {
                 "The step may have taken effect. Check the other system before you retry it."
             }

@@ -55,7 +55,8 @@ pub enum SagaMessageState {
     Postponed(PostponementKind),
     /// A person has given it up.
     GivenUp,
-    /// The service has used up its retries, which a long outage can cause too.
+    /// The service has used up its retries, which a long outage can cause too. A person's give-up
+    /// through its API looks the same.
     GivenUpByService,
     /// The service has closed its dead letter without running it.
     Discarded,
@@ -150,7 +151,9 @@ impl SagaMessage {
             (_, Some(ErrorCause::Rejected)) => "seems to have been rejected".to_owned(),
             (_, Some(ErrorCause::CheckFirst)) => "may have taken effect".to_owned(),
             (SagaMessageState::Undecided, _) => format!("failed with {error}"),
-            (SagaMessageState::GivenUpByService, _) => "has used up its retries".to_owned(),
+            (SagaMessageState::GivenUpByService, _) => {
+                "was given up by the service or through its API".to_owned()
+            }
         }
     }
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Saga;
 use super::need::NeedKind;
-use super::repair::{ParticipantAnswer, RepairFacts, RepairProposal, SagaRepair, steps_done};
+use super::repair::{ParticipantAnswer, RepairProposal, SagaRepair, steps_done};
 use crate::base::amount::Amount;
 use crate::base::instant::Instant;
 use crate::base::sentences::list_in_prose;
@@ -24,6 +24,9 @@ pub struct ProbedSaga {
     pub silent_probe: Option<String>,
     /// Whether an unfinished message ruled out a compensation.
     pub is_held_up: bool,
+    /// Whether its probe has also been silent outside of an outage, so that the saga is the cause.
+    #[serde(default)]
+    pub fails_alone: bool,
 }
 
 impl ProbedSaga {
@@ -41,7 +44,7 @@ impl ProbedSaga {
         let mut silent = answers
             .iter()
             .filter(|it| it.answer.unknown_reason().is_some());
-        let captured = RepairFacts::new(saga, answers).captured();
+        let sums = answers.iter().filter_map(ParticipantAnswer::captured);
         Some(Self {
             at,
             revision: saga.revision(),
@@ -50,10 +53,16 @@ impl ProbedSaga {
                 _ => None,
             },
             steps_done: steps_done(answers).into_iter().map(str::to_owned).collect(),
-            is_paid: captured.map(Amount::is_positive),
+            is_paid: sums.map(Amount::is_positive).max(),
             silent_probe: silent.next().map(|reply| reply.probe.clone()),
             is_held_up: false,
+            fails_alone: false,
         })
+    }
+
+    /// Whether the answers show that no customer is waiting for money.
+    pub fn is_unpaid(&self) -> bool {
+        self.silent_probe.is_none() && (self.steps_done.is_empty() || self.is_paid == Some(false))
     }
 
     /// What the saga needs if it has no unfinished message, and why.
@@ -74,11 +83,16 @@ impl ProbedSaga {
             (NeedKind::Completion, "every step took effect".to_owned())
         } else if !calls_for(SagaRepair::Compensate) {
             (NeedKind::Decision, steps)
+        } else if self.steps_done.is_empty() {
+            (NeedKind::Cancellation, steps)
         } else if self.is_paid == Some(true) {
             let reason = "it was paid, and nothing is queued for it";
             (NeedKind::Refund, reason.to_owned())
-        } else if self.steps_done.is_empty() {
-            (NeedKind::Cancellation, steps)
+        } else if self.is_unpaid() {
+            (
+                NeedKind::Cancellation,
+                format!("nothing was captured, but {steps}"),
+            )
         } else {
             (NeedKind::Compensation, steps)
         }

@@ -33,7 +33,7 @@ pub async fn fetch(
     saga: &str,
     ids: Vec<String>,
 ) -> Result<BTreeMap<String, ProbedSaga>> {
-    if !tx.capabilities().has_probed_sagas {
+    if !tx.capabilities().has_probed_sagas || tx.capabilities().is_audit_log_hidden() {
         return Ok(BTreeMap::new());
     }
 

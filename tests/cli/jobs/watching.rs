@@ -49,7 +49,7 @@ async fn a_job_keeps_failing_only_if_it_cannot_do_its_work() {
     job.wait_two_hours().await;
     job.run().expect_status(6);
     let check = job.command("check jobs").run().expect_status(1);
-    check.assert_stdout_contains("has been failing for 2h");
+    check.assert_stdout_contains("has not succeeded for 2h");
     check.assert_stdout_contains("exits with 6 (");
 
     // Only a job that says how often it runs is watched.

@@ -163,13 +163,18 @@ async fn a_planned_refund_is_refused_once_someone_has_let_a_message_run(db: Test
 async fn a_few_silent_sagas_are_no_outage(db: TestDatabase) {
     let [silent, also_silent, due] = insert_sagas(&db).await;
 
-    reconcile(&db, &silent_for(&[silent, also_silent, due]), APPLY).expect_status(1);
+    for _ in 0..2 {
+        reconcile(&db, &silent_for(&[silent, also_silent, due]), APPLY).expect_status(1);
+    }
     let explicit = [APPLY, &["--max-unknown", "10%"]].concat();
     reconcile(&db, &silent_for(&[silent]), &explicit).expect_status(1);
 
     let config = silent_for(&[silent, also_silent]);
     assert_eq!(run_job(&db, &config).await, [due]);
     saga_with(&db, &config, &["stuck"]).assert_stdout_contains("gave no answer");
+
+    // Now they are the only ones left, but are known to fail by themselves.
+    assert_eq!(run_job(&db, &config).await, [due]);
 }
 
 #[suite::test(era(EPlus))]
@@ -220,4 +225,35 @@ async fn the_screens_say_what_the_last_probes_have_shown(db: TestDatabase) {
     );
     screens.add(&saga_with(&db, &config, &["stuck"]));
     screens.add(&saga_with(&db, &config, &["show", &paid.to_string()]));
+}
+
+#[suite::test(era(EPlus))]
+async fn unpaid_sagas_do_not_hide_a_paid_one_beyond_the_limit(db: TestDatabase) {
+    let [_, _, paid] = insert_sagas(&db).await;
+    db.execute(&format!("DELETE FROM captures WHERE checkout <> '{paid}'"))
+        .await;
+    let is_examined = || {
+        let look = reconcile(&db, &prompt_config(), &["--limit", "2"]);
+        look.stdout.contains(&paid.to_string())
+    };
+
+    assert_eq!(
+        [is_examined(), is_examined(), is_examined()],
+        [false, true, true]
+    );
+}
+
+#[suite::test(era(EPlus))]
+async fn the_original_of_an_edited_message_is_no_reason_for_a_refund(db: TestDatabase) {
+    let [saga] = insert_sagas(&db).await;
+    let letter = db.insert(undecided(saga)).await;
+    let edit = format!("dlq edit {letter} --body - --allow-unknown-order --reason r --yes");
+    let edit = Whizbang::new(&db).args(edit.split(' ')).stdin("{}");
+    edit.run().expect_status(0);
+    publish(&db, "true").await;
+
+    let config = quiet_config().replace("quiet_period = \"1h\"", "quiet_period = \"1ms\"");
+    let stuck = rows(&saga_with(&db, &config, &["stuck", "-o", "json"]));
+
+    assert_eq!(stuck[0]["needs"], "decision");
 }

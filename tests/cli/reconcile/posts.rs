@@ -7,7 +7,8 @@ use super::guesses::{prompt_config, silent_for};
 use super::quiet::{change, insert_sagas, ship, undecided};
 use super::{APPLY, reconcile};
 use crate::cross_cutting::notify::Webhook;
-use crate::saga::rows;
+use crate::saga::repair::insert_captured_checkout;
+use crate::saga::{rows, saga_with};
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
@@ -149,4 +150,38 @@ async fn an_expired_approval_is_reported_only_if_its_plan_can_still_run(db: Test
     check.assert_stdout_contains("1 operation is waiting");
     let list = ["audit", "list", "--state", "awaiting-approval", "-o", "ids"];
     assert!(!Whizbang::new(&db).args(list).run().stdout.is_empty());
+}
+
+const ONE_REPAIR: &str = "name = 'repair'\nallow = [3]\n\
+                          run = ['reconcile', 'checkout', '--apply', '--max-repairs', '1']";
+
+#[suite::test(era(EPlus))]
+async fn a_customer_who_has_to_wait_is_news_after_a_post_about_carts(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    insert_sagas::<2>(&db).await;
+    db.execute("DELETE FROM captures").await;
+    team.run_job("only carts", &prompt_config(), ONE_REPAIR);
+
+    for number in [3, 4] {
+        insert_captured_checkout(&db, number, "PAID").await;
+    }
+
+    let problems = team.run_job("paid orders", &prompt_config(), ONE_REPAIR);
+    assert_eq!(problems.len(), 1);
+}
+
+#[suite::test(era(EPlus))]
+async fn a_failed_refund_is_not_resolved_by_the_next_run(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    let [saga] = insert_sagas(&db).await;
+    db.execute("ALTER TABLE refunds ADD CONSTRAINT provider_refuses CHECK (false)")
+        .await;
+    let config = prompt_config();
+
+    for night in ["it fails", "the next night"] {
+        assert_eq!(team.run_job(night, &config, ONE_REPAIR).len(), 1);
+    }
+
+    let show = saga_with(&db, &config, &["show", &saga.to_string()]);
+    show.assert_stdout_contains("provider_refuses");
 }

@@ -201,7 +201,7 @@ fn history_entry(entry: &SagaTimelineEntry, layout: &Layout) -> Entry {
     let remark = entry.remark.as_ref().filter(|_| entry.remedy.is_none());
     Entry::new(Text::muted(when))
         .cell(Text::data(&entry.description))
-        .details(remark.map(|remark| Text::data(remark).one_line()))
+        .details(remark.map(Text::data))
 }
 
 const ITEM_TABLE: &[Field<LibrarySagaItem>] = &[

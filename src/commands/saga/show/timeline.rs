@@ -197,7 +197,8 @@ pub fn repair_entries(repairs: &[RecordedRepair]) -> Vec<SagaTimelineEntry> {
         }
         entries.push(
             SagaTimelineEntry::new(Some(recorded.changed_at), "repair", status)
-                .described(description),
+                .described(description)
+                .with_remark(recorded.why.clone()),
         );
     }
     entries

@@ -57,6 +57,11 @@ queries! {
     REQUEUED = [include_str!("requeued.sql")],
         needs: ["wh_dead_letters", "wh_outbox.recovered_from_dead_letter_id", "wh_inbox_state"];
 
+    EDITED = ["
+        SELECT d.dead_letter_id FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($ids) AND edited_copy_of(d) IS NOT NULL"],
+        needs: ["wh_dead_letters"];
+
     // The dead letters among these that the service marked as recovered without running them.
     NEVER_RAN = ["
         SELECT d.dead_letter_id AS id
@@ -411,6 +416,20 @@ pub async fn find_never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Resu
     }
 
     let query = statement(NEVER_RAN).param("ids", ids);
+    tx.fetch_ids("read the dead letters' notes", query).await
+}
+
+/// Finds the dead letters that were given up for an edited copy.
+pub async fn find_edited(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Vec<Uuid>> {
+    let given_up = letters
+        .iter()
+        .filter(|it| it.state == DeadLetterState::GivenUp);
+    let ids = Vec::from_iter(given_up.map(|letter| letter.dead_letter_id));
+    if ids.is_empty() {
+        return Ok(ids);
+    }
+
+    let query = statement(EDITED).param("ids", ids);
     tx.fetch_ids("read the dead letters' notes", query).await
 }
 

@@ -1,0 +1,58 @@
+//! Carries the answers of the probes from one run to the next. They never decide a repair, but only
+//! which sagas are examined first, and which silence suggests an outage.
+
+use super::cases::Reconciliation;
+use crate::domain::saga::SagaDefinition;
+use crate::error::{ExitStatus, Result};
+use crate::sagas::findings::FindingScope;
+use crate::session::context::Context;
+use crate::store::operator::probed_sagas;
+use crate::store::{CommitMode, ReadTx};
+
+impl Reconciliation {
+    pub(super) async fn recall_probes(
+        &mut self,
+        context: &mut Context<'_>,
+        definition: &SagaDefinition,
+    ) -> Result<()> {
+        let read = async |tx: &mut ReadTx<'_>| {
+            let ids = self.cases.iter().map(|case| case.saga_id.clone());
+            probed_sagas::fetch(tx, &definition.name, ids.collect()).await
+        };
+        let mut by_id = context.store.read(read).await?;
+        for case in &mut self.cases {
+            case.last_probed = by_id.remove(&case.saga_id);
+        }
+        Ok(())
+    }
+
+    /// Stores what the probes have said, unless it is a dry run or the role may not.
+    pub(super) async fn record_probes(
+        &self,
+        context: &mut Context<'_>,
+        definition: &SagaDefinition,
+        scope: FindingScope<'_>,
+        is_outage: bool,
+    ) -> Result<()> {
+        let probed = Vec::from_iter(self.cases.iter().filter_map(|case| {
+            let mut probed = case.probed.clone()?;
+            probed.is_held_up = case.need.is_some();
+            probed.fails_alone =
+                probed.silent_probe.is_some() && (!is_outage || case.is_known_to_fail());
+            Some((case.saga_id.clone(), probed))
+        }));
+        if probed.is_empty() || scope.mode == CommitMode::DryRun {
+            return Ok(());
+        }
+
+        let store = &mut context.store;
+        match store
+            .record_probes(scope.service, &definition.name, &probed)
+            .await
+        {
+            // The warning about the findings has already said so.
+            Err(error) if error.status() == ExitStatus::Forbidden => Ok(()),
+            result => result,
+        }
+    }
+}
