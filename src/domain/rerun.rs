@@ -11,7 +11,7 @@ use super::replay::order::LaterRan;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
-use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::invocation::suggest::command;
 
 /// The flag that allows a message that may have run before.
@@ -95,6 +95,8 @@ pub struct RerunEvidence {
     pub would_mix_stream: bool,
     /// The message was dead-lettered to wait for its stream to be restored from the archive.
     pub awaits_restore: bool,
+    /// Its error shows that an instance had begun to run its receptors (facts §18.10).
+    pub may_skip_receptors: bool,
     /// The reason of the message's dead letter, if it has one.
     pub failure_reason: Option<FailureReason>,
 }
@@ -202,6 +204,14 @@ pub fn out_of_order_objection(
         LaterRan::Unknown if route == RerunRoute::Replay => Some(unknown_order_objection()),
         LaterRan::Unknown | LaterRan::No | LaterRan::Unordered => None,
     }
+}
+
+pub fn restart_warning() -> Warning {
+    Warning::new(
+        "Restart the service first. Otherwise, an instance that has already tried this message \
+         will complete it without running its receptors.",
+        "Restart the service first, or it may skip their receptors.",
+    )
 }
 
 pub fn unknown_order_objection() -> Objection {

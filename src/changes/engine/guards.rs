@@ -7,7 +7,7 @@
 use serde_json::Value;
 
 use crate::changes::{ItemBatch, Verb};
-use crate::domain::change::PlannedItem;
+use crate::domain::change::{ChangeAction, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::replay::late_types::LateTypes;
 use crate::domain::rerun::{self, MessageSource, RerunEvidence, RerunRoute};
@@ -179,6 +179,10 @@ async fn check_evidence<V: Verb>(
                 _ => item.objections.iter().take_while(is_about_state).count(),
             };
             let objections = rerun::objections(evidence, message.route);
+            // An edited copy has a new id, which no instance has tried.
+            if evidence.may_skip_receptors && verb.action() != ChangeAction::Edit {
+                item.warnings.insert(0, rerun::restart_warning());
+            }
             item.objections.splice(position..position, objections);
         }
     }

@@ -35,7 +35,6 @@ pub struct ChangedMessage {
     pub attempts: i32,
     /// Whether a replay has left it to the service to requeue the message.
     pub is_left_to_service: bool,
-    pub was_changed_again: bool,
 }
 
 /// What its dead letters show, including those that were purged.
@@ -142,7 +141,6 @@ impl MessageHistory {
             message_id: self.change.message_id,
             latest_id: self.change.latest_id,
             outcome,
-            was_changed_again: self.change.was_changed_again,
             due_at: self.row.due_at,
             dead_letter_id: self.letters.new_letter_id,
             incarnations: self.letters.incarnations,

@@ -12,7 +12,6 @@ use uuid::Uuid;
 pub use self::history::{ChangedMessage, LetterTraces, MessageHistory, RowTraces, ServiceRules};
 pub use self::label::OutcomeLabel;
 pub use self::released::MessageFate;
-use super::change::ChangeAction;
 use super::dead_letter_state::DeadLetterState;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
@@ -26,8 +25,6 @@ pub struct MessageOutcome {
     /// The id that it has now, after any later edits.
     pub latest_id: Uuid,
     pub outcome: Outcome,
-    /// Whether a later operation has moved it or changed its schedule.
-    pub was_changed_again: bool,
     /// When its row is due, if that is in the future.
     pub due_at: Option<Instant>,
     /// The message's newest dead letter since the operation, unless that was purged.
@@ -36,21 +33,6 @@ pub struct MessageOutcome {
     pub incarnations: i64,
     /// The start of the error, if it has failed again.
     pub error: Option<String>,
-}
-
-impl MessageOutcome {
-    /// Whether the message has moved on so far that an undo of `action` would skip it.
-    pub fn is_beyond_undo(&self, action: ChangeAction) -> bool {
-        match (action, self.outcome.place) {
-            (ChangeAction::Purge, _) => false,
-            _ if self.latest_id != self.message_id => true,
-            _ if action.runs_messages() => {
-                self.outcome.run != Run::NotYet || self.incarnations > 0 || self.was_changed_again
-            }
-            (ChangeAction::Park, Place::DeadLetter(_)) => true,
-            (_, place) => matches!(place, Place::Gone | Place::Purged),
-        }
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -195,6 +177,11 @@ impl Outcome {
             (Place::Queued | Place::DeadLetter(DeadLetterState::WillBeRetried(_)), Run::NotYet) => {
                 Progress::Waiting
             }
+            // The service's next scan may be hours away.
+            (Place::DeadLetter(DeadLetterState::WillBeRetried(_)), Run::NotRequeued) => {
+                Progress::Finished
+            }
+            (Place::DeadLetter(_), Run::NotRequeued) if self.was_let_run => Progress::Stuck,
             (_, Run::Failed(Failure::InQueue)) => Progress::Retrying,
             (_, Run::NotYet | Run::Withdrawn(_) | Run::Failed(_)) => Progress::Stuck,
             (_, Run::NotRequeued | Run::HandedOver(..) | Run::Untraced | Run::Doubtful(_)) => {

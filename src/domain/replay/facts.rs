@@ -111,8 +111,6 @@ pub struct ReplayDetails {
     pub followers: FormerFollowers,
     /// An earlier replay of the promoted message accepted that newer ones may have run.
     pub was_replayed_late: bool,
-    /// Its error shows that an instance had begun to run its receptors (facts §18.10).
-    pub may_skip_receptors: bool,
 }
 
 /// The audit log's copy of a row from before it was changed.

@@ -32,13 +32,6 @@ pub fn warnings(
              default).",
         ));
     }
-    if details.may_skip_receptors {
-        warnings.push(Warning::new(
-            "Restart the service first. Otherwise, an instance that has already tried this \
-             message will complete it without running its receptors.",
-            "Restart the service first, or it may skip their receptors.",
-        ));
-    }
     warnings.extend(postponement_warning(details));
     warnings.extend(details.covered.as_ref().and_then(|it| it.to_warning(None)));
     if is_kind_assumed {

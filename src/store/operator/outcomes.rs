@@ -16,7 +16,7 @@ use crate::error::{ExitStatus, Result};
 use crate::store::column;
 use crate::store::postgres::read::{ReadTx, columns};
 use crate::store::postgres::statement::statement;
-use crate::store::service::health::invariants::RECEPTORS;
+use crate::store::service::health::invariants::{HANDLED, RECEPTORS};
 use crate::store::service::service_settings;
 
 queries! {
@@ -25,12 +25,6 @@ queries! {
     OUTBOX = [include_str!("outcomes/outbox.sql")];
     INBOX = [include_str!("outcomes/inbox.sql")];
     PERSPECTIVE = [include_str!("outcomes/perspective.sql")];
-
-    // The message types that have a handler, without their versions.
-    HANDLED_TYPES = ["
-        SELECT DISTINCT unversioned_type(a.message_type)
-        FROM wh_message_associations AS a"],
-        needs: ["wh_message_associations"];
 }
 
 const ERROR_CONTEXT: &str = "read the item outcomes";
@@ -48,7 +42,6 @@ columns!(ChangedMessage {
     own_letter_id,
     attempts,
     is_left_to_service,
-    was_changed_again,
 });
 
 columns!(LetterTraces {
@@ -188,7 +181,7 @@ async fn fetch_rules(tx: &mut ReadTx<'_>, histories: &[MessageHistory]) -> Resul
     }
 
     if tx.capabilities().has_table("wh_message_associations") {
-        let query = statement(HANDLED_TYPES);
+        let query = statement(HANDLED);
         let rows: Vec<(String,)> = tx
             .fetch_all("check which messages were handled", query)
             .await?;

@@ -108,6 +108,14 @@ pub async fn fetch_done_items(
     tx.fetch_all("read the operation's changes", query).await
 }
 
+pub async fn fetch_all_done_items(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<DoneItem>> {
+    let query = statement(ITEMS)
+        .param("operation", operation)
+        .param("ids", None::<Vec<Uuid>>)
+        .param("by_message", false);
+    tx.fetch_all("read the operation's changes", query).await
+}
+
 /// The query behind [`fetch_done_items`], for prefetching.
 pub fn done_items_query(operation: Uuid, ids: &[Uuid], by_message: bool) -> Statement {
     statement(ITEMS)

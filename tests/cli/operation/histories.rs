@@ -16,6 +16,7 @@ enum Step {
     /// A change to the message, by its current id.
     Change(&'static str),
     Edit,
+    IsClaimed,
     Fails,
     Dies,
     IsSent,
@@ -23,7 +24,7 @@ enum Step {
     IsBlocked,
 }
 
-use Step::{Change, Dies, Edit, Fails, IsBlocked, IsSent};
+use Step::{Change, Dies, Edit, Fails, IsBlocked, IsClaimed, IsSent};
 
 const REPLAY: Step = Change("replay --allow-out-of-order --again");
 const RESEND: Step = Change("replay --allow-out-of-order --resend");
@@ -59,6 +60,7 @@ const fn history(
 #[rustfmt::skip]
 const REPLAYS: &[History] = &[
     history("waits", &[REPLAY], ["waiting", "waiting"], None, true),
+    history("is claimed", &[REPLAY, IsClaimed], ["waiting", "waiting"], None, false),
     history("fails in its queue", &[REPLAY, Fails], ["failed again", "failing"], None, false),
     history("dies", &[REPLAY, Dies], ["failed again", "dead-again"], Some(3), false),
     history("is parked", &[REPLAY, Change("park")], ["parked", "waiting"], Some(3), false),
@@ -80,6 +82,8 @@ const OTHER_CHANGES: &[History] = &[
     history("a copy is sent", &[Edit, IsSent], ["unknown", "settled"], Some(0), false),
     history("a copy's copy dies", &[Edit, Dies, Edit, Dies], ["failed again", "dead-again"], Some(3), false),
     history("is left to the service", &[Change("dlq retry-by-service --at +2h")], ["will be retried", "not-requeued"], Some(0), true),
+    history("is left to the service and held", &[Change("dlq retry-by-service --at +2h"), Change("dlq hold")], ["on hold", "not-requeued"], Some(3), false),
+    history("is held and given up", &[Change("dlq hold"), Change("dlq give-up")], ["given up", "not-requeued"], Some(0), false),
     history("is held", &[Change("dlq hold")], ["on hold", "not-requeued"], Some(0), true),
 ];
 
@@ -122,6 +126,10 @@ impl<'d> Message<'d> {
                 let copy = report["data"][0]["after"]["message_id"].as_str().unwrap();
                 self.id = copy.parse().unwrap();
                 return report;
+            }
+            IsClaimed => {
+                let claim = format!("UPDATE wh_outbox SET attempts = 1 WHERE message_id = '{id}'");
+                self.db.execute(&claim).await;
             }
             Fails => worker.fail(table, id, "it fails").await,
             Dies => drop(worker.dead_letter(table, id, Some("it dies")).await),
@@ -273,6 +281,12 @@ async fn messages_can_be_selected_by_outcome(db: TestDatabase) {
         assert_eq!(ids, expected, "{values}");
     }
 
+    let table = ["audit", "show", operation, "--each", "--columns", "outcome"];
+    Whizbang::new(&db)
+        .args(table)
+        .run()
+        .assert_stdout_contains("sent");
+
     show(&["--outcome", "failed"]).expect_status(2);
     show(&["--each", "--result", "failed"]).assert_stderr_contains("--outcome failed-again");
 }
@@ -294,4 +308,43 @@ async fn a_lost_copy_leads_to_another_edit_and_not_to_the_original(db: TestDatab
     let edit = "dlq edit --body - --allow-out-of-order --override-disposition --again";
     let report = message.change(edit, "{}");
     assert!(report.to_string().contains("both copies"), "{report}");
+}
+
+#[suite::test(each_era(C, EPlus))]
+async fn a_type_that_no_projection_uses_is_not_in_doubt(db: TestDatabase) {
+    db.execute(
+        "INSERT INTO wh_message_associations (message_type, association_type, target_name, service_name)
+         VALUES ('Shop.Other, Shop', 'perspective', 'Summary', 'Shop')",
+    )
+    .await;
+    let row = Row::inbox()
+        .message_type("Shop.Pay, Shop")
+        .scheduled_in("1h");
+    let retry = format!("retry {} --reason r --yes -o json", db.insert(row).await);
+    let report = Whizbang::new(&db).args(retry.split(' ')).run().json();
+    db.execute("DELETE FROM wh_inbox").await;
+
+    let operation = report["summary"]["operation_id"].as_str().unwrap();
+    let watch = Whizbang::new(&db).args(["operation", "watch", operation]);
+    watch.run().expect_status(0);
+}
+
+#[suite::test(era(EPlus))]
+async fn each_way_to_run_a_message_says_when_a_restart_is_needed(db: TestDatabase) {
+    for (error, needs_restart) in [("Lifecycle stage PreInbox failed: no", true), ("no", false)] {
+        let row = db.insert(Row::inbox().error(error).parked()).await;
+        let letter = db.insert(DeadLetter::inbox().status(2).error(error)).await;
+        for line in [
+            format!("retry {row}"),
+            format!("replay {letter} --allow-lossy --allow-out-of-order"),
+            format!("dlq retry-by-service {letter}"),
+        ] {
+            let preview = Whizbang::new(&db)
+                .args(line.split(' '))
+                .args(["--dry-run"])
+                .run();
+            let warns = preview.stderr.contains("restart the service");
+            assert_eq!(warns, needs_restart, "{preview:#?}");
+        }
+    }
 }

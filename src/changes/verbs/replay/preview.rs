@@ -86,7 +86,7 @@ impl ReplayPreview {
             needs_restart: item
                 .facts
                 .as_ref()
-                .is_some_and(|it| it.message.details.may_skip_receptors),
+                .is_some_and(|it| it.message.evidence.may_skip_receptors),
             is_redundant: is_handover && is_due,
             was_edited: item.has_objection(ObjectionCode::Edited),
         }

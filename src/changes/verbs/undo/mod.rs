@@ -4,6 +4,7 @@
 //! `after`. An item is refused if its row no longer matches `after`. Add each new verb to
 //! `UndoMethod::for_action`.
 
+mod drift;
 mod plan;
 mod verb;
 
@@ -11,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use uuid::Uuid;
 
+pub use self::drift::is_too_late;
 pub use self::verb::UndoVerb;
 use super::guards::rerun::RerunGuard;
 use crate::base::text::counted;

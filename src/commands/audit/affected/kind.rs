@@ -3,7 +3,7 @@
 use super::message::AffectedMessage;
 use crate::domain::outcome::OutcomeLabel;
 use crate::output::format::{
-    Cell, Column, Field, InService, PayloadSource, ReportKind, ReportShape, Tone,
+    Cell, Column, Field, InService, PayloadSource, ReportKind, ReportShape, TimedStatus, Tone,
 };
 use crate::reporting::columns::MESSAGE;
 use crate::reporting::error_cells::error_cell;
@@ -73,7 +73,14 @@ pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
              needs a decision, will be retried, on hold, promoted, given up, deleted, undone or \
              unknown; or its result, if it wasn't changed",
         )
-        .with_cell(|row| row.released_outcome().into()),
+        .with_cell(|row| match &row.since {
+            Some(since) => Cell::from(TimedStatus {
+                word: since.outcome.released_words(),
+                label: since.outcome.label().words(),
+                at: None,
+            }),
+            None => row.outcome().into(),
+        }),
         Column::new(
             "possibly_late",
             "whether it was replayed although newer messages of its stream may have run; null if \

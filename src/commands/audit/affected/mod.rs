@@ -14,8 +14,8 @@ pub use self::kind::KIND;
 use self::message::AffectedMessage;
 use crate::base::ids::IdSpace;
 use crate::changes::report::wording::ActionWording;
-use crate::commands::operation::outcomes::{self, suggest_steps};
-use crate::domain::change::{ChangeAction, ItemResult};
+use crate::commands::operation::outcomes::suggest_steps;
+use crate::domain::change::ItemResult;
 use crate::domain::outcome::{MessageOutcome, OutcomeLabel};
 use crate::error::Result;
 use crate::invocation::suggest::command;
@@ -155,11 +155,6 @@ impl AffectedMessages {
 
     pub fn has_changed_any(&self) -> bool {
         self.messages.iter().any(AffectedMessage::is_done)
-    }
-
-    /// Whether an undo would skip all of them.
-    pub fn are_all_beyond_undo(&self, action: ChangeAction) -> bool {
-        self.unread_count == 0 && outcomes::are_all_beyond_undo(action, self.outcomes())
     }
 
     fn omitted_count(&self) -> u64 {

@@ -451,9 +451,7 @@ async fn find_undoable_change(context: &mut Context<'_>, rows: &[OperationRow]) 
         return None;
     };
 
-    let action = row.operation.action.parse().ok()?;
-    let is_undoable = !row.messages.are_all_beyond_undo(action)
-        && is_worth_undoing(context, &row.operation).await;
+    let is_undoable = is_worth_undoing(context, &row.operation).await;
     is_undoable.then_some(row.operation.operation_id)
 }
 

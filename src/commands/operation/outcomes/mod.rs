@@ -13,6 +13,7 @@ pub use self::screen::{describe_delay, remarks};
 use super::show::MAX_DEFAULT_OUTCOMES;
 use crate::base::ids::IdSpace;
 use crate::base::text::{escape_terminal, truncate_width};
+use crate::changes::verbs::undo;
 use crate::commands::audit::affected;
 use crate::domain::change::ChangeAction;
 use crate::domain::outcome::{MessageFate, MessageOutcome, Outcome, OutcomeLabel};
@@ -91,9 +92,11 @@ pub fn suggest_steps<'i>(
         console.suggest([NextStep::new(&explain, "see what blocks it")]);
     }
 
-    if let Some(item) = with_label(OutcomeLabel::Parked).find(|it| it.outcome.was_let_run) {
+    let mut stopped =
+        with_label(OutcomeLabel::Parked).chain(with_label(OutcomeLabel::NeedsDecision));
+    if let Some(item) = stopped.find(|it| it.outcome.was_let_run) {
         let show = command!("message show {}", item.latest_id);
-        console.suggest([NextStep::new(&show, "see why it was parked")]);
+        console.suggest([NextStep::new(&show, "see why it has stopped")]);
     }
 
     let is_awaited = |item: &MessageOutcome| item.outcome.was_let_run && item.outcome.is_pending();
@@ -103,16 +106,7 @@ pub fn suggest_steps<'i>(
     }
 }
 
-/// Whether an undo would skip all of an operation's messages.
-pub fn are_all_beyond_undo<'i>(
-    action: ChangeAction,
-    items: impl IntoIterator<Item = &'i MessageOutcome>,
-) -> bool {
-    let mut items = items.into_iter().peekable();
-    items.peek().is_some() && items.all(|item| item.is_beyond_undo(action))
-}
-
-/// Whether to suggest undoing an operation. If its outcomes can't be read quickly, `undo` decides.
+/// Whether to suggest undoing an operation. If its rows can't be read quickly, `undo` decides.
 pub async fn is_worth_undoing(context: &mut Context<'_>, operation: &AuditedOperation) -> bool {
     let Ok(action) = operation.action.parse::<ChangeAction>() else {
         return false;
@@ -126,13 +120,14 @@ pub async fn is_worth_undoing(context: &mut Context<'_>, operation: &AuditedOper
     if operation.is_part_of_repair {
         return false;
     }
-    if !action.runs_messages() || operation.done.unsigned_abs() > MAX_DEFAULT_OUTCOMES {
+    if operation.done.unsigned_abs() > MAX_DEFAULT_OUTCOMES {
         return true;
     }
 
-    let read = async |tx: &mut ReadTx<'_>| fetch_outcomes(tx, operation.operation_id, None).await;
-    let items = context.store.read_service(&operation.service, read).await;
-    !items.is_ok_and(|items| are_all_beyond_undo(action, &items))
+    let read =
+        async |tx: &mut ReadTx<'_>| undo::is_too_late(tx, operation.operation_id, action).await;
+    let is_too_late = context.store.read_service(&operation.service, read).await;
+    !is_too_late.unwrap_or_default()
 }
 
 /// Draws a count for each outcome and error.

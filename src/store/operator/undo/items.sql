@@ -4,8 +4,17 @@ SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, 
        coalesce(i.after ->> 'table', i.source_table) AS work_table,
        EXISTS undos_of($operation::uuid, i) AS undone,
        CASE WHEN has_effect(o, 'requeues') THEN (
-           SELECT change.operation_id FROM later_changes_to(i, o) AS change
-           WHERE change.action = 'replay' ORDER BY change.started_at DESC LIMIT 1
+           SELECT later.operation_id
+           FROM (
+               SELECT * FROM whizbang_operator.items AS other
+               WHERE other.message_id = row_id_of(i) AND other.operation_id <> i.operation_id
+               OFFSET 0
+           ) AS other
+           CROSS JOIN LATERAL operation_of(other) AS later
+           WHERE other.result = 'done' AND other.source_table = i.source_table AND later.service = o.service
+             AND later.action = 'replay' AND later.started_at > o.started_at AND NOT was_undone(other)
+           ORDER BY later.started_at DESC
+           LIMIT 1
        ) END AS later_replay,
        was_handed_over(i) AS handed_over,
        i.before IS NOT NULL OR coalesce(i.after ? 'left', false) AS has_image,
@@ -30,5 +39,5 @@ SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, 
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = $operation
 WHERE i.operation_id = $operation AND i.result = 'done'
-  AND ($by_message AND i.message_id = ANY ($ids) OR NOT $by_message AND i.dead_letter_id = ANY ($ids))
+  AND ($ids::uuid[] IS NULL OR $by_message AND i.message_id = ANY ($ids) OR NOT $by_message AND i.dead_letter_id = ANY ($ids))
 ORDER BY i.ordinal

@@ -89,7 +89,6 @@ struct DetailsRow {
     follower_ran: bool,
     followers_still_wait: bool,
     was_replayed_late: bool,
-    may_skip_receptors: bool,
     saved_is_event: Option<bool>,
     has_hops: bool,
     was_tried: bool,
@@ -200,7 +199,6 @@ impl DetailsRow {
             has_hops: self.has_hops,
             recovery_was_tried: self.was_tried,
             was_replayed_late: self.was_replayed_late,
-            may_skip_receptors: self.may_skip_receptors,
             followers: match (self.follower_ran, self.followers_still_wait) {
                 (true, _) => FormerFollowers::OneRan,
                 (false, true) => FormerFollowers::AllUnclaimed,

@@ -70,7 +70,7 @@ queries! {
 
     // Lists the message types that have a handler. A registry with only perspectives says nothing
     // about what receptors handle.
-    HANDLED = ["
+    pub(in crate::store) HANDLED = ["
         SELECT DISTINCT unversioned_type(a.message_type) AS text
         FROM wh_message_associations AS a
         WHERE EXISTS (SELECT FROM wh_message_associations AS other

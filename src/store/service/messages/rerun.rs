@@ -23,7 +23,7 @@ queries! {
         WITH message AS (
             SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id,
                    d.sent_type AS message_type, d.perspective_name, d.metadata, d.envelope,
-                   d.failure_reason, d.attempts_when_dlq, d.last_recovery_at
+                   d.failure_reason, d.attempts_when_dlq, d.last_recovery_at, d.error_text
             FROM unnest($ids::uuid[]) AS asked (id)
             CROSS JOIN LATERAL sent_letter_by_id(asked.id) AS d
         )", EVIDENCE],
@@ -182,6 +182,7 @@ struct RerunEvidenceRow {
     has_lost_events: bool,
     predates_stream: bool,
     was_claimed: bool,
+    may_skip_receptors: bool,
     restore_state: Option<String>,
     restore_error: Option<String>,
     completed: Option<bool>,
@@ -206,6 +207,7 @@ impl RerunEvidenceRow {
             table: SourceTable::from_wh_name(&self.source_table).map(SourceTable::replay_table),
             is_event: self.is_event,
             is_stored: self.is_stored,
+            may_skip_receptors: self.may_skip_receptors,
             may_be_cut_off: self.was_claimed && self.predates_stream,
             stream: StreamLifecycle {
                 purge: self

@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use crate::base::sentences::as_sentence;
-use crate::changes::verbs::undo::check_undoable;
+use crate::changes::verbs::undo::{check_undoable, is_too_late};
 use crate::commands::operation::describe::OperationFacts;
 use crate::commands::operation::outcomes;
 use crate::commands::operation::show::MAX_DEFAULT_OUTCOMES;
@@ -40,7 +40,7 @@ pub async fn fetch(context: &mut Context<'_>, id: Uuid) -> Result<RecordStatus> 
         action: operation.action.clone(),
         state: OperationFacts::from(&operation).state.clone(),
         tally,
-        undo_refusal: find_undo_refusal(id, &operation, &items),
+        undo_refusal: find_undo_refusal(context, id, &operation).await,
         undoes: if tally.done > 0 {
             undone_operation(&operation.parameters)
         } else {
@@ -50,18 +50,25 @@ pub async fn fetch(context: &mut Context<'_>, id: Uuid) -> Result<RecordStatus> 
     })))
 }
 
-fn find_undo_refusal(
+async fn find_undo_refusal(
+    context: &mut Context<'_>,
     id: Uuid,
     operation: &OperationProgress,
-    items: &[MessageOutcome],
 ) -> Option<String> {
     match check_undoable(id, operation) {
         Err(error) => Some(as_sentence(&error.to_string())),
         Ok(_) if operation.tally().done == 0 => {
             Some("Nothing was changed, so there is nothing to undo.".to_owned())
         }
-        Ok((_, action)) if outcomes::are_all_beyond_undo(action, items) => {
-            Some("Its messages have run or changed since, so it can't be undone.".to_owned())
+        // The screen reads such a change again for as long as its messages are pending.
+        Ok((_, action))
+            if action.runs_messages() && operation.tally().done <= MAX_DEFAULT_OUTCOMES =>
+        {
+            let read = async |tx: &mut ReadTx<'_>| is_too_late(tx, id, action).await;
+            let is_too_late = context.store.read(read).await.unwrap_or_default();
+            is_too_late.then(|| {
+                "Its messages have run or changed since, so it can't be undone.".to_owned()
+            })
         }
         Ok(_) => None,
     }

@@ -15,7 +15,6 @@ SELECT
     CASE WHEN has_saved_row(d) THEN (d.envelope ->> 'is_event')::boolean END AS saved_is_event,
     was_tried(d) AS was_tried,
     -- The service and a promotion both put a sentence of their own before the row's error.
-    CASE WHEN is_received(d) THEN strpos(error_start(d.error_text) COLLATE "C", 'Lifecycle stage') > 0 END IS TRUE AS may_skip_receptors,
     postponement_as_json(d) AS postponement,
     CASE WHEN is_held_indefinitely(d) AND NOT is_promoted(d)
          THEN (SELECT hold.covered FROM last_decision_on(d) AS hold) END AS covered,

@@ -5,14 +5,15 @@ WITH message AS (
     FROM unnest($tables::text[], $ids::uuid[]) AS asked (source_table, id)
     CROSS JOIN LATERAL (
         SELECT w.stream_id, w.message_type::text, NULL::text AS perspective_name, w.metadata,
-               jsonb_build_object('is_event', w.is_event) AS envelope
+               jsonb_build_object('is_event', w.is_event) AS envelope, NULL::text AS error_text
         FROM outbox_rows AS w WHERE asked.source_table = 'wh_outbox' AND w.message_id = asked.id
         UNION ALL
         SELECT w.stream_id, w.message_type, NULL, w.metadata,
-               jsonb_build_object('is_event', w.is_event, 'event_data', jsonb_build_object('sseq', w.event_data -> 'sseq'))
+               jsonb_build_object('is_event', w.is_event, 'event_data', jsonb_build_object('sseq', w.event_data -> 'sseq')),
+               (SELECT s.error FROM inbox_states AS s WHERE s.message_id = w.message_id)
         FROM inbox_rows AS w WHERE asked.source_table = 'wh_inbox' AND w.message_id = asked.id
         UNION ALL
-        SELECT w.stream_id, NULL, w.perspective_name, NULL, jsonb_build_object('event_id', w.event_id)
+        SELECT w.stream_id, NULL, w.perspective_name, NULL, jsonb_build_object('event_id', w.event_id), NULL
         FROM perspective_rows AS w WHERE is_projection_item(asked) AND w.event_work_id = asked.id
     ) AS w
 )

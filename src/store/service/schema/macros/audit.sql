@@ -28,18 +28,6 @@ item_at($operation_id, $ordinal) :=
 operation_of($item) :=
     SELECT * FROM readable_operations AS recorded WHERE recorded.operation_id = $item.operation_id OFFSET 0;
 
--- The later operations that have moved or scheduled an item's message, and were not undone.
-later_changes_to($item, $operation) :=
-    SELECT later.operation_id, later.action, later.started_at
-    FROM (
-        SELECT * FROM whizbang_operator.items AS other
-        WHERE other.message_id = row_id_of($item) AND other.operation_id <> $item.operation_id
-        OFFSET 0
-    ) AS other
-    CROSS JOIN LATERAL operation_of(other) AS later
-    WHERE other.result = 'done' AND other.source_table = $item.source_table AND later.service = $operation.service
-      AND later.started_at > $operation.started_at AND can_end_park(later) AND NOT was_undone(other);
-
 -- Whether the item's row images have not been pruned or erased.
 has_images($item) := $item.before IS NOT NULL OR jsonb_typeof($item.after) <> 'null';
 
