@@ -113,13 +113,15 @@ pub struct UnfinishedStep {
     pub sentences: Vec<String>,
     /// What it concerns, such as the ids of sagas. Only a new one is worth another post.
     pub subjects: Vec<String>,
+    /// The size of its backlog, which is worth another post when it has doubled.
+    pub count: u64,
 }
 
 impl FromIterator<String> for UnfinishedStep {
     fn from_iter<I: IntoIterator<Item = String>>(sentences: I) -> Self {
         Self {
             sentences: Vec::from_iter(sentences),
-            subjects: Vec::new(),
+            ..Self::default()
         }
     }
 }

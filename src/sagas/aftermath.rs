@@ -42,19 +42,22 @@ pub async fn check(
         .console
         .start_progress("probing compensated sagas", Some(due.len() as u64));
 
-    let mut answered_keys = Vec::new();
+    let mut checked_keys = Vec::new();
     let mut problems = Vec::new();
     for compensation in &due {
         let saga_id = &compensation.saga_id;
         for reply in prober.probe_all(context, definition, saga_id).await? {
-            if reply.answer.unknown_reason().is_some() {
-                continue;
+            // Each step has its own findings, so that one silent probe hides nothing else.
+            let key = format!("{saga_id}/{}", reply.probe);
+            let blind_spot = compensation.find_blind_spot(&reply, context.now());
+            let mut checked = vec![(format!("{key}/unanswered"), blind_spot)];
+            if reply.answer.unknown_reason().is_none() {
+                checked.push((key, compensation.find_late_effect(&reply)));
             }
 
-            // Each step has its own finding, so that one silent probe hides nothing else.
-            let key = format!("{saga_id}/{}", reply.probe);
-            answered_keys.push(key.clone());
-            if let Some(effect) = compensation.find_late_effect(&reply) {
+            for (key, effect) in checked {
+                checked_keys.push(key.clone());
+                let Some(effect) = effect else { continue };
                 let violation = Violation {
                     key,
                     saga_id: Some(saga_id.clone()),
@@ -70,7 +73,7 @@ pub async fn check(
     let check = BuiltInCheck {
         name: AFTER_COMPENSATION,
         repair: RepairPolicy::Human,
-        only_keys: Some(&answered_keys),
+        only_keys: Some(&checked_keys),
     };
     let violations = problems.iter().map(|(violation, _)| violation.clone());
     let unresolved =

@@ -158,9 +158,18 @@ impl SagaCase {
         self.last_probed.as_ref().is_some_and(|it| it.fails_alone)
     }
 
-    fn is_known_to_be_unpaid(&self) -> bool {
-        let known = self.last_probed.as_ref().zip(self.saga.as_ref());
-        known.is_some_and(|(probed, saga)| probed.is_unpaid() && probed.revision == saga.revision())
+    /// Why the probes' answers rule out the repair that its policy would make.
+    fn find_anomaly(&self, definition: &SagaDefinition) -> Option<String> {
+        let policy = self.policy();
+        if policy == RepairPolicy::Human || self.status != Some(SagaStatus::Running) {
+            return None;
+        }
+
+        let is_overdue = self.overdue_since.is_some();
+        match definition.propose(policy, self.saga.as_ref()?, is_overdue, &self.answers) {
+            RepairProposal::Human(why) => Some(why),
+            _ => None,
+        }
     }
 
     pub(super) fn is_paid(&self) -> bool {
@@ -419,9 +428,7 @@ impl Reconciliation {
 
         self.over_limit_count = self.cases.len().saturating_sub(limit) as u64;
         if self.over_limit_count > 0 {
-            // Otherwise old, abandoned carts would hide the paid sagas from every run.
-            self.cases
-                .sort_by_cached_key(|case| (case.urgency(), case.is_known_to_be_unpaid()));
+            self.take_turns(limit);
         }
         self.cases.truncate(limit);
         without_case
@@ -479,7 +486,8 @@ impl Reconciliation {
                 proposal = RepairProposal::Human(why);
             }
             if let Some((saga, at)) = case.saga.as_ref().zip(case.probed_at) {
-                case.probed = ProbedSaga::new(saga, &case.answers, &proposal, at);
+                let anomaly = case.find_anomaly(definition);
+                case.probed = ProbedSaga::new(saga, &case.answers, &proposal, anomaly, at);
             }
             case.proposal = Some(proposal);
         }

@@ -1,6 +1,8 @@
 //! Carries the answers of the probes from one run to the next. They never decide a repair, but only
 //! which sagas are examined first, and which silence suggests an outage.
 
+use std::collections::BTreeSet;
+
 use super::cases::Reconciliation;
 use crate::domain::saga::SagaDefinition;
 use crate::error::{ExitStatus, Result};
@@ -24,6 +26,29 @@ impl Reconciliation {
             case.last_probed = by_id.remove(&case.saga_id);
         }
         Ok(())
+    }
+
+    /// Orders more cases than a run can examine, so that none of them hides the others for good.
+    ///
+    /// Half of the places go to those that can be repaired, the paid ones first, because a repair
+    /// needs a second look. The rest go to those that were probed longest ago, or never.
+    pub(super) fn take_turns(&mut self, limit: usize) {
+        let mut repairable = Vec::from_iter(self.cases.iter().filter_map(|case| {
+            let probed = case.last_probed.as_ref().filter(|it| it.is_repairable())?;
+            Some((probed.is_unpaid(), case.saga_id.clone()))
+        }));
+        repairable.sort_by_key(|(is_unpaid, _)| *is_unpaid);
+        repairable.truncate(limit.div_ceil(2));
+        let preferred = BTreeSet::from_iter(repairable.into_iter().map(|(_, id)| id));
+
+        self.cases.sort_by_cached_key(|case| {
+            let probed_at = case.last_probed.as_ref().map(|it| it.at);
+            (
+                case.urgency(),
+                !preferred.contains(&case.saga_id),
+                probed_at,
+            )
+        });
     }
 
     /// Stores what the probes have said, unless it is a dry run or the role may not.

@@ -70,15 +70,15 @@ pub struct ReconcileArgs {
     #[arg(long, value_name = "N", default_value_t = 10)]
     max_repairs: u64,
     /// Repair nothing if more than this percentage of probes get no answer, which suggests a
-    /// participant is down [default: 10%, but up to 5 sagas are only skipped if others get
-    /// answers]
+    /// participant is down [default: 10%, but up to 5 newly failing sagas are only skipped if
+    /// others get answers]
     #[arg(long, value_name = "P%", value_parser = parse_percent)]
     max_unknown: Option<u32>,
     /// Run at most N probes per second
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = at_least(1_u32))]
     rate: u32,
-    /// Maximum number of sagas to examine; invariant violations come first, then the most overdue,
-    /// and last those that an earlier run found unpaid
+    /// Maximum number of sagas to examine; invariant violations come first, and the others take
+    /// turns from run to run
     #[arg(long, value_name = "N", default_value_t = DEFAULT_LIMIT, value_parser = at_least(1_u32))]
     limit: u32,
     #[command(flatten)]

@@ -2,7 +2,7 @@
 //!
 //! The error of a probe or a repair may quote a participant, so it is left to the suggested command.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::cases::{Reconciliation, SagaCase, describe_refunds, describe_worth};
 use crate::base::sentences::list_in_prose;
@@ -23,15 +23,22 @@ pub(super) fn describe(reconciliation: &Reconciliation) -> UnfinishedStep {
     }
 
     let mut step = UnfinishedStep::default();
-    for (setback, cases) in groups {
+    for (setback, mut cases) in groups {
+        // Only the first few are named.
+        cases.sort_by_key(|case| case.is_known_to_fail());
         step.sentences.push(setback.describe(&cases));
 
-        // Each customer who has to wait is news, but not each abandoned cart.
-        let subjects = cases.iter().map(|case| match setback {
-            Setback::OverLimit if !case.is_paid() => "--max-repairs".to_owned(),
-            _ => case.saga_id.clone(),
-        });
-        step.subjects.extend(BTreeSet::from_iter(subjects));
+        if setback == Setback::OverLimit {
+            // The members of a backlog change every night, even while it shrinks.
+            let refund_count = cases.iter().filter(|case| case.is_paid()).count();
+            step.count += refund_count as u64;
+            step.subjects.push("repairs".to_owned());
+            step.subjects
+                .extend((refund_count > 0).then(|| "refunds".to_owned()));
+        } else {
+            step.subjects
+                .extend(cases.iter().map(|case| case.saga_id.clone()));
+        }
     }
 
     if reconciliation.over_limit_count > 0 {
@@ -42,7 +49,8 @@ pub(super) fn describe(reconciliation: &Reconciliation) -> UnfinishedStep {
         );
         step.sentences
             .push(format!("{sagas} not examined (--limit)."));
-        step.subjects.push("--limit".to_owned());
+        step.subjects.push("unexamined".to_owned());
+        step.count += reconciliation.over_limit_count;
     }
     step
 }
@@ -53,6 +61,7 @@ enum Setback<'c> {
     Failed,
     FailedEarlier,
     Refused,
+    Anomaly(&'c str),
     OverLimit,
     SilentProbe(&'c str),
 }
@@ -67,25 +76,29 @@ impl<'c> Setback<'c> {
             Some(_) => Some(Self::Refused),
             None if next_step == Some(NextRepairStep::Human) => Some(Self::FailedEarlier),
             None if case.has_proposed_repair() => Some(Self::OverLimit),
-            None => case.silent_probe().map(Self::SilentProbe),
+            None => match &case.probed.as_ref()?.anomaly {
+                Some(anomaly) => Some(Self::Anomaly(anomaly)),
+                None => case.silent_probe().map(Self::SilentProbe),
+            },
         }
     }
 
     fn describe(self, cases: &[&SagaCase]) -> String {
-        let sagas = name_sagas(cases) + &describe_worth(cases);
+        let sagas = name_sagas(cases);
         match self {
             Self::Failed => format!("The repair of {sagas} has failed."),
             Self::FailedEarlier => {
                 format!("An earlier repair of {sagas} didn't succeed, and no job will retry it.")
             }
             Self::Refused => format!("The repair of {sagas} was refused."),
+            Self::Anomaly(why) => format!("A person must decide about {sagas}, because {why}."),
             Self::SilentProbe(probe) => {
                 format!("The job skipped {sagas}, because the probe {probe} gave no answer.")
             }
             Self::OverLimit => {
                 let repairs = counted(cases.len(), "repair is", "repairs are");
                 match describe_refunds(cases.iter().copied()) {
-                    Some(refunds) => format!("{repairs} left, including the refund of {refunds}."),
+                    Some(refunds) => format!("{repairs} left, which would refund {refunds}."),
                     None => format!("{repairs} left for the next run."),
                 }
             }
@@ -99,6 +112,9 @@ fn name_sagas(cases: &[&SagaCase]) -> String {
     if cases.len() > names.len() {
         names.push(format!("{} more", cases.len() - names.len()));
     }
-    let noun = if cases.len() == 1 { "saga" } else { "sagas" };
-    format!("the {noun} {}", list_in_prose(&names))
+    let worth = describe_worth(cases);
+    match cases.len() {
+        1 => format!("the saga {}{worth}", names[0]),
+        count => format!("{count} sagas{worth} ({})", list_in_prose(&names)),
+    }
 }

@@ -34,6 +34,7 @@ pub(super) fn build(context: &Context<'_>, run: &RunbookRun<'_>, reports: &[Step
             alert.problems.push(AlertProblem {
                 key: Some(unfinished_key(name)),
                 names: unfinished.subjects.clone(),
+                count: unfinished.count.cast_signed(),
                 ..AlertProblem::new(CheckState::Warning, text, Some(command.line()))
             });
         } else if has_acknowledged_checks(report) {

@@ -48,17 +48,35 @@ impl ConfirmedCompensation {
         day_at(now) > last_check_at.and_then(day_at)
     }
 
+    /// Reports a probe that gives no answer on the last day, because no later run would ask again.
+    /// The finding keeps the saga due until there is an answer.
+    pub fn find_blind_spot(&self, reply: &ParticipantAnswer, now: Instant) -> Option<LateEffect> {
+        let is_last_day = self.confirmed_at.saturating_add(WATCH_TIME) <= now.saturating_add(DAY);
+        if !is_last_day || reply.answer.unknown_reason().is_none() {
+            return None;
+        }
+
+        let problem = format!(
+            "the probe {} can't tell whether its step has run since",
+            reply.probe
+        );
+        Some(self.late_effect(&problem))
+    }
+
+    fn late_effect(&self, problem: &str) -> LateEffect {
+        LateEffect {
+            predicate: format!("was compensated, but {problem}"),
+            details: json!({"problem": problem, "amount": self.amount, "currency": self.currency}),
+        }
+    }
+
     /// Finds what is wrong with a participant's answer, if anything.
     pub fn find_late_effect(&self, reply: &ParticipantAnswer) -> Option<LateEffect> {
         let step = &reply.probe;
         let currency = &self.currency;
         let was_known = reply.is_irreversible && self.steps_done_before.contains(step);
         if reply.answer.is_done() && !was_known {
-            let problem = format!("the step {step} has taken effect since");
-            return Some(LateEffect {
-                predicate: format!("was compensated, but {problem}"),
-                details: json!({"problem": problem, "amount": self.amount, "currency": currency}),
-            });
+            return Some(self.late_effect(&format!("the step {step} has taken effect since")));
         }
 
         let captured = reply.captured()?;

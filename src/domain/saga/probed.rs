@@ -22,6 +22,8 @@ pub struct ProbedSaga {
     is_paid: Option<bool>,
     /// The first probe that gave no answer.
     pub silent_probe: Option<String>,
+    /// Why the answers leave it to a person, such as a second payment.
+    pub anomaly: Option<String>,
     /// Whether an unfinished message ruled out a compensation.
     pub is_held_up: bool,
     /// Whether its probe has also been silent outside of an outage, so that the saga is the cause.
@@ -35,6 +37,7 @@ impl ProbedSaga {
         saga: &Saga,
         answers: &[ParticipantAnswer],
         proposal: &RepairProposal,
+        anomaly: Option<String>,
         at: Instant,
     ) -> Option<Self> {
         if answers.is_empty() {
@@ -55,9 +58,15 @@ impl ProbedSaga {
             steps_done: steps_done(answers).into_iter().map(str::to_owned).collect(),
             is_paid: sums.map(Amount::is_positive).max(),
             silent_probe: silent.next().map(|reply| reply.probe.clone()),
+            anomaly,
             is_held_up: false,
             fails_alone: false,
         })
+    }
+
+    /// Whether a job would repair it once it is quiet.
+    pub fn is_repairable(&self) -> bool {
+        self.repair.is_some() && !self.is_held_up
     }
 
     /// Whether the answers show that no customer is waiting for money.
@@ -79,6 +88,8 @@ impl ProbedSaga {
                 NeedKind::Decision,
                 format!("the probe {probe} gave no answer"),
             )
+        } else if let Some(anomaly) = &self.anomaly {
+            (NeedKind::Decision, anomaly.clone())
         } else if calls_for(SagaRepair::Complete) {
             (NeedKind::Completion, "every step took effect".to_owned())
         } else if !calls_for(SagaRepair::Compensate) {

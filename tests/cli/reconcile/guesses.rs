@@ -257,3 +257,17 @@ async fn the_original_of_an_edited_message_is_no_reason_for_a_refund(db: TestDat
 
     assert_eq!(stuck[0]["needs"], "decision");
 }
+
+#[suite::test(era(EPlus))]
+async fn sagas_that_need_a_person_do_not_fill_the_limit_of_every_run(db: TestDatabase) {
+    let [first, second, due] = insert_sagas(&db).await;
+    for saga in [first, second] {
+        db.insert(undecided(saga)).await;
+    }
+
+    let flags = [APPLY, &["--limit", "2"]].concat();
+    reconcile(&db, &prompt_config(), &flags);
+    reconcile(&db, &prompt_config(), &flags);
+
+    assert_eq!(db.scalar::<Uuid>("SELECT checkout FROM refunds").await, due);
+}

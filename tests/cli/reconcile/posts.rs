@@ -168,6 +168,12 @@ async fn a_customer_who_has_to_wait_is_news_after_a_post_about_carts(db: TestDat
 
     let problems = team.run_job("paid orders", &prompt_config(), ONE_REPAIR);
     assert_eq!(problems.len(), 1);
+
+    insert_captured_checkout(&db, 5, "PAID").await;
+    assert!(
+        team.run_job("as many are left", &prompt_config(), ONE_REPAIR)
+            .is_empty()
+    );
 }
 
 #[suite::test(era(EPlus))]
@@ -184,4 +190,38 @@ async fn a_failed_refund_is_not_resolved_by_the_next_run(db: TestDatabase) {
 
     let show = saga_with(&db, &config, &["show", &saga.to_string()]);
     show.assert_stdout_contains("provider_refuses");
+}
+
+#[suite::test(era(EPlus))]
+async fn an_overcharge_is_posted_once_and_shown_as_the_reason(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    insert_sagas::<1>(&db).await;
+    db.execute("UPDATE captures SET amount = 400").await;
+    let config = prompt_config();
+
+    assert_eq!(team.run_job("found", &config, ONE_REPAIR).len(), 1);
+    assert!(
+        team.run_job("the next night", &config, ONE_REPAIR)
+            .is_empty()
+    );
+    saga_with(&db, &config, &["stuck"]).assert_stdout_contains("was captured");
+}
+
+#[suite::test(era(EPlus))]
+async fn a_refunded_saga_is_watched_until_its_probe_has_answered(db: TestDatabase) {
+    let [saga] = insert_sagas(&db).await;
+    change(&db, &format!("saga compensate {saga}")).expect_status(0);
+    ship(&db, saga).await;
+    let open = "SELECT coalesce(string_agg(substr(key, 38), ' '), '')
+                FROM whizbang_operator.findings WHERE state = 'open'";
+
+    for (days, config, expected) in [
+        (1, silent_for(&[saga]), ""),
+        (5, silent_for(&[saga]), "shipment/unanswered"),
+        (3, prompt_config(), "shipment"),
+    ] {
+        pass_days(&db, days).await;
+        reconcile(&db, &config, &[]);
+        assert_eq!(db.scalar::<String>(open).await, expected);
+    }
 }
