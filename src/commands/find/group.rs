@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 use super::follow_up::FollowUp;
+use crate::base::instant::Instant;
 use crate::changes::verbs::replay::ReplayPreview;
 use crate::commands::dlq::show::LetterAdvice;
 use crate::domain::dead_letter::NextRecovery;
@@ -32,6 +33,8 @@ pub struct HitGroup {
     hits: Vec<SearchHit>,
     /// The state of each hit, as people see it.
     pub(super) states: Vec<HitState>,
+    /// When the first of the messages that are dead letters now was first dead-lettered.
+    pub(super) dead_since: Option<Instant>,
     /// The number of rows in each state.
     statuses: BTreeMap<&'static str, usize>,
     /// The failing message with the most attempts.
@@ -83,6 +86,8 @@ struct HitStatus {
     state: HitState,
     /// The number of attempts, if the message is failing.
     failing_attempts: Option<i32>,
+    /// For an open dead letter, the time of its message's first one.
+    dead_since: Option<Instant>,
 }
 
 impl HitStatus {
@@ -90,6 +95,7 @@ impl HitStatus {
         name: "stored",
         state: HitState::Stored,
         failing_attempts: None,
+        dead_since: None,
     };
 }
 
@@ -138,6 +144,14 @@ async fn read_dead_letter_statuses(
         .collect();
     let never_ran = dead_letters::find_never_ran(tx, &letters).await?;
 
+    let mut first_times = BTreeMap::new();
+    for letter in &letters {
+        let first = first_times
+            .entry(letter.source_id)
+            .or_insert(Instant::Infinity);
+        *first = letter.dead_lettered_at.min(*first);
+    }
+
     let mut statuses = BTreeMap::new();
     for letter in &letters {
         let (name, state) = if never_ran.contains(&letter.dead_letter_id) {
@@ -146,12 +160,18 @@ async fn read_dead_letter_statuses(
             let state = HitState::DeadLetter(letter.state);
             (letter.next_recovery.label(), state)
         };
+        let dead_since = if letter.state.is_closed() {
+            None
+        } else {
+            first_times.get(&letter.source_id).copied()
+        };
         statuses.insert(
             letter.dead_letter_id,
             HitStatus {
                 name,
                 state,
                 failing_attempts: None,
+                dead_since,
             },
         );
     }
@@ -172,6 +192,7 @@ async fn read_work_row_statuses(
             let is_failing =
                 row.processed_at.is_none() && (row.status.is_failed() || row.tries() > 1);
             let status = HitStatus {
+                dead_since: None,
                 name: row.state(now).name(),
                 state: match row.state(now) {
                     WorkState::Waiting if is_failing => HitState::Failing,
@@ -192,6 +213,7 @@ impl HitGroup {
             hits: Vec::new(),
             states: Vec::new(),
             statuses: BTreeMap::new(),
+            dead_since: None,
             most_failed: None,
             replays: Vec::new(),
             advice: Vec::new(),
@@ -209,12 +231,11 @@ impl HitGroup {
         })
     }
 
-    pub fn for_saga(kind: &str, saga: &str) -> Self {
-        let show = command!("saga show {} --saga {}", quote(saga), quote(kind));
+    pub fn for_saga(show: NextStep) -> Self {
         Self::new(GroupKind::Other {
             id: None,
             name: "saga",
-            follow_ups: vec![FollowUp::Run(NextStep::new(&show, "look at the saga"))],
+            follow_ups: vec![FollowUp::Run(show)],
         })
     }
 
@@ -228,6 +249,7 @@ impl HitGroup {
     }
 
     fn add_hit(&mut self, hit: SearchHit, status: HitStatus) {
+        self.dead_since = self.dead_since.into_iter().chain(status.dead_since).min();
         if let Some(attempts) = status.failing_attempts {
             self.most_failed = self.most_failed.max(Some(FailingMessage {
                 attempts,
@@ -310,6 +332,7 @@ impl HitGroup {
         }
 
         self.most_failed = self.most_failed.max(other.most_failed);
+        self.dead_since = self.dead_since.into_iter().chain(other.dead_since).min();
         self.hits.extend(other.hits);
         self.states.extend(other.states);
         for (status, count) in other.statuses {

@@ -4,6 +4,7 @@ mod blockers;
 mod by_id;
 mod follow_up;
 mod group;
+mod sagas;
 mod screen;
 mod timeline;
 
@@ -14,8 +15,8 @@ use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
 use self::group::HitGroup;
+use self::sagas::FoundSagas;
 use crate::base::duration::{self, format_exact};
-use crate::base::ids::parse_uuid;
 use crate::base::sentences::list_in_prose;
 use crate::base::time_input::parse_duration;
 use crate::changes::verbs::replay::preview_replays;
@@ -30,7 +31,6 @@ use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::audit;
 use crate::store::service::messages::search::{MAX_HITS, SearchOutcome, SearchPlace, search};
-use crate::store::service::sagas::{self, library};
 
 /// The largest group for which a replay is evaluated. Larger groups would be slow, and are better
 /// handled with `dlq list`.
@@ -151,7 +151,14 @@ impl FindArgs {
         }
 
         add_replay_previews(context, &mut results).await?;
-        let sagas = self.find_sagas(context, &query).await?;
+        let mut sagas = FoundSagas::default();
+        if self.places.is_empty() && !context.store.scope().covers_several() {
+            let groups = results.iter().flat_map(|it| &it.groups);
+            let streams = groups
+                .flat_map(HitGroup::hits)
+                .filter_map(|hit| hit.stream_id);
+            sagas = sagas::find(context, query.phrase.text(), streams.collect()).await;
+        }
         self.print(context, &query, results, sagas)
     }
 
@@ -245,51 +252,12 @@ impl FindArgs {
         Ok(results)
     }
 
-    /// Finds the sagas whose id is the search text. Query errors are ignored here, because the saga
-    /// commands report them.
-    async fn find_sagas(
-        &self,
-        context: &mut Context<'_>,
-        query: &ContentSearch,
-    ) -> Result<Vec<HitGroup>> {
-        let mut groups = Vec::new();
-        if !self.places.is_empty() || context.store.scope().covers_several() {
-            return Ok(groups);
-        }
-
-        let mut definitions = context.settings.sagas.or_default().value.clone();
-        // The ids of the library's sagas are UUIDs, so other searches needn't look for their
-        // tables.
-        if context.settings.library_sagas.value && parse_uuid(query.phrase.text()).is_ok() {
-            let library = context
-                .store
-                .read(async |tx| {
-                    library::discover_definitions(tx, &definitions, Some(library::QUICK_TIMEOUT))
-                        .await?
-                })
-                .await;
-            definitions.extend(library.unwrap_or_default().definitions);
-        }
-
-        for definition in definitions {
-            let ids = [query.phrase.text().to_owned()];
-            let sagas = context
-                .store
-                .read(async |tx| sagas::find(tx, &definition, &ids).await)
-                .await;
-            let sagas = sagas.unwrap_or_default().into_iter();
-            groups.extend(sagas.map(|saga| HitGroup::for_saga(&definition.name, &saga.saga_id)));
-        }
-
-        Ok(groups)
-    }
-
     fn print(
         &self,
         context: &mut Context<'_>,
         query: &ContentSearch,
         results: Vec<ServiceResults>,
-        sagas: Vec<HitGroup>,
+        sagas: FoundSagas,
     ) -> Result<ExitStatus> {
         let summary = self.summary(query, &results);
         let extents = search_extents(&results);
@@ -310,14 +278,17 @@ impl FindArgs {
         {
             rows.extend(groups.into_iter().map(|group| to_row(&service, group)));
         }
-        rows.extend(sagas.into_iter().map(|group| to_row("", group)));
+        rows.extend(sagas.named.into_iter().map(|group| to_row("", group)));
 
         for row in &rows {
             screen::abbreviate_ids(context.console, &row.group);
         }
-        let steps = screen::next_steps(&rows);
+        let mut steps = screen::next_steps(&rows);
+        if let Some(saga) = &sagas.stuck {
+            steps.insert(0, saga.step.clone());
+        }
         let status = show_answer(context, &KIND, &rows, &summary, steps, |layout| {
-            screen::draw(query, &rows, &extents, layout)
+            screen::draw(query, &rows, &extents, sagas.stuck.as_ref(), layout)
         })?;
 
         for note in self.explain_gaps(query, &extents) {

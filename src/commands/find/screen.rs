@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::follow_up::FollowUp;
 use super::group::{GroupKind, HitGroup, HitState, TICKET};
+use super::sagas::StuckSagaHit;
 use super::timeline::{SearchResult, Timeline};
 use super::{SearchExtent, SearchGap, SearchLine};
 use crate::base::ids::IdSpace;
@@ -29,20 +30,25 @@ pub(super) fn draw(
     query: &ContentSearch,
     lines: &[Line],
     extents: &[SearchExtent],
+    stuck_saga: Option<&StuckSagaHit>,
     layout: &Layout,
 ) -> Screen {
+    let search = SearchResult {
+        is_complete: extents.iter().all(|extent| extent.gap.is_none()),
+        has_blocked_stream: lines.iter().any(|it| !it.group.blocked_lanes.is_empty()),
+        dead_since: lines.iter().filter_map(|it| it.group.dead_since).min(),
+        stuck_saga,
+    };
     let timeline = Timeline::new(lines, layout);
+    let verdict = timeline
+        .as_ref()
+        .and_then(|it| it.draw_verdict(query.phrase.text(), search, layout));
+
+    let timeline = timeline.filter(|it| verdict.is_some() && it.is_story());
     let count = headline(query, lines, extents, timeline.as_ref());
     let mut screen = Screen::default();
-    match &timeline {
-        Some(timeline) => {
-            let search = SearchResult {
-                is_complete: extents.iter().all(|extent| extent.gap.is_none()),
-                has_blocked_stream: lines.iter().any(|it| !it.group.blocked_lanes.is_empty()),
-            };
-            let verdict = timeline.draw_verdict(query.phrase.text(), search, layout);
-            screen.append(verdict).gap().line(count)
-        }
+    match verdict {
+        Some(verdict) => screen.append(verdict).gap().line(count),
         None => screen.append(Screen::with_headline(count)),
     };
     if lines.is_empty() {

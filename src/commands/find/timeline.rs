@@ -6,7 +6,9 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 use super::group::{GroupKind, HitState};
+use super::sagas::StuckSagaHit;
 use super::screen::{Line, name_state};
+use crate::base::instant::Instant;
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::dead_letter_state::DeadLetterState;
@@ -14,10 +16,10 @@ use crate::domain::diagnosis::describe_queue;
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Entry, Layout, Screen, Text, Tone, short_type};
 use crate::reporting::error_cells::short_headline;
-use crate::store::service::messages::search::{SearchHit, SearchPlace};
+use crate::store::service::messages::search::{MatchedField, SearchHit, SearchPlace};
 
 /// With more streams or messages, the text is not about one thing, and counts say more.
-const MAX_STREAMS: usize = 3;
+pub(super) const MAX_STREAMS: usize = 3;
 const MAX_MESSAGES: usize = 60;
 
 struct Moment<'l> {
@@ -28,7 +30,9 @@ struct Moment<'l> {
 
 /// What a search has found besides the messages.
 #[derive(Clone, Copy)]
-pub(super) struct SearchResult {
+pub(super) struct SearchResult<'s> {
+    pub dead_since: Option<Instant>,
+    pub stuck_saga: Option<&'s StuckSagaHit>,
     pub is_complete: bool,
     pub has_blocked_stream: bool,
 }
@@ -36,7 +40,7 @@ pub(super) struct SearchResult {
 pub(super) struct Timeline<'l>(Vec<Moment<'l>>);
 
 impl<'l> Timeline<'l> {
-    /// Returns `None` if the hits don't make a story.
+    /// Returns `None` if the hits are not about one thing.
     pub fn new(lines: &'l [Line], layout: &Layout) -> Option<Self> {
         let mut moments = Vec::new();
         for line in lines {
@@ -47,9 +51,8 @@ impl<'l> Timeline<'l> {
         }
 
         let streams = BTreeSet::from_iter(moments.iter().map(|moment| moment.hit.stream_id));
-        let is_story = (2..=MAX_MESSAGES).contains(&moments.len())
+        let is_one_thing = moments.len() <= MAX_MESSAGES
             && streams.len() <= MAX_STREAMS
-            && !streams.contains(&None)
             && !layout.has_several_services;
 
         // A waiting message is often a stored event too.
@@ -57,15 +60,36 @@ impl<'l> Timeline<'l> {
         let queued: BTreeSet<Uuid> = queued.map(|moment| moment.hit.id).collect();
         moments.retain(|it| it.place != SearchPlace::Events || !queued.contains(&it.hit.id));
         moments.sort_by_key(|moment| (moment.hit.created_at, moment.hit.id));
-        is_story.then_some(Self(moments))
+        is_one_thing.then_some(Self(moments))
+    }
+
+    /// Whether the order of the messages says more than their groups would.
+    pub fn is_story(&self) -> bool {
+        self.0.len() > 1 && self.0.iter().all(|it| it.hit.stream_id.is_some())
     }
 
     pub fn message_count(&self) -> usize {
         self.0.len()
     }
 
-    /// Says whether `subject` is held up, since when and why.
-    pub fn draw_verdict(&self, subject: &str, search: SearchResult, layout: &Layout) -> Screen {
+    /// Says whether `subject` is held up, since when and why. Returns `None` if it is only a part
+    /// of an error or a note.
+    pub fn draw_verdict(
+        &self,
+        subject: &str,
+        search: SearchResult<'_>,
+        layout: &Layout,
+    ) -> Option<Screen> {
+        let names_subject = |it: &Moment<'_>| match &it.hit.field {
+            MatchedField::At(found) => found.is_in_payload() || self.is_story(),
+            MatchedField::Id => self.is_story(),
+            MatchedField::Error | MatchedField::Notes => false,
+        };
+        if !self.0.iter().any(names_subject) {
+            let verdict = search.stuck_saga?.describe(subject, layout);
+            return self.0.is_empty().then(|| Screen::with_headline(verdict));
+        }
+
         let count = |is_wanted: fn(HitState) -> bool, one, many| {
             let count = self.0.iter().filter(|it| is_wanted(it.state)).count();
             (count > 0).then(|| counted(count, one, many))
@@ -89,11 +113,8 @@ impl<'l> Timeline<'l> {
             let needs_person = self.0.iter().any(Moment::needs_person);
             let state = if needs_person { "stuck" } else { "delayed" };
             // Only a dead letter's time is that of its trouble.
-            let state = match self.0.iter().find(|it| is_open_letter(it.state)) {
-                Some(first) => format!(
-                    "has been {state} for {}",
-                    layout.format_age(first.hit.created_at)
-                ),
+            let state = match search.dead_since {
+                Some(first) => format!("has been {state} for {}", layout.format_age(first)),
                 None => format!("is {state}"),
             };
             format!("{subject} {state}, because {}.", list_in_prose(&reasons))
@@ -101,6 +122,8 @@ impl<'l> Timeline<'l> {
             format!("{subject} has {lost} that will never run.")
         } else if search.has_blocked_stream {
             format!("{subject} is held up, because one of its streams is blocked.")
+        } else if let Some(saga) = search.stuck_saga {
+            saga.describe(subject, layout)
         } else if !search.is_complete {
             format!("No problem was found for {subject}, but the search is incomplete.")
         } else if let Some(queued) = count(is_queued, "queued message", "queued messages") {
@@ -114,7 +137,7 @@ impl<'l> Timeline<'l> {
         screen.indented(|reason| {
             reason.lines(error.map(|error| Text::data(error).one_line()));
         });
-        screen
+        Some(screen)
     }
 
     /// Draws at most `max_lines` lines. What needs attention is left out last.
