@@ -82,8 +82,7 @@ impl IdArgs {
             console.note(&format!("Line {line} is a title, and is ignored."));
         }
         if list.has_report_rows {
-            console
-                .note("The list has rows of a table, so only their first column of ids is read.");
+            console.note("The list has rows of a table, so only one id is read from each.");
         }
 
         let malformed = std::mem::take(&mut list.malformed);

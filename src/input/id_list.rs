@@ -57,6 +57,7 @@ impl IdList {
     pub fn read(&mut self, name: &str, source: impl Read) -> Result<()> {
         let mut block_comment = None;
         let mut headless_table = None;
+        let earlier_count = self.ids.len();
         self.id_column = None;
         for_each_entry(name, source, REPORT_ID_FIELDS, |line, entry| {
             if let IdEntry::Text(text) = entry {
@@ -69,7 +70,12 @@ impl IdList {
                     headless_table.get_or_insert((line, "a table"));
                 }
             }
+            let has_rows_above = self.id_column.is_none() && self.ids.len() > earlier_count;
             self.add_entry(line, entry);
+            // `sort` moves the header below rows that may have been read by the wrong column.
+            if has_rows_above && self.id_column.is_some_and(|column| !column.is_first()) {
+                headless_table.get_or_insert((1, "a table"));
+            }
         })?;
 
         if let Some((line, opener)) = block_comment {

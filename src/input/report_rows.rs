@@ -23,10 +23,8 @@ impl<'l> ReportLine<'l> {
         if cells.len() < 2 || is_from_psql {
             return None;
         }
-        if cells
-            .iter()
-            .all(|cell| is_heading(cell) || is_payload_path(cell))
-        {
+        let names_payload = cells.iter().any(|cell| is_payload_path(cell)) && !mentions_id(line);
+        if names_payload || cells.iter().all(|cell| is_heading(cell)) {
             return Some(Self::Headings(IdColumn::among_payloads(&cells)));
         }
 
@@ -52,6 +50,10 @@ impl IdColumn {
             index: REPORT_ID_FIELDS.iter().find_map(position),
             column_count: headings.len(),
         })
+    }
+
+    pub fn is_first(self) -> bool {
+        self.index == Some(0)
     }
 
     /// Returns `None` if the id isn't certain, because a value has spaces that look like a gap.
@@ -100,6 +102,7 @@ fn is_heading(cell: &str) -> bool {
 }
 
 fn is_payload_path(cell: &str) -> bool {
+    let cell = cell.to_lowercase();
     cell.starts_with("payload.") || cell.starts_with("payload[")
 }
 

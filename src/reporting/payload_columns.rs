@@ -82,7 +82,10 @@ impl PayloadColumns {
         }
         viewed.record(context, &self.reason).await;
 
-        let warnings = self.find_gaps(&report, missing_count);
+        let mut warnings = self.find_gaps(&report, missing_count);
+        if context.console.layout().is_human_readable() && !context.console.is_on_terminal() {
+            warnings.extend(warn_about_ids(&report));
+        }
         let page = report.page.clone();
         context.console.emit_recorded(report)?;
         for warning in warnings {
@@ -135,6 +138,19 @@ impl PayloadColumns {
         }
         warnings
     }
+}
+
+/// After `grep` has removed a table's header, nothing tells a row's own id from one in its payload.
+fn warn_about_ids(report: &RecordedReport) -> Option<String> {
+    let cells = report.rows.iter();
+    let mut cells = cells.flat_map(|row| report.outline.columns.iter().zip(row));
+    let (column, _) = cells.find(|(column, cell)| {
+        column.is_from_payload && matches!(cell, Cell::Text(text) if Uuid::try_parse(text).is_ok())
+    })?;
+    Some(format!(
+        "{} contains ids; if you pipe this table into a change, keep its header",
+        column.key
+    ))
 }
 
 fn schema<'r>(columns: &[Column], row: &'r [Cell]) -> &'r str {

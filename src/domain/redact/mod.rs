@@ -58,7 +58,7 @@ pub const DEFAULT_KEYS: [&str; 27] = [
 ];
 
 /// The keys of a pair such as `{"field": "password", "value": ".."}`.
-const NAME_KEYS: [&str; 5] = ["name", "key", "header", "field", "property"];
+const NAME_KEYS: [&str; 6] = ["name", "key", "header", "field", "property", "path"];
 const VALUE_KEYS: [&str; 2] = ["value", "values"];
 
 /// The maximum depth of JSON embedded in strings. Deeper text is redacted whole if it mentions a
@@ -251,6 +251,7 @@ mod tests {
             r#"422: {"field":"password","value":"tulip"}"#,
             r#"422: {"value": "tulip", "Field": "email"}"#,
             r#"422: {\"field\":\"password\",\"value\":\"tulip\"}"#,
+            r#"422: {"type":"field","value":"tulip","path":"password"}"#,
             r#"422: {"field":"phone","rejectedValue":"tulip"}"#,
         ] {
             assert!(
