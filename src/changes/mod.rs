@@ -18,7 +18,7 @@ pub use self::batch::ItemBatch;
 pub use self::consent::requirements::{check_expected, warn_about_unused_flags};
 use self::engine::any_verb::AnyVerb;
 pub use self::engine::exclusions::check_exclusions_of_list;
-pub use self::engine::guards::{RunnableMessage, SagaGuard};
+pub use self::engine::guards::{ConfiguredGuards, RunnableMessage};
 pub use self::engine::locks::{Locks, OnLocked};
 pub use self::engine::one_step::{OneStepChange, PromptPolicy};
 pub use self::engine::outcome::{HANDED_OVER, done, moved};
@@ -28,7 +28,6 @@ use self::engine::{any_verb, bulk, items};
 pub use self::report::closing::print_follow_up;
 use crate::base::instant::Instant;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
-use crate::domain::replay::late_types::LateTypes;
 use crate::domain::saga::closed::MessageStop;
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
@@ -111,12 +110,6 @@ pub trait Verb {
     /// When the service would make the same change by itself, if it would. The prompt mentions this
     /// when it asks about a risk.
     fn happens_anyway_at(&self, _item: &PlannedItem<Self::Facts>) -> Option<Instant> {
-        None
-    }
-
-    /// The types that may arrive late, if a stored plan keeps them instead of following the
-    /// configuration.
-    fn late_types(&self) -> Option<&LateTypes> {
         None
     }
 

@@ -163,6 +163,11 @@ pub trait PagedList {
         false
     }
 
+    /// A tip for someone who has more rows than a page, and hasn't chosen the columns.
+    fn note_when_long(&self) -> Option<&'static str> {
+        None
+    }
+
     /// The commands to suggest, given the first row shown that needs attention, or else the first
     /// row shown.
     fn next_steps(&self, _first: &Self::Row, _service: &str) -> Vec<NextStep> {
@@ -240,6 +245,13 @@ pub async fn run<L: PagedList>(
         context.console.note(&page.describe_limit());
     } else {
         context.console.offer_next_page(&page);
+    }
+    if (is_cut_to_fit || page.next.is_some())
+        && !page.is_requested
+        && context.console.layout().columns.is_none()
+        && let Some(note) = list.note_when_long()
+    {
+        context.console.note(note);
     }
     context.console.suggest(steps);
 

@@ -6,7 +6,7 @@ use futures_util::future::LocalBoxFuture;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::guards::{self, SagaGuard};
+use super::guards::{self, ConfiguredGuards};
 use super::precedence::LapsedObjections;
 use super::{interference, items};
 use crate::base::instant::Instant;
@@ -32,17 +32,17 @@ pub struct BatchTerms<'a> {
     pub left_out: &'a [ItemOutcome],
     pub baseline: interference::Baseline<'a>,
     /// `None` skips the check of sagas.
-    pub sagas: Option<&'a SagaGuard>,
+    pub guards: Option<&'a ConfiguredGuards>,
 }
 
 impl<'a> BatchTerms<'a> {
-    pub fn new(overrides: &'a [&'static str], sagas: Option<&'a SagaGuard>) -> Self {
+    pub fn new(overrides: &'a [&'static str], guards: Option<&'a ConfiguredGuards>) -> Self {
         Self {
             overrides,
             expected_count: None,
             left_out: &[],
             baseline: interference::Baseline::default(),
-            sagas,
+            guards,
         }
     }
 }
@@ -142,7 +142,7 @@ impl<V: Verb> AnyVerb for V {
     ) -> LocalBoxFuture<'a, Result<BatchPreview>> {
         Box::pin(async move {
             let batch = ItemBatch::new(ids, table);
-            let mut planned = guards::plan(tx, self, batch, terms.sagas).await?;
+            let mut planned = guards::plan(tx, self, batch, terms.guards).await?;
             for objection in planned.iter_mut().flat_map(|item| &mut item.objections) {
                 // The plan of one batch doesn't know that the others are part of the same change.
                 if let Some(earlier) = objection.lapses_with

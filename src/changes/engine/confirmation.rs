@@ -122,6 +122,12 @@ impl ChangeRun<'_> {
         let approval = self.find_approval_need(context, preview).await?;
         preview_screen::show_before_prompt(context.console, self.action(), preview, approval);
         self.note_ignored_matches(context);
+        if preview.has_late_types && context.is_requester() && self.action().refuses_unknown_order()
+        {
+            context.console.note(
+                "The runner skips the late ones unless its own configuration allows them too.",
+            );
+        }
         context.console.prepare_prompt();
 
         let answer = prompt::ask_about(context, self.action(), preview, self.needs_reason)

@@ -141,7 +141,7 @@ impl ChangeRun<'_> {
         let terms = BatchTerms {
             expected_count: expected,
             left_out: &consent.left_out,
-            ..BatchTerms::new(&consent.overrides, Some(&self.sagas))
+            ..BatchTerms::new(&consent.overrides, Some(&self.guards))
         };
         let verb = consent.restrict(self.verb);
         let mut ordinals: Vec<i32> = Vec::new();

@@ -50,7 +50,7 @@ impl<'f> RunnableMessage<'f> {
 /// What the guards take from the configuration: which sagas there are, so that the messages of
 /// those that have ended are refused, and which types may arrive late.
 #[derive(Clone, Debug)]
-pub struct SagaGuard {
+pub struct ConfiguredGuards {
     definitions: FileSetting<Sourced<Vec<SagaDefinition>>>,
     include_library: bool,
     /// The kinds of saga that a job may compensate.
@@ -59,7 +59,7 @@ pub struct SagaGuard {
     late_types: LateTypes,
 }
 
-impl SagaGuard {
+impl ConfiguredGuards {
     pub fn new(settings: &Settings) -> Self {
         let invariants = &settings.invariants.or_default().value;
         let sagas = settings.sagas.or_default().value.iter();
@@ -107,28 +107,28 @@ impl SagaGuard {
 
 /// Plans a batch, and objects to the messages that must not run.
 ///
-/// Without `sagas`, these aren't checked. That is for a repair that releases what it has held, and
+/// Without `guards`, sagas aren't checked. That is for a repair that releases what it has held, and
 /// for a plan that is only made to learn something else.
 pub async fn plan<V: Verb>(
     tx: &mut ReadTx<'_>,
     verb: &V,
     batch: ItemBatch<'_, V::Prefetched>,
-    sagas: Option<&SagaGuard>,
+    guards: Option<&ConfiguredGuards>,
 ) -> Result<Vec<PlannedItem<V::Facts>>> {
     let mut planned = verb.plan(tx, batch).await?;
     check_evidence(tx, verb, &mut planned).await?;
-    if let Some(late_types) = verb.late_types().or(sagas.map(|guard| &guard.late_types)) {
-        allow_late_types(tx, &mut planned, late_types).await?;
-    }
-    if let Some(sagas) = sagas {
-        check_sagas(tx, verb, &mut planned, sagas).await?;
+    if let Some(guards) = guards {
+        allow_late_types(tx, &mut planned, &guards.late_types).await?;
+        check_sagas(tx, verb, &mut planned, guards).await?;
         if let Some(stop) = verb.stops_messages() {
-            warn_about_waiting_sagas(tx, &mut planned, stop, sagas).await?;
+            warn_about_waiting_sagas(tx, &mut planned, stop, guards).await?;
         }
     }
     Ok(planned)
 }
 
+/// Replaces the warnings about unknown order, so that no prompt asks. A replay objects instead of
+/// warning, and applies the list that its plan has recorded.
 async fn allow_late_types<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
@@ -138,7 +138,9 @@ async fn allow_late_types<F>(
         return Ok(());
     }
 
-    let items = Vec::from_iter(planned.iter_mut().filter(|item| item.has_unknown_order()));
+    let unknown_order = rerun::unknown_order_objection().to_warning();
+    let mut items = Vec::from_iter(planned);
+    items.retain(|item| item.warnings.contains(&unknown_order));
     let ids = Vec::from_iter(items.iter().filter_map(|item| item.dead_letter_id()));
     if ids.is_empty() {
         return Ok(());
@@ -147,8 +149,11 @@ async fn allow_late_types<F>(
     let matches = dead_letters::resolve_ids(tx, &ids).await?;
     for item in items {
         let named = item.dead_letter_id().and_then(|id| matches.get(&id));
-        if let Some(found) = named.and_then(|named| named.resolved.first()) {
-            late_types.allow(item, &found.letter);
+        if let Some(found) = named.and_then(|named| named.resolved.first())
+            && let Some(allowance) = late_types.allow(&found.letter)
+        {
+            item.warnings.retain(|it| *it != unknown_order);
+            item.warnings.push(allowance);
         }
     }
     Ok(())
@@ -216,7 +221,7 @@ async fn check_sagas<V: Verb>(
     tx: &mut ReadTx<'_>,
     verb: &V,
     planned: &mut [PlannedItem<V::Facts>],
-    guard: &SagaGuard,
+    guard: &ConfiguredGuards,
 ) -> Result<()> {
     let messages: Vec<MessageIdentity<'_>> = planned
         .iter()
@@ -243,7 +248,7 @@ async fn warn_about_waiting_sagas<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
     stop: MessageStop,
-    guard: &SagaGuard,
+    guard: &ConfiguredGuards,
 ) -> Result<()> {
     let lookup = SagaLookup {
         include_library: false,

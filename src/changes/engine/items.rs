@@ -31,7 +31,7 @@ pub async fn change<V: Verb>(
 
     let mut batch = ItemBatch::new(&claim.ids, claim.table);
     let locks = verb.lock(tx, &mut batch, on_locked).await?;
-    let mut planned = guards::plan(tx, verb, batch, terms.sagas).await?;
+    let mut planned = guards::plan(tx, verb, batch, terms.guards).await?;
     tx.resolve_parameters(verb.parameters());
     object_to_moved_rows(&mut planned, locks.targets);
 

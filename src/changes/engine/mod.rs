@@ -58,7 +58,7 @@ use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use self::direct::DirectResult;
 use self::exclusions::{ExclusionCounter, ExclusionCounts};
 use self::foreseen_skips::ForeseenSkips;
-use self::guards::SagaGuard;
+use self::guards::ConfiguredGuards;
 use self::outcome::exit_status;
 use super::consent::requirements::{check_count, has_implied_count, warn_about_unused_flags};
 use super::consent::{approver, prompt};
@@ -86,7 +86,7 @@ struct ChangeRun<'a> {
     selected: &'a SelectedItems,
     flags: &'a ChangeArgs,
     bulk: &'a BulkArgs,
-    sagas: SagaGuard,
+    guards: ConfiguredGuards,
     spec: OperationSpec,
     /// Whether `spec` still lacks its reason, which is asked for after the preview.
     needs_reason: bool,
@@ -259,7 +259,7 @@ impl<'a> ChangeRun<'a> {
             selected: chosen,
             flags,
             bulk,
-            sagas: SagaGuard::for_selection(&context.settings, &request.selection),
+            guards: ConfiguredGuards::for_selection(&context.settings, &request.selection),
             spec: request,
             needs_reason,
             named_ids: named,

@@ -143,6 +143,7 @@ fn describe_prompt(prompt: &Preview) -> String {
     let start = "On a terminal and without --yes, a prompt would offer";
     match expected.changed() - in_order {
         0 => format!("{start} {about}{in_order}, including those that failed during an outage."),
+        at_risk if in_order == 0 => format!("{start} {at_risk} whose order is unknown."),
         at_risk => format!(
             "{start} {about}{in_order}{which}, and {at_risk} that may run after \
              newer messages."

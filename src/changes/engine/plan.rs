@@ -150,7 +150,7 @@ impl ChangeRun<'_> {
             let verb = consent.restrict(self.verb);
             let options = PreviewOptions {
                 overrides: &consent.overrides,
-                sagas: &self.sagas,
+                guards: &self.guards,
                 trial: &Trial::default(),
                 will_prompt: false,
                 detail: detail.clone(),

@@ -98,7 +98,7 @@ impl<'a> ChangeRun<'a> {
     ) -> Result<Preview> {
         let options = PreviewOptions {
             overrides: &verb.overrides(),
-            sagas: &self.sagas,
+            guards: &self.guards,
             trial: &Trial::default(),
             will_prompt,
             detail: PreviewDetail::Nothing,
@@ -122,7 +122,7 @@ impl<'a> ChangeRun<'a> {
     ) -> Result<Preview> {
         let options = PreviewOptions {
             overrides: &self.verb.overrides(),
-            sagas: &self.sagas,
+            guards: &self.guards,
             trial: &Trial::default(),
             will_prompt,
             detail: PreviewDetail::Nothing,
@@ -142,7 +142,7 @@ impl<'a> ChangeRun<'a> {
     ) -> Result<ServicePreview> {
         let options = PreviewOptions {
             overrides: &self.verb.overrides(),
-            sagas: &self.sagas,
+            guards: &self.guards,
             trial,
             will_prompt: self.applies_now || self.previews_prompt(context),
             detail: self.choose_detail(context),

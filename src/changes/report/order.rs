@@ -15,6 +15,7 @@ use crate::settings::Origin;
 
 /// How many of the types that may arrive late are named without `--wide`.
 const MAX_LATE_TYPES: usize = 12;
+const MAX_DESTINATIONS: usize = 4;
 const TYPES_WIDTH: usize = 70;
 
 /// Counts the items in order, and names the types that the operator has to judge.
@@ -114,21 +115,20 @@ pub(super) fn draw_for_few(preview: &Preview) -> Screen {
 
 /// The answer to `?` at the prompt, which is the guide's table in brief.
 pub fn draw_help(preview: &Preview, configuration: &Origin) -> Screen {
+    let (yes, no) = if preview.has_safe_part() {
+        ("all", "only those in order")
+    } else {
+        ("yes", "no")
+    };
     let cases = [
-        ("handles each message on its own", "all"),
-        ("ignores outdated messages by version or time", "all"),
-        (
-            "overwrites a state, such as an address",
-            "only those in order",
-        ),
-        (
-            "expects a sequence, such as capture and refund",
-            "only those in order",
-        ),
-        ("is unknown to you", "only those in order"),
+        ("handles each message on its own", yes),
+        ("ignores outdated messages by version or time", yes),
+        ("overwrites a state, such as an address", no),
+        ("expects a sequence, such as capture and refund", no),
+        ("is unknown to you", no),
     ];
 
-    let mut screen = Screen::with_headline("Answer by what the receiver of each type does:");
+    let mut screen = Screen::with_headline("The answer depends on what each type's receiver does:");
     screen.indented(|list| {
         list.entries(cases.map(|(case, answer)| Entry::new(format!("It {case}.")).cell(answer)));
     });
@@ -172,7 +172,9 @@ pub(super) fn advise(preview: &Preview) -> Option<String> {
             return Some(advice.to_owned());
         }
         [only] => format!("The team behind {only} knows"),
-        [_, _] | [_, _, _] => format!("The teams behind {} know", list_in_prose(&destinations)),
+        few @ [_, _, ..] if few.len() <= MAX_DESTINATIONS => {
+            format!("The teams behind {} know", list_in_prose(few))
+        }
         _ => "The receivers' teams know".to_owned(),
     };
     Some(format!(

@@ -88,7 +88,7 @@ impl ItemWarnings {
 
     fn for_people(&self) -> impl Iterator<Item = &WarningKind> {
         let kinds = self.most_frequent_first().into_iter();
-        kinds.filter(|kind| !kind.first.is_minor)
+        kinds.filter(|kind| !kind.first.is_minor())
     }
 
     /// The key of each kind, and how many items have it.

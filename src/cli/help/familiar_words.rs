@@ -6,7 +6,9 @@ use clap::Command;
 use crate::invocation::suggest::command;
 
 /// Flags that people try, each with those of ours that it may mean.
-const FLAGS: [(&str, &[&str]); 2] = [
+const FLAGS: [(&str, &[&str]); 4] = [
+    ("--all", &["limit"]),
+    ("--fields", &["columns"]),
     ("--until", &["older-than"]),
     ("--before", &["older-than", "until"]),
 ];

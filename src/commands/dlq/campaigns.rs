@@ -41,7 +41,8 @@ impl DlqCampaignsArgs {
     /// Lists the campaigns, latest first, and the errors that have held dead letters but no
     /// campaign.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let limit = i64::from(self.limit);
+        // One more row shows whether the list is complete.
+        let limit = i64::from(self.limit) + 1;
         let services = context
             .store
             .read_each(async |tx| {
@@ -64,10 +65,17 @@ impl DlqCampaignsArgs {
             cohorts,
         } in services
         {
-            let Some(cohorts) = cohorts else {
+            let Some(mut cohorts) = cohorts else {
                 unsupported_services.push(service);
                 continue;
             };
+            if cohorts.len() > usize::from(self.limit) {
+                cohorts.pop();
+                let shown = self.limit;
+                context.console.warn(&format!(
+                    "showing only the first {shown}. Use --limit 10000 to list them all."
+                ));
+            }
 
             if can_release
                 && release.is_none()

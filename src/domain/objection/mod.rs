@@ -234,8 +234,16 @@ impl fmt::Display for SuggestedFlags {
 pub struct Warning {
     pub about_one: Sentences,
     pub about_many: String,
-    /// Whether only scripts get it.
-    pub is_minor: bool,
+    pub kind: WarningKind,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WarningKind {
+    Ordinary,
+    /// Only scripts get it.
+    Minor,
+    /// The item's order is unknown, and the configuration accepts that for its type.
+    AllowedToBeLate,
 }
 
 impl Warning {
@@ -243,7 +251,7 @@ impl Warning {
         Self {
             about_one: about_one.into(),
             about_many: about_many.into(),
-            is_minor: false,
+            kind: WarningKind::Ordinary,
         }
     }
 
@@ -252,9 +260,13 @@ impl Warning {
     #[must_use]
     pub fn minor(self) -> Self {
         Self {
-            is_minor: true,
+            kind: WarningKind::Minor,
             ..self
         }
+    }
+
+    pub fn is_minor(&self) -> bool {
+        self.kind == WarningKind::Minor
     }
 
     /// Creates a warning that reads the same for any number of items.

@@ -37,7 +37,7 @@ impl PageInfo {
                 "Showing only {count} of {total} rows. Use --limit {total} to list them all."
             ),
             None => {
-                format!("The list is cut off after row {count}. Use --limit 1000000 to list all.")
+                format!("Showing only the first {count}. Use --limit 1000000 to list them all.")
             }
         }
     }

@@ -17,7 +17,7 @@ use super::streams::StandardStreams;
 use super::transcript::{RemarkKind, Transcript};
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_clause;
-use crate::base::text::{counted, escape_lines, escape_terminal};
+use crate::base::text::{escape_lines, escape_terminal};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::short_ids::IdAbbreviations;
 use crate::invocation::suggest::{SuggestedCommand, command};
@@ -317,13 +317,19 @@ impl Console {
         }
     }
 
-    /// Reports that `--limit` omitted `count` groups from a report that is not paginated.
-    pub fn note_omitted_groups(&mut self, count: u64) {
-        let groups = counted(count, "more group is", "more groups are");
-        if self.layout.format == Format::Ids {
-            self.warn(&format!("{groups} not listed; raise --limit to see all"));
+    /// Says that a report without pages has only some of its groups, if that is so.
+    pub fn note_omitted_groups(&mut self, shown: usize, total: u64) {
+        if shown as u64 >= total {
+            return;
+        }
+
+        let incomplete = format!(
+            "Showing only {shown} of {total} groups. Use --limit {total} to list them all."
+        );
+        if self.layout.is_human_readable() {
+            self.note(&incomplete);
         } else {
-            self.note(&format!("{groups} not listed. Raise --limit to see all."));
+            self.warn(&as_clause(&incomplete));
         }
     }
 

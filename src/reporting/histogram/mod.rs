@@ -198,12 +198,9 @@ pub fn print(
         })?
     };
 
-    let hidden_groups = group_count - bars.len() as i64;
-    if hidden_groups > 0 {
-        context
-            .console
-            .note_omitted_groups(hidden_groups.unsigned_abs());
-    }
+    context
+        .console
+        .note_omitted_groups(bars.len(), group_count.unsigned_abs());
     if subject.key == HistogramKey::Tenant
         && !context.console.layout().shows_screen()
         && let Some(bar) = bars.iter().find(|bar| bar.group.key.is_none())

@@ -40,6 +40,8 @@ async fn a_list_that_is_cut_off_says_how_to_get_all(db: TestDatabase) {
         let list = run(&db, &format!("dlq list {flags}")).expect_status(0);
         list.assert_stderr_contains("50 of 51 rows. Use --limit 51");
     }
+    run(&db, "dlq list").assert_stderr_contains("--columns payload.");
+    run(&db, "dlq list --all").assert_stderr_contains("--limit");
     assert_eq!(run(&db, "dlq list -o csv --limit 51").stderr, "");
     assert_eq!(run(&db, "dlq list -o csv --limit 5 -q").stderr, "");
 }
@@ -78,6 +80,13 @@ async fn a_table_gives_only_its_id_column(db: TestDatabase) {
 
     hold(&format!("{letter}\tReceipt\t{mentioned}\n")).expect_status(2);
     hold(&list("payload.CausedBy,message_type"));
+    hold(&list("payload.CausedBy,message_type -o markdown"));
+    let table = run(
+        &db,
+        "dlq list --type Receipt --columns payload.CausedBy,dead_letter_id",
+    );
+    table.assert_stderr_contains("keep its header");
+    hold(&Vec::from_iter(table.stdout.lines().rev()).join("\n")).expect_status(2);
     assert!(list_held(&db).await.is_empty());
 
     for input in [
@@ -117,8 +126,10 @@ async fn find_begins_with_its_verdict(db: TestDatabase) {
     assert!(verdict().ends_with("is blocked."), "{}", verdict());
     db.execute("DELETE FROM wh_outbox").await;
 
-    let letter = with_payload(&payload).stream(stream).status(2).at("-2h");
-    let letter = db.insert(letter).await;
+    let message = Uuid::now_v7();
+    let letter = || with_payload(&payload).stream(stream).source(message);
+    db.insert(letter().status(3).at("-2h")).await;
+    let letter = db.insert(letter().status(2).at("-5m")).await;
     assert!(verdict().starts_with("SO-7 has been stuck for 2h"));
 
     run(&db, &format!("dlq give-up {letter} --reason r --yes")).expect_status(0);
@@ -127,6 +138,27 @@ async fn find_begins_with_its_verdict(db: TestDatabase) {
     let row = Row::outbox().stream(stream).body(json!({"p": payload}));
     db.insert(row.scheduled_in("2 days")).await;
     assert!(verdict().starts_with("SO-7 is delayed"));
+}
+
+#[suite::test(era(EPlus))]
+async fn find_reports_an_order_whose_saga_is_stuck(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let event = Row::stored_event(stream, 1).column("event_data", json!({"Order": "SO-7"}));
+    db.insert(event).await;
+
+    for (state, is_stuck) in [("PAID", true), ("DONE", false)] {
+        let config = format!(
+            r#"[saga.order]
+               query = """SELECT '{stream}'::uuid AS saga_id, '{state}' AS state,
+                          now() - interval '3h' AS started_at, now() - interval '3h' AS updated_at"""
+               terminal = ["DONE"]
+               sla = '30m'"#
+        );
+        let find = Whizbang::new(&db).config(&config).args(["find", "SO-7"]);
+        let find = find.run().expect_status(0);
+        assert_eq!(find.stdout.starts_with("The order saga of SO-7"), is_stuck);
+        assert_eq!(find.stderr.contains("saga show"), is_stuck);
+    }
 }
 
 #[suite::test]

@@ -8,7 +8,7 @@ use super::flags::DEFAULT_CHUNK_SIZE;
 use super::pace::BulkPace;
 use super::pacer::{ChunkLimits, EarlyStop, Pacer, PacerStep, Resumption};
 use super::second_connection::SecondConnection;
-use crate::changes::SagaGuard;
+use crate::changes::ConfiguredGuards;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::report::remarks::RunRemarks;
@@ -47,7 +47,7 @@ pub async fn apply(
     let chunks = OperationChunks {
         verb,
         overrides,
-        sagas: SagaGuard::for_selection(&context.settings, &spec.selection),
+        guards: ConfiguredGuards::for_selection(&context.settings, &spec.selection),
         spec,
         attribution: attribution_with_pace(spec, pace),
         size: resolve_chunk_size(context, verb, requested_chunk_size, pace).await?,
@@ -166,7 +166,7 @@ fn suggest_after_stop(console: &mut Console, operation: Uuid, stop: &EarlyStop) 
 pub(super) struct OperationChunks<'a> {
     verb: &'a dyn AnyVerb,
     overrides: &'a [&'static str],
-    sagas: SagaGuard,
+    guards: ConfiguredGuards,
     spec: &'a OperationSpec,
     attribution: Attribution,
     pub size: u32,
@@ -188,7 +188,7 @@ impl OperationChunks<'_> {
     ) -> Result<Option<ChunkResult>> {
         let mut chunk_remarks = RunRemarks::default();
         let work = async |tx: &mut AuditedTx<'_>, claim: &MemberClaim| {
-            let terms = BatchTerms::new(self.overrides, Some(&self.sagas));
+            let terms = BatchTerms::new(self.overrides, Some(&self.guards));
             let outcomes = self.verb.change(tx, claim, terms, on_locked).await?;
             chunk_remarks = RunRemarks::from_outcomes(&outcomes);
             Ok(outcomes)

@@ -25,13 +25,13 @@ pub use self::offer::RiskOffer;
 pub use self::skips::{SkipReason, SkipReasons};
 use super::outcome::{done, malformed, refused, without_consequences};
 use super::trial::Trial;
-use crate::changes::SagaGuard;
+use crate::changes::ConfiguredGuards;
 use crate::changes::consent::requirements::RunRequirements;
 use crate::changes::engine::any_verb::{AnyVerb, BatchPreview, BatchTerms, PreviewState};
 use crate::changes::report::warnings::ItemWarnings;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemRow, PlannedItem};
 use crate::domain::judgement::Judge;
-use crate::domain::objection::{Objection, Warning};
+use crate::domain::objection::{Objection, Warning, WarningKind};
 use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, ALLOW_UNKNOWN_ORDER};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -117,7 +117,7 @@ impl PreviewDetail {
 
 pub(super) struct PreviewOptions<'a> {
     pub overrides: &'a [&'static str],
-    pub sagas: &'a SagaGuard,
+    pub guards: &'a ConfiguredGuards,
     /// The result of the dry run's rolled-back attempt.
     pub trial: &'a Trial,
     /// Whether the change has a prompt, at which the operator can accept a risk.
@@ -127,7 +127,7 @@ pub(super) struct PreviewOptions<'a> {
 
 impl PreviewOptions<'_> {
     fn terms(&self) -> BatchTerms<'_> {
-        BatchTerms::new(self.overrides, Some(self.sagas))
+        BatchTerms::new(self.overrides, Some(self.guards))
     }
 }
 
@@ -166,11 +166,11 @@ impl Preview {
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
         ids: &[Uuid],
-        sagas: &SagaGuard,
+        guards: &ConfiguredGuards,
     ) -> Result<Self> {
         let options = PreviewOptions {
             overrides: &verb.overrides(),
-            sagas,
+            guards,
             trial: &Trial::default(),
             will_prompt: true,
             detail: PreviewDetail::Nothing,
@@ -403,7 +403,8 @@ impl Preview {
             if prospect == ItemProspect::Ready {
                 let table = item.target.as_ref().map(|it| it.source_table.clone());
                 self.ready_tables.extend(table);
-                self.has_late_types |= item.is_allowed_to_be_late();
+                let mut warnings = item.warnings.iter();
+                self.has_late_types |= warnings.any(|it| it.kind == WarningKind::AllowedToBeLate);
             }
             if let Some(row) = item.target.as_ref().and_then(|target| target.row()) {
                 self.rows.push(PreviewedRow {

@@ -4,7 +4,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::{Preview, PreviewDetail, PreviewOptions};
-use crate::changes::SagaGuard;
+use crate::changes::ConfiguredGuards;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::trial::Trial;
 use crate::error::Result;
@@ -23,7 +23,7 @@ impl Preview {
     ) -> Result<Self> {
         let options = PreviewOptions {
             overrides: &verb.overrides(),
-            sagas: &SagaGuard::for_selection(&context.settings, selection),
+            guards: &ConfiguredGuards::for_selection(&context.settings, selection),
             trial: &Trial::default(),
             // The overrides of a stored plan are fixed, so no prompt can add one.
             will_prompt: false,

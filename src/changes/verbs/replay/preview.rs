@@ -10,7 +10,7 @@ use super::plan::ReplayItem;
 use super::verb::ReplayVerb;
 use crate::base::sentences::Sentences;
 use crate::changes::engine::guards;
-use crate::changes::{ItemBatch, SagaGuard, Verb};
+use crate::changes::{ConfiguredGuards, ItemBatch, Verb};
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::SuggestedFlags;
 use crate::domain::objection::{Objection, ObjectionCode};
@@ -140,14 +140,14 @@ pub async fn preview_replays(
     }
 
     let options = ReplayOptions::plain(context.console.is_interactive());
-    let sagas = SagaGuard::new(&context.settings);
+    let guards = ConfiguredGuards::new(&context.settings);
     let mut previews = BTreeMap::new();
     for (service, dead_letter_ids) in ids_by_service {
         let plan_replay = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
             let verb = ReplayVerb::new(options, &context.settings)?;
             let batch = ItemBatch::from_ids(&dead_letter_ids);
-            let mut planned = guards::plan(tx, &verb, batch, Some(&sagas)).await?;
+            let mut planned = guards::plan(tx, &verb, batch, Some(&guards)).await?;
             ReplayVerb::name_holders(&mut planned);
 
             let to_preview = |item: &PlannedItem<ReplayItem>| {

@@ -19,7 +19,7 @@ use crate::changes::engine::{bulk, guards};
 use crate::changes::verbs::dead_letters::save_before_images;
 use crate::changes::verbs::work_rows::append_woken;
 use crate::changes::{
-    HANDED_OVER, ItemBatch, Locks, OnLocked, RunnableMessage, SagaGuard, Verb, done, moved,
+    ConfiguredGuards, HANDED_OVER, ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved,
 };
 use crate::domain::audit_record::ReplayRecord;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
@@ -94,7 +94,7 @@ pub fn from_plan(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
 impl ReplayVerb {
     /// Fails if the saga definitions cannot be read.
     pub fn new(options: ReplayOptions, settings: &Settings) -> Result<Self> {
-        let guard = SagaGuard::new(settings);
+        let guard = ConfiguredGuards::new(settings);
         let sagas = guard.definitions(&options.overrides.override_flags())?;
 
         Ok(Self {
@@ -194,10 +194,6 @@ impl Verb for ReplayVerb {
         parameters
     }
 
-    fn late_types(&self) -> Option<&LateTypes> {
-        Some(&self.late_types)
-    }
-
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         let overrides = self.options.overrides;
         let skips_held = self.options.skip_held && !overrides.override_disposition;
@@ -215,7 +211,18 @@ impl Verb for ReplayVerb {
         tx: &mut ReadTx<'_>,
         batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
-        plan(tx, batch.ids, &self.options, self.judge.as_deref()).await
+        let mut planned = plan(tx, batch.ids, &self.options, self.judge.as_deref()).await?;
+        for item in &mut planned {
+            if item.has_objection(ObjectionCode::OrderUnknown)
+                && let Some(replay) = &item.facts
+                && let Some(allowance) = self.late_types.allow(&replay.message.choice.chosen.letter)
+            {
+                item.objections
+                    .retain(|it| it.code != ObjectionCode::OrderUnknown);
+                item.warnings.push(allowance);
+            }
+        }
+        Ok(planned)
     }
 
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<ReplayItem>) -> Option<RunnableMessage<'i>> {

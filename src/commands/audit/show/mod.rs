@@ -273,7 +273,8 @@ impl AuditShowArgs {
             } else if hidden_count > 0 && (row.messages.is_empty() || self.raw) {
                 let hidden = counted(hidden_count, "more item", "more items");
                 notes.push(format!(
-                    "Operation {id} has {hidden}. Raise --items to see all."
+                    "Operation {id} has {hidden}. Use --items {} to list them all.",
+                    self.count_matching(&row.operation)
                 ));
             }
             notes.extend(

@@ -15,7 +15,7 @@ use crate::base::text::{escape_terminal, truncate_width};
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::engine::guards;
 use crate::changes::verbs::replay::{EditVerb, ReplayOptions, ReplayVerb, object_to_uneditable};
-use crate::changes::{self, ItemBatch, SagaGuard, SelectedItems, Verb};
+use crate::changes::{self, ConfiguredGuards, ItemBatch, SelectedItems, Verb};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
@@ -110,10 +110,10 @@ impl DlqEditArgs {
             ..self.options
         };
         let replay = ReplayVerb::new(options, &context.settings)?;
-        let sagas = SagaGuard::new(&context.settings);
+        let guards = ConfiguredGuards::new(&context.settings);
         let original = context
             .store
-            .read(async |tx| read_editable_body(tx, &replay, &sagas, self.id).await)
+            .read(async |tx| read_editable_body(tx, &replay, &guards, self.id).await)
             .await?;
         // Older workers send by id (facts §18.10), and a replay places the followers by it.
         let original_id = original.as_ref().map(|original| original.message_id);
@@ -278,10 +278,10 @@ impl DlqEditArgs {
 async fn read_editable_body(
     tx: &mut ReadTx<'_>,
     replay: &ReplayVerb,
-    sagas: &SagaGuard,
+    guards: &ConfiguredGuards,
     id: Uuid,
 ) -> Result<Option<OriginalBody>> {
-    let mut planned = guards::plan(tx, replay, ItemBatch::from_ids(&[id]), Some(sagas)).await?;
+    let mut planned = guards::plan(tx, replay, ItemBatch::from_ids(&[id]), Some(guards)).await?;
     object_to_uneditable(&mut planned, tx.capabilities().recovery_rules());
     let is_ready = planned.iter().any(|item| {
         item.decisive_objections(&replay.overrides())

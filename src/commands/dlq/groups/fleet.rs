@@ -98,11 +98,9 @@ impl DlqGroupsArgs {
             };
             fleet.console.note(&counts.describe());
         }
-        if groups.len() < group_count {
-            fleet
-                .console
-                .note_omitted_groups((group_count - groups.len()) as u64);
-        }
+        fleet
+            .console
+            .note_omitted_groups(groups.len(), group_count as u64);
 
         let undecided = groups
             .iter()

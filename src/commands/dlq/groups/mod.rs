@@ -276,9 +276,8 @@ impl GroupList {
 
     fn print_notes(&self, context: &mut Context<'_>, filter: &DeadLetterFilter) {
         let console = &mut *context.console;
-        if self.omitted_count() > 0 {
-            console.note_omitted_groups(self.omitted_count());
-        }
+        let shown = self.rows.len();
+        console.note_omitted_groups(shown, shown as u64 + self.omitted_count());
         if console.layout().is_human_readable()
             && let Some(warning) = describe_mixed_groups(&self.rows)
         {

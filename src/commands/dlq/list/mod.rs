@@ -305,6 +305,10 @@ impl listing::PagedList for DeadLetterListing {
         ]
     }
 
+    fn note_when_long(&self) -> Option<&'static str> {
+        Some("To see what they are about, name a field, as in --columns payload.OrderNumber.")
+    }
+
     fn note_when_empty(&self) -> Option<&'static str> {
         self.filter.messages.note_when_nothing_found()
     }

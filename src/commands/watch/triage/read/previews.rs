@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use crate::base::sentences::{Sentences, as_sentence};
 use crate::base::text::counted;
-use crate::changes::SagaGuard;
+use crate::changes::ConfiguredGuards;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::preview::Preview;
 use crate::changes::verbs::dead_letters::NoteAuthor;
@@ -128,12 +128,12 @@ async fn preview_key(
 ) -> Result<KeyPreviews> {
     let ids: Vec<Uuid> = ids.take(MAX_PREVIEWED).collect();
 
-    let sagas = SagaGuard::new(&context.settings);
+    let guards = ConfiguredGuards::new(&context.settings);
     let mut previews = KeyPreviews::new();
     for (key, verb) in verbs {
         let read = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
-            Preview::for_prompt(tx, verb, &ids, &sagas).await
+            Preview::for_prompt(tx, verb, &ids, &guards).await
         };
 
         let preview = match context.store.read(read).await {
