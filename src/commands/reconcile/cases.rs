@@ -153,11 +153,6 @@ impl SagaCase {
         Some(&silent.probe)
     }
 
-    /// Whether its probes have failed before although no participant was down.
-    pub(super) fn is_known_to_fail(&self) -> bool {
-        self.last_probed.as_ref().is_some_and(|it| it.fails_alone)
-    }
-
     /// Why the probes' answers rule out the repair that its policy would make.
     fn find_anomaly(&self, definition: &SagaDefinition) -> Option<String> {
         let policy = self.policy();
@@ -403,8 +398,8 @@ pub(super) struct Reconciliation {
     /// The cases, most urgent first. Within one urgency, those that are not overdue come first,
     /// then the longest overdue.
     pub cases: Vec<SagaCase>,
-    /// The number of cases beyond the limit.
-    pub over_limit_count: u64,
+    /// The cases beyond the limit, of which only the stored answers are known.
+    pub unexamined: Vec<SagaCase>,
     /// Sagas that have no id, or that may or may not be overdue.
     pub overdue_unknown_count: u64,
     /// Sagas that could not be compared with the ledger.
@@ -426,11 +421,10 @@ impl Reconciliation {
         let has_case = |id: &String| self.cases.iter().any(|case| case.saga_id == *id);
         let without_case = ids.iter().filter(|id| !has_case(id)).collect();
 
-        self.over_limit_count = self.cases.len().saturating_sub(limit) as u64;
-        if self.over_limit_count > 0 {
+        if self.cases.len() > limit {
             self.take_turns(limit);
+            self.unexamined = self.cases.split_off(limit);
         }
-        self.cases.truncate(limit);
         without_case
     }
 
@@ -464,7 +458,10 @@ impl Reconciliation {
             .console
             .start_progress("probing participants", Some(remaining_probes));
 
-        for case in &mut self.cases {
+        // The others go first, because their answers show whether a participant is down.
+        let mut cases = Vec::from_iter(&mut self.cases);
+        cases.sort_by_key(|case| case.was_silent());
+        for case in cases {
             if limits.too_many_unanswered(*prober, remaining_probes) {
                 break;
             }
@@ -472,7 +469,7 @@ impl Reconciliation {
             if case.saga.is_some() {
                 case.probed_at = context.store.server_now();
                 case.answers = prober.probe_all(context, definition, &case.saga_id).await?;
-                if case.silent_probe().is_some() && case.is_known_to_fail() {
+                if case.silent_probe().is_some() && !case.suggests_outage(*prober) {
                     prober.silent_saga_count -= 1;
                 }
                 remaining_probes -= probes_per_saga;

@@ -1,15 +1,49 @@
 //! Carries the answers of the probes from one run to the next. They never decide a repair, but only
-//! which sagas are examined first, and which silence suggests an outage.
+//! which sagas are examined first, which silence suggests an outage, and what is posted.
 
 use std::collections::BTreeSet;
 
-use super::cases::Reconciliation;
-use crate::domain::saga::SagaDefinition;
+use super::cases::{Reconciliation, SagaCase};
+use crate::domain::invariant::RepairPolicy;
+use crate::domain::saga::probed::ProbedSaga;
+use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
 use crate::sagas::findings::FindingScope;
+use crate::sagas::probe::Prober;
 use crate::session::context::Context;
 use crate::store::operator::probed_sagas;
 use crate::store::{CommitMode, ReadTx};
+
+impl SagaCase {
+    /// The answers of this run, or else the stored ones if the saga hasn't changed since.
+    pub(super) fn known_answers(&self) -> Option<&ProbedSaga> {
+        let known = self.probed.as_ref().or(self.last_probed.as_ref())?;
+        (known.revision == self.saga.as_ref()?.revision()).then_some(known)
+    }
+
+    pub(super) fn was_silent(&self) -> bool {
+        self.last_probed
+            .as_ref()
+            .is_some_and(|it| it.silent_probe.is_some())
+    }
+
+    /// Whether its probes have failed before although no participant was down.
+    fn is_known_to_fail(&self) -> bool {
+        self.last_probed.as_ref().is_some_and(|it| it.fails_alone)
+    }
+
+    /// Whether it has ended and no job would repair it, so that nothing waits for its probes.
+    pub(super) fn is_only_watched(&self) -> bool {
+        let has_ended = self.status.and_then(SagaStatus::is_terminal) == Some(true);
+        has_ended && self.policy() == RepairPolicy::Human
+    }
+
+    /// Whether a missing answer about it counts as a sign that a participant is down.
+    pub(super) fn suggests_outage(&self, prober: Prober) -> bool {
+        let fails_alone = self.is_known_to_fail() || (self.was_silent() && prober.has_full_answers);
+        !fails_alone && !self.is_only_watched()
+    }
+}
 
 impl Reconciliation {
     pub(super) async fn recall_probes(
@@ -43,11 +77,7 @@ impl Reconciliation {
 
         self.cases.sort_by_cached_key(|case| {
             let probed_at = case.last_probed.as_ref().map(|it| it.at);
-            (
-                case.urgency(),
-                !preferred.contains(&case.saga_id),
-                probed_at,
-            )
+            (!preferred.contains(&case.saga_id), probed_at)
         });
     }
 

@@ -77,8 +77,8 @@ pub struct ReconcileArgs {
     /// Run at most N probes per second
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = at_least(1_u32))]
     rate: u32,
-    /// Maximum number of sagas to examine; invariant violations come first, and the others take
-    /// turns from run to run
+    /// Maximum number of sagas to examine; they take turns from run to run, beginning with
+    /// invariant violations
     #[arg(long, value_name = "N", default_value_t = DEFAULT_LIMIT, value_parser = at_least(1_u32))]
     limit: u32,
     #[command(flatten)]

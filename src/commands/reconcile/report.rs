@@ -72,7 +72,7 @@ fn build_summary(reconciliation: &Reconciliation, prober: Prober, applied: bool)
         );
     }
     for (name, number) in [
-        ("left_out", reconciliation.over_limit_count),
+        ("left_out", reconciliation.unexamined.len() as u64),
         ("asked", prober.probe_count),
         ("unanswered", prober.unknown_count),
         ("overdue_unknown", reconciliation.overdue_unknown_count),
@@ -256,7 +256,7 @@ fn suggest_decision(definition: &SagaDefinition, case: &SagaCase) -> NextStep {
 fn print_omissions(context: &mut Context<'_>, reconciliation: &Reconciliation) {
     for (count, rest) in [
         (
-            reconciliation.over_limit_count,
+            reconciliation.unexamined.len() as u64,
             "not examined. Raise --limit to include more.",
         ),
         (

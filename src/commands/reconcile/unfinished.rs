@@ -16,7 +16,11 @@ const MAX_NAMED_SAGAS: usize = 2;
 /// Returns a sentence for each kind of work that `--apply` has left, the most urgent first.
 pub(super) fn describe(reconciliation: &Reconciliation) -> UnfinishedStep {
     let mut groups = BTreeMap::<Setback<'_>, Vec<&SagaCase>>::new();
-    for case in &reconciliation.cases {
+    for case in reconciliation
+        .cases
+        .iter()
+        .chain(&reconciliation.unexamined)
+    {
         if let Some(setback) = Setback::of(case) {
             groups.entry(setback).or_default().push(case);
         }
@@ -25,7 +29,7 @@ pub(super) fn describe(reconciliation: &Reconciliation) -> UnfinishedStep {
     let mut step = UnfinishedStep::default();
     for (setback, mut cases) in groups {
         // Only the first few are named.
-        cases.sort_by_key(|case| case.is_known_to_fail());
+        cases.sort_by_key(|case| case.was_silent());
         step.sentences.push(setback.describe(&cases));
 
         if setback == Setback::OverLimit {
@@ -36,27 +40,28 @@ pub(super) fn describe(reconciliation: &Reconciliation) -> UnfinishedStep {
             step.subjects
                 .extend((refund_count > 0).then(|| "refunds".to_owned()));
         } else {
-            step.subjects
-                .extend(cases.iter().map(|case| case.saga_id.clone()));
+            step.subjects.extend(
+                cases
+                    .iter()
+                    .map(|case| format!("{} {setback:?}", case.saga_id)),
+            );
         }
     }
 
-    if reconciliation.over_limit_count > 0 {
-        let sagas = counted(
-            reconciliation.over_limit_count,
-            "more saga was",
-            "more sagas were",
-        );
-        step.sentences
-            .push(format!("{sagas} not examined (--limit)."));
+    let unexamined_count = reconciliation.unexamined.len() as u64;
+    if unexamined_count > 0 {
+        let sagas = counted(unexamined_count, "more saga was", "more sagas were");
+        step.sentences.push(format!(
+            "{sagas} not examined, and may be paid. Raise --limit."
+        ));
         step.subjects.push("unexamined".to_owned());
-        step.count += reconciliation.over_limit_count;
+        step.count += unexamined_count;
     }
     step
 }
 
 /// Why a saga that a job would repair is still not repaired.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Setback<'c> {
     Failed,
     FailedEarlier,
@@ -76,10 +81,12 @@ impl<'c> Setback<'c> {
             Some(_) => Some(Self::Refused),
             None if next_step == Some(NextRepairStep::Human) => Some(Self::FailedEarlier),
             None if case.has_proposed_repair() => Some(Self::OverLimit),
-            None => match &case.probed.as_ref()?.anomaly {
-                Some(anomaly) => Some(Self::Anomaly(anomaly)),
-                None => case.silent_probe().map(Self::SilentProbe),
-            },
+            None if case.is_only_watched() => None,
+            None => {
+                let known = case.known_answers()?;
+                let anomaly = known.anomaly.as_deref().map(Self::Anomaly);
+                anomaly.or(known.silent_probe.as_deref().map(Self::SilentProbe))
+            }
         }
     }
 

@@ -15,8 +15,8 @@ use crate::base::instant::Instant;
 pub const AFTER_COMPENSATION: &str = "after-compensation";
 
 const DAY: Duration = Duration::from_hours(24);
-/// How long a compensated saga is probed again.
-pub const WATCH_TIME: Duration = Duration::from_hours(7 * 24);
+/// How long a compensated saga is probed again: a week, and the day on which that is checked last.
+pub const WATCH_TIME: Duration = Duration::from_hours(8 * 24);
 
 /// A compensation that the probes have confirmed.
 #[derive(Clone, Debug)]

@@ -224,7 +224,7 @@ fn summarize_losses(losses: &[InvariantFinding]) -> String {
 fn describe_loss(finding: &InvariantFinding) -> String {
     let problem = finding.details["problem"].as_str();
     format!(
-        "The {} saga {} was refunded, but {}.",
+        "The {} saga {} was refunded or cancelled, but {}.",
         finding.saga.as_deref().unwrap_or_default(),
         finding.saga_id.as_deref().unwrap_or(&finding.key),
         problem.unwrap_or("has a new problem"),

@@ -271,3 +271,24 @@ async fn sagas_that_need_a_person_do_not_fill_the_limit_of_every_run(db: TestDat
 
     assert_eq!(db.scalar::<Uuid>("SELECT checkout FROM refunds").await, due);
 }
+
+#[suite::test(era(EPlus))]
+async fn many_silent_sagas_stop_only_one_run(db: TestDatabase) {
+    let [silent @ .., due] = insert_sagas::<7>(&db).await;
+    let config = silent_for(&silent);
+
+    reconcile(&db, &config, APPLY).expect_status(1);
+
+    assert_eq!(run_job(&db, &config).await, [due]);
+}
+
+#[suite::test(era(EPlus))]
+async fn silence_about_refunded_sagas_is_no_outage(db: TestDatabase) {
+    let sagas = insert_sagas::<2>(&db).await;
+    assert_eq!(run_job(&db, &prompt_config()).await, sagas);
+    super::aftermath::pass_days(&db, 7).await;
+
+    let job = reconcile(&db, &silent_for(&sagas), APPLY).expect_status(0);
+
+    assert_eq!(rows(&job).len(), 2);
+}

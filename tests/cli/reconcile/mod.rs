@@ -82,15 +82,16 @@ async fn a_participant_that_is_down_stops_all_repairs() {
         checkout_id(3)
     );
     let config = config_with_policy("compensate").replace("count(*) > 0 AS durable", &silent);
+
+    // A command is suggested only if it would be accepted, and then in full.
+    let advice = "--apply --max-repairs";
+    let proposed = reconcile(&db, &config, &["--dry-run"]).expect_status(1);
+    assert!(!proposed.stderr.contains(advice), "{}", proposed.stderr);
+
     let output = reconcile(&db, &config, APPLY).expect_status(1);
     assert_eq!(output.json()["summary"]["applied"], false);
     screens.add_stderr(&output);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
-
-    // A command is suggested only if it would be accepted, and then in full.
-    let advice = "--apply --max-repairs";
-    let proposed = reconcile(&db, &config, &[]).expect_status(1);
-    assert!(!proposed.stderr.contains(advice), "{}", proposed.stderr);
 
     let proposed = reconcile(&db, &config, &["--max-unknown", "80%"]).expect_status(0);
     proposed.assert_stderr_contains(&format!("{advice} 2`"));

@@ -217,11 +217,26 @@ async fn a_refunded_saga_is_watched_until_its_probe_has_answered(db: TestDatabas
 
     for (days, config, expected) in [
         (1, silent_for(&[saga]), ""),
-        (5, silent_for(&[saga]), "shipment/unanswered"),
+        (5, silent_for(&[saga]), ""),
+        (1, silent_for(&[saga]), "shipment/unanswered"),
         (3, prompt_config(), "shipment"),
     ] {
         pass_days(&db, days).await;
         reconcile(&db, &config, &[]);
         assert_eq!(db.scalar::<String>(open).await, expected);
     }
+}
+
+#[suite::test(era(EPlus))]
+async fn a_job_posts_what_the_look_has_found_beyond_its_limit(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    let [overcharged, _] = insert_sagas(&db).await;
+    let overcharge = format!("UPDATE captures SET amount = 400 WHERE checkout = '{overcharged}'");
+    db.execute(&overcharge).await;
+    reconcile(&db, &prompt_config(), &["--limit", "1"]);
+
+    let step = ONE_REPAIR.replace("--max-repairs", "--limit");
+    let problems = team.run_job("the job", &prompt_config(), &step);
+
+    assert!(problems[0].to_string().contains(&overcharged.to_string()));
 }
