@@ -81,6 +81,7 @@ pub struct RowTraces {
     pub is_behind_parked: bool,
     pub due_at: Option<Instant>,
     pub has_failed: bool,
+    pub is_leased: bool,
     pub attempts: Option<i32>,
     pub error: Option<String>,
     /// Whether its event was stored, or its projection's cursor has passed it, since the change.
@@ -229,11 +230,12 @@ impl MessageHistory {
         }
     }
 
-    /// A new row has no failed bit. Other changes leave it, so it counts only if the row was claimed
-    /// since.
+    /// A new row has no failed bit. Other changes leave it, so it counts only if an attempt has
+    /// ended since. A claim raises the count before its attempt has run.
     fn has_failed_in_queue(&self) -> bool {
         let is_new_row = self.change.is_copy || self.change.action() == Some(ChangeAction::Replay);
-        self.row.has_failed && (is_new_row || self.row.attempts > Some(self.change.attempts))
+        let ended_count = self.row.attempts.unwrap_or_default() - i32::from(self.row.is_leased);
+        self.row.has_failed && (is_new_row || ended_count > self.change.attempts)
     }
 
     fn find_evidence(&self, rules: &ServiceRules) -> Option<Evidence> {

@@ -71,6 +71,7 @@ columns!(RowTraces {
     is_behind_parked,
     due_at,
     has_failed,
+    is_leased,
     attempts,
     error,
     has_left_trace,

@@ -297,6 +297,12 @@ async fn a_lost_copy_leads_to_another_edit_and_not_to_the_original(db: TestDatab
     let mut message = Message::insert(&db).await;
     let original = message.id;
     message.take(Edit, &mut worker).await;
+
+    let edit = "dlq edit --body - --allow-out-of-order --override-disposition --again";
+    let too_early = format!("{edit} {original} --reason r --yes");
+    let too_early = Whizbang::new(&db).args(too_early.split(' ')).stdin("{}");
+    too_early.run().expect_status(6);
+
     message.take(IsSent, &mut worker).await;
     message.id = original;
 
@@ -305,7 +311,6 @@ async fn a_lost_copy_leads_to_another_edit_and_not_to_the_original(db: TestDatab
     show.assert_stdout_contains("`dlq edit` with --override-disposition --again");
     assert!(!show.stdout.contains("replay it anyway"), "{show:#?}");
 
-    let edit = "dlq edit --body - --allow-out-of-order --override-disposition --again";
     let report = message.change(edit, "{}");
     assert!(report.to_string().contains("both copies"), "{report}");
 }
@@ -347,4 +352,22 @@ async fn each_way_to_run_a_message_says_when_a_restart_is_needed(db: TestDatabas
             assert_eq!(warns, needs_restart, "{preview:#?}");
         }
     }
+}
+
+#[suite::test(each_era(C, D, EPlus))]
+async fn a_retried_message_has_not_failed_again_while_it_runs(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let id = db.insert(Row::outbox()).await;
+    worker.claim(WorkTable::Outbox).await;
+    worker.fail(WorkTable::Outbox, id, "it fails").await;
+    let run = |line: &str| Whizbang::new(&db).args(line.split(' ')).run().json();
+    let retry = run(&format!("retry {id} --reason r --yes -o json"));
+    let operation = retry["summary"]["operation_id"].as_str().unwrap();
+    let show = format!("operation show {operation} --outcomes -o json");
+
+    assert_eq!(worker.claim(WorkTable::Outbox).await.len(), 1);
+    assert_eq!(run(&show)["data"][0]["outcome"], "waiting");
+
+    worker.fail(WorkTable::Outbox, id, "it fails").await;
+    assert_eq!(run(&show)["data"][0]["outcome"], "failing");
 }

@@ -18,6 +18,7 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{WorkTable, short_table_name};
 use crate::error::{Error, Result};
 use crate::store::operator::images;
+use crate::store::service::work_rows;
 use crate::store::service::writes::dispositions::{self, OperatorDecision, OperatorNote};
 use crate::store::service::writes::edits::{self, EditOutcome};
 use crate::store::service::writes::{replay, result_check, wakeups};
@@ -67,6 +68,14 @@ impl Verb for EditVerb {
             }
 
             if let Some(copy) = replay.message.details.edited_copy {
+                let rows = work_rows::fetch_by_id(tx, &[copy]).await?;
+                let mut rows = rows.iter().filter_map(|(_, row)| row.as_read());
+                if rows.any(|row| row.processed_at.is_none()) {
+                    let message =
+                        format!("Its earlier copy, {copy}, is still queued. Undo that edit first.");
+                    item.objections
+                        .push(Objection::new(ObjectionCode::AlreadyBack, message));
+                }
                 item.warnings.push(Warning::general(format!(
                     "It was edited before. Unless that copy, {copy}, was lost, receivers will \
                      handle both copies."

@@ -51,6 +51,12 @@ pub fn summarize(items: &[MessageOutcome]) -> String {
     })
 }
 
+/// Says what the outcomes don't prove.
+pub fn blind_spots(items: &[MessageOutcome]) -> impl Iterator<Item = &'static str> {
+    let labels = BTreeSet::from_iter(items.iter().map(|item| item.outcome.label()));
+    labels.into_iter().filter_map(OutcomeLabel::blind_spot)
+}
+
 /// Warns about the first few messages that failed again, with their new errors.
 pub fn warn_about_failures(console: &mut Console, operation: Uuid, failures: &[&MessageOutcome]) {
     for item in failures.iter().take(MAX_LISTED_FAILURES) {
@@ -184,8 +190,7 @@ pub(super) fn print(
         }
     }
 
-    let labels = BTreeSet::from_iter(items.iter().map(|item| item.outcome.label()));
-    for blind_spot in labels.into_iter().filter_map(OutcomeLabel::blind_spot) {
+    for blind_spot in blind_spots(items) {
         console.note(blind_spot);
     }
     suggest_steps(console, id, items.iter());

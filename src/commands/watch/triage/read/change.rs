@@ -76,9 +76,11 @@ async fn find_undo_refusal(
 
 fn summarize(id: Uuid, items: &[MessageOutcome], layout: &Layout) -> MessageOutcomes {
     let outcomes = || items.iter().map(|item| item.outcome);
+    let mut screen = outcomes::draw(id, items, layout);
+    screen.lines(outcomes::blind_spots(items));
     MessageOutcomes {
         summary: outcomes::summarize(items),
-        screen: outcomes::draw(id, items, layout),
+        screen,
         has_failures: outcomes().any(Outcome::has_failed_again),
         is_pending: outcomes().any(Outcome::is_pending),
     }

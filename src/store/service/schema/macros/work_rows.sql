@@ -161,6 +161,7 @@ work_state_columns($row) :=
 outcome_row_columns($row, $id) :=
     $id IS NOT NULL AS exists, $id IS NOT NULL AND $row.processed_at IS NULL AS waits,
     is_parked($row) IS TRUE AS is_parked, has_failed($row) IS TRUE AS has_failed, $row.attempts,
+    is_leased($row) IS TRUE AS is_leased,
     error_start($row.error) AS error, CASE WHEN $row.scheduled_for > now() THEN $row.scheduled_for END AS due_at;
 
 -- The version that `migrate run --stand-alone` wrote. It is null if a service created the schema, or has migrated it since.
