@@ -253,7 +253,7 @@ async fn unknown_id_error(context: &mut Context<'_>, spaces: &[IdSpace], word: &
         "dead letter or queued message"
     };
     Error::usage(format!("no {kinds} has the id {word}"))
-        .hint("a message that has been processed since you saw it needs its whole id")
+        .hint("if the message has already been processed, use its whole id")
 }
 
 /// Whether dead letters have this group. The answer is no if it would take long.

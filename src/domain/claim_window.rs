@@ -93,7 +93,7 @@ impl MovedFollowers {
 /// Describes the risk of postponing an inbox event that has [`MANY_WAITING_EVENTS`] behind it.
 pub fn describe_narrowed_window() -> String {
     format!(
-        "The service keeps holding the blocked events, so it takes less other work. As few as \
+        "The blocked events stay leased, so the service claims fewer other messages. As few as \
          {SMALLEST_WINDOW} blocked messages can then stop the outbox or the projections, until you \
          use `unpark` or `promote`."
     )

@@ -124,8 +124,8 @@ pub fn recovery_scan_note(rules: RecoveryRules) -> String {
 
     format!(
         "The service checks for due dead letters every {interval}, but only about once an hour \
-         while it is busy. A message that it retries loses {loses}, which `replay` \
-         preserves{except}."
+         while it is busy. A message that it retries loses {loses}. `replay` avoids this \
+         loss{except}."
     )
 }
 

@@ -66,8 +66,8 @@ pub fn projection_warning() -> Warning {
 
 pub fn passed_warning() -> Warning {
     Warning::new(
-        "The projection has already passed it, and has to rewind if it runs.",
-        "Their projections have already passed them, and have to rewind if they run.",
+        "The projection is already past this event, and must rewind to apply it.",
+        "Their projections are already past these events, and must rewind to apply them.",
     )
 }
 

@@ -213,7 +213,7 @@ pub fn describe_holds_until_deploy(vitals: &ServiceVitals) -> Option<(String, Op
         staying => Some(format!("{staying} of them")),
     };
     let caveat = staying.map(|them| {
-        format!("An ordinary deploy won't release {them}. A replay is needed after the fix.")
+        format!("An ordinary deploy won't release {them}. Use `replay` after the fix.")
     });
     let at_least = if vitals.partial_tables.contains(&TablePart::DeadLetters) {
         "at least "

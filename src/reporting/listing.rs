@@ -54,8 +54,8 @@ impl PageArgs {
 
     /// How many rows of a page to print. A list begins with what matters most, and that must not
     /// scroll away.
-    pub fn printed_limit(&self, layout: &Layout) -> u64 {
-        match (self.limit, layout.room_for_rows(OTHER_SCREEN_LINES)) {
+    pub fn printed_limit(&self, layout: &Layout, other_lines: usize) -> u64 {
+        match (self.limit, layout.room_for_rows(other_lines)) {
             (None, Some(room)) => DEFAULT_LIMIT.min(room as u64),
             _ => self.limit(),
         }
@@ -248,7 +248,7 @@ pub async fn run<L: PagedList>(
     }
     if (is_cut_to_fit || page.next.is_some())
         && !page.is_requested
-        && context.console.layout().columns.is_none()
+        && context.console.layout().shows_screen()
         && let Some(note) = list.note_when_long()
     {
         context.console.note(note);
@@ -297,7 +297,7 @@ async fn print_page<L: PagedList>(
 
     let Context { console, store, .. } = context;
     let limit = page_args.limit();
-    let printed_limit = page_args.printed_limit(console.layout());
+    let printed_limit = page_args.printed_limit(console.layout(), OTHER_SCREEN_LINES);
     // A script that pages shouldn't count all rows each time.
     let needs_totals = console.layout().shows_screen() || !page_args.is_requested();
     let mut count = 0;

@@ -111,7 +111,7 @@ async fn list_due(
     }
 
     let now = tx.now();
-    let since = now.saturating_sub(WATCH_TIME);
+    let since = last_check_at.unwrap_or(now).saturating_sub(WATCH_TIME);
     let mut confirmed =
         repairs::list_confirmed(tx, &definition.name, since, with_findings.clone()).await?;
     confirmed.retain(|compensation| {

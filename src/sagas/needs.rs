@@ -208,7 +208,7 @@ pub fn suggest_step(
         SagaStatus::Compensating => (command!("saga probe {id}"), ASK_PARTICIPANTS),
         _ if is_automatic => (
             command!("reconcile {} --id={id}", quote(&definition.name)),
-            "see which repair fits",
+            "see the proposed repair",
         ),
         _ => (command!("saga probe {id}"), ASK_PARTICIPANTS),
     };

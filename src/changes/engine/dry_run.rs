@@ -74,8 +74,8 @@ impl ChangeRun<'_> {
         }
         if is_requester {
             context.console.note(
-                "This dry run is only a preview, because requesters can't make a trial. The runner \
-                 decides whether the change needs approval.",
+                "This dry run is only a preview, because your role can only request changes. The \
+                 runner decides whether the change needs approval.",
             );
         } else if is_reader {
             context

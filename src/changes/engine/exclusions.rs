@@ -166,8 +166,8 @@ async fn refuse_near_miss(
         {
             let pattern = format_flag(kind, &exclusion.unchecked_pattern());
             Err(refusal(&spellings).hint(format!(
-                "if you are sure of the name, although the service shows no trace of it, \
-                 `{pattern}` skips this check"
+                "this type wasn't found in the service. If the name is correct, `{pattern}` skips \
+                 this check"
             )))
         }
         _ => Ok(()),

@@ -140,7 +140,7 @@ fn describe_prompt(prompt: &Preview) -> String {
         " in order"
     };
 
-    let start = "On a terminal and without --yes, a prompt would offer";
+    let start = "On a terminal without --yes, you could choose to run";
     match expected.changed() - in_order {
         0 => format!("{start} {about}{in_order}, including those that failed during an outage."),
         at_risk if in_order == 0 => format!("{start} {at_risk} whose order is unknown."),

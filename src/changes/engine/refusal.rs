@@ -90,7 +90,7 @@ impl ChangeRun<'_> {
                 Some(id) => command!("dlq show {id}"),
                 None => command!("message show {}", target.message_id),
             },
-            "look before you override the refusal",
+            "check the message before overriding",
         );
         let purpose = "repeat the change".to_owned();
         Ok(self.steps_with_flags(context, &[], &flags, look, purpose))

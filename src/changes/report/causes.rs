@@ -95,7 +95,7 @@ impl CauseWording {
             ErrorCause::NeedsAFix => Self {
                 singular: "needs a fix",
                 plural: "need a fix",
-                advice: "Until one is deployed, a retry will fail too.",
+                advice: "Retries will fail until the fix is deployed.",
             },
             ErrorCause::Rejected => Self {
                 singular: "was rejected",

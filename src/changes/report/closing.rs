@@ -106,7 +106,7 @@ pub fn print_follow_up(
     let (check, purpose) = match action {
         action if action.runs_messages() => (
             command!("operation watch {operation}"),
-            format!("see what becomes of {them}"),
+            format!("see what happens to {them}"),
         ),
         ChangeAction::Promote if tally.done <= MAX_MESSAGES_TO_REPORT => (
             command!("message report {operation}"),
@@ -119,7 +119,7 @@ pub fn print_follow_up(
         // An unhold may have restored another hold, so nothing need be due.
         ChangeAction::Unhold => (
             command!("audit show {operation}"),
-            format!("see what becomes of {them}"),
+            format!("see what happens to {them}"),
         ),
         ChangeAction::RetryByService | ChangeAction::Sweep | ChangeAction::ReleaseCohort => (
             command!("dlq due"),

@@ -168,14 +168,14 @@ pub(super) fn advise(preview: &Preview) -> Option<String> {
     let who = match &destinations[..] {
         // The dialog for a single message has little room.
         _ if preview.member_count == 1 => {
-            let advice = "whizbang can't know. Ask the receiver's team whether that is safe.";
+            let advice = "whizbang can't tell. Ask the receiving team if a late one is safe.";
             return Some(advice.to_owned());
         }
         [only] => format!("The team behind {only} knows"),
         few @ [_, _, ..] if few.len() <= MAX_DESTINATIONS => {
             format!("The teams behind {} know", list_in_prose(few))
         }
-        _ => "The receivers' teams know".to_owned(),
+        _ => "The receiving teams know".to_owned(),
     };
     Some(format!(
         "Finished messages leave no record, so whizbang can't check the order. {who} whether a \
@@ -198,7 +198,7 @@ pub(super) fn describe_automatic_retry(preview: &Preview, now: Instant) -> Optio
     let wait = offer.last_retry_at?.since(now).unwrap_or_default();
     let wait = format_coarse(Duration::from_secs(wait.as_secs() / 60 * 60) + SCAN_INTERVAL);
     Some(format!(
-        "The service would retry {whom} by itself in about {wait} or later, with the same risk. A \
-         hold prevents that."
+        "The service would retry {whom} anyway in about {wait} or more, possibly out of order. A \
+         hold prevents that retry."
     ))
 }

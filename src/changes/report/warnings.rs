@@ -16,11 +16,11 @@ const MAX_RECORDED_KINDS: usize = 8;
 #[derive(Clone, Debug, Default)]
 pub struct ItemWarnings {
     /// The key is the wording for many items.
-    kinds: BTreeMap<String, WarningKind>,
+    kinds: BTreeMap<String, WarningGroup>,
 }
 
 #[derive(Clone, Debug)]
-struct WarningKind {
+struct WarningGroup {
     count: u64,
     /// The id of the first item with this warning.
     first_id: String,
@@ -53,7 +53,7 @@ impl ItemWarnings {
             }
 
             let kind = self.kinds.entry(warning.about_many.clone());
-            let kind = kind.or_insert_with(|| WarningKind {
+            let kind = kind.or_insert_with(|| WarningGroup {
                 count: 0,
                 first_id: requested_id.to_string(),
                 first: warning.clone(),
@@ -80,13 +80,13 @@ impl ItemWarnings {
             .map(|kind| (kind.count, kind.text()))
     }
 
-    fn most_frequent_first(&self) -> Vec<&WarningKind> {
-        let mut kinds: Vec<&WarningKind> = self.kinds.values().collect();
+    fn most_frequent_first(&self) -> Vec<&WarningGroup> {
+        let mut kinds: Vec<&WarningGroup> = self.kinds.values().collect();
         kinds.sort_by_key(|kind| Reverse(kind.count));
         kinds
     }
 
-    fn for_people(&self) -> impl Iterator<Item = &WarningKind> {
+    fn for_people(&self) -> impl Iterator<Item = &WarningGroup> {
         let kinds = self.most_frequent_first().into_iter();
         kinds.filter(|kind| !kind.first.is_minor())
     }
@@ -111,7 +111,7 @@ impl ItemWarnings {
 
     /// Formats the warnings of a sample, in which each item stands for `scale` items.
     pub fn format_estimates(&self, scale: f64) -> Vec<String> {
-        let format_line = |kind: &WarningKind| {
+        let format_line = |kind: &WarningGroup| {
             let count = (kind.count as f64 * scale).round();
             format!("(about {count}) {}", kind.first.about_many)
         };
@@ -119,7 +119,7 @@ impl ItemWarnings {
     }
 
     pub fn to_json(&self) -> Value {
-        let to_json = |kind: &WarningKind| {
+        let to_json = |kind: &WarningGroup| {
             let message = kind.first.about_one.to_string();
             json!({"count": kind.count, "id": kind.first_id, "message": message})
         };
@@ -130,7 +130,7 @@ impl ItemWarnings {
     }
 }
 
-impl WarningKind {
+impl WarningGroup {
     fn text(&self) -> String {
         match self.count {
             1 => self.first.about_one.to_string(),

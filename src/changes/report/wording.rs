@@ -68,8 +68,8 @@ impl ActionWording {
             Action::Retry => Self::new("Retry", "Scheduled a retry of", MESSAGE),
             Action::Release => Self::new("Release the lease on", "Released the lease on", MESSAGE),
             Action::SetAside => Self::new(
-                "Set aside the followers of",
-                "Set aside the followers of",
+                "Set aside the messages behind",
+                "Set aside the messages behind",
                 MESSAGE,
             ),
             Action::Replay => Self::new("Replay", "Replayed", DEAD_LETTER),

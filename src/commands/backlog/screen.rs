@@ -80,8 +80,8 @@ fn draw_details(schedule: &BacklogSchedule, counts: &WorkCountsByTable, layout: 
     if let (Some(first), Some(last)) = (scheduled.earliest(), scheduled.latest()) {
         let (first, last) = (layout.format_due(first), layout.format_due(last));
         screen.gap().line(match scheduled.count() {
-            1 => format!("The one that isn't ready is due {first}."),
-            _ => format!("The first that isn't ready is due {first}, and the last {last}."),
+            1 => format!("The only scheduled message is due {first}."),
+            _ => format!("The first scheduled message is due {first}, and the last {last}."),
         });
     }
 

@@ -1,7 +1,9 @@
 //! What to run next for a group of hits, and what to know before running it.
 
-use super::group::{GroupKind, HitGroup};
+use super::group::{GroupKind, HitGroup, HitState};
+use super::timeline::is_open_letter;
 use crate::base::sentences::{Sentences, as_sentence};
+use crate::changes::verbs::replay::ReplayPreview;
 use crate::commands::dlq::show::LetterAdvice;
 use crate::commands::stream::blocked::explain::{remedy_lines, useful_remedies};
 use crate::commands::stream::blocked::queue::remedy_steps;
@@ -146,6 +148,14 @@ impl HitGroup {
             .filter(|replay| replay.is_replayable)
             .count();
 
+        let needs_flag = |(replay, state): (&ReplayPreview, &HitState)| {
+            is_open_letter(*state)
+                && replay
+                    .flags_in_bulk
+                    .as_ref()
+                    .is_none_or(|it| !it.is_empty())
+        };
+
         Some(match &self.replays[..] {
             [only] if only.is_replayable => FollowUp::Reassurance(only.describe()),
             [only] => FollowUp::Caveat(only.describe()),
@@ -155,12 +165,14 @@ impl HitGroup {
                 FollowUp::Caveat(if is_shared {
                     format!("A replay would skip all of them. {}", first.about_many)
                 } else {
-                    "None of them can be replayed without a further decision.".to_owned()
+                    "A replay would skip all of them. Its preview says why.".to_owned()
                 })
             }
-            _ => FollowUp::Caveat(format!(
-                "Only {replayable_count} of them can be replayed without a further decision."
-            )),
+            // A follower needs no flag if it is replayed together with those before it.
+            all if all.iter().zip(&self.states).any(needs_flag) => FollowUp::Caveat(
+                "A replay would skip some of them. Its preview says why.".to_owned(),
+            ),
+            _ => return None,
         })
     }
 

@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 
 use self::group::HitGroup;
 use self::sagas::FoundSagas;
+use self::timeline::SearchResult;
 use crate::base::duration::{self, format_exact};
 use crate::base::sentences::list_in_prose;
 use crate::base::time_input::parse_duration;
@@ -285,10 +286,18 @@ impl FindArgs {
         }
         let mut steps = screen::next_steps(&rows);
         if let Some(saga) = &sagas.stuck {
-            steps.insert(0, saga.step.clone());
+            // A dead letter is the likely cause, so its step stays first.
+            let has_letters = rows.iter().any(|row| row.group.dead_since.is_some());
+            steps.insert(usize::from(has_letters).min(steps.len()), saga.step.clone());
         }
+        let search = SearchResult {
+            is_complete: self.places.is_empty() && extents.iter().all(|it| it.gap.is_none()),
+            has_blocked_stream: rows.iter().any(|it| !it.group.blocked_lanes.is_empty()),
+            dead_since: rows.iter().filter_map(|it| it.group.dead_since).min(),
+            stuck_saga: sagas.stuck.as_ref(),
+        };
         let status = show_answer(context, &KIND, &rows, &summary, steps, |layout| {
-            screen::draw(query, &rows, &extents, sagas.stuck.as_ref(), layout)
+            screen::draw(query, &rows, &extents, search, layout)
         })?;
 
         for note in self.explain_gaps(query, &extents) {

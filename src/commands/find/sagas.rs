@@ -75,7 +75,7 @@ pub(super) async fn find(
             }
 
             let judgement = definition.judge(&saga, context.now()).unwrap_or_default();
-            if !judgement.reasons.is_empty() {
+            if !judgement.reasons.is_empty() && found.stuck.is_none() {
                 let since = judgement.stuck_since();
                 found.stuck = Some(StuckSagaHit {
                     kind: kind.clone(),

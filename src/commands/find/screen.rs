@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::follow_up::FollowUp;
 use super::group::{GroupKind, HitGroup, HitState, TICKET};
-use super::sagas::StuckSagaHit;
 use super::timeline::{SearchResult, Timeline};
 use super::{SearchExtent, SearchGap, SearchLine};
 use crate::base::ids::IdSpace;
@@ -30,15 +29,9 @@ pub(super) fn draw(
     query: &ContentSearch,
     lines: &[Line],
     extents: &[SearchExtent],
-    stuck_saga: Option<&StuckSagaHit>,
+    search: SearchResult<'_>,
     layout: &Layout,
 ) -> Screen {
-    let search = SearchResult {
-        is_complete: extents.iter().all(|extent| extent.gap.is_none()),
-        has_blocked_stream: lines.iter().any(|it| !it.group.blocked_lanes.is_empty()),
-        dead_since: lines.iter().filter_map(|it| it.group.dead_since).min(),
-        stuck_saga,
-    };
     let timeline = Timeline::new(lines, layout);
     let verdict = timeline
         .as_ref()
@@ -61,8 +54,8 @@ pub(super) fn draw(
     match timeline {
         Some(timeline) => {
             let mut advice = Screen::default();
-            let with_rows = lines.iter().filter(|line| !line.group.hits().is_empty());
-            advice.lines(with_rows.flat_map(caveats));
+            let with_open_letters = lines.iter().filter(|line| line.group.dead_since.is_some());
+            advice.lines(with_open_letters.flat_map(caveats));
 
             let used = advice.render(layout).len() + explanations.render(layout).len();
             let room = layout.room_for_rows(used + OTHER_LINES);
@@ -136,8 +129,22 @@ fn explain_empty_result(query: &ContentSearch) -> Vec<String> {
     rules
 }
 
+/// Leaves out the groups of closed dead letters if there are open ones, because advice about the
+/// former would be read as being about the latter.
+fn worth_advising(lines: &[Line]) -> impl Iterator<Item = &Line> {
+    let has_open_letter = |line: &Line| line.group.dead_since.is_some();
+    let is_any_open = lines.iter().any(has_open_letter);
+    lines.iter().filter(move |line| {
+        let has_letters = matches!(
+            line.group.kind,
+            GroupKind::Rows(SearchPlace::DeadLetters, _)
+        );
+        !has_letters || !is_any_open || has_open_letter(line)
+    })
+}
+
 pub(super) fn next_steps(lines: &[Line]) -> Vec<NextStep> {
-    interleave_steps(lines.iter().map(|line| {
+    interleave_steps(worth_advising(lines).map(|line| {
         let follow_ups = line.group.follow_ups(&line.service, &line.query);
         let steps = follow_ups
             .into_iter()

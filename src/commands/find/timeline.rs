@@ -33,6 +33,7 @@ struct Moment<'l> {
 pub(super) struct SearchResult<'s> {
     pub dead_since: Option<Instant>,
     pub stuck_saga: Option<&'s StuckSagaHit>,
+    /// Whether every place was searched to its end. Only then can a verdict reassure.
     pub is_complete: bool,
     pub has_blocked_stream: bool,
 }
@@ -111,10 +112,12 @@ impl<'l> Timeline<'l> {
 
         let verdict = if !reasons.is_empty() {
             let needs_person = self.0.iter().any(Moment::needs_person);
-            let state = if needs_person { "stuck" } else { "delayed" };
-            // Only a dead letter's time is that of its trouble.
+            let state = if needs_person { "stuck" } else { "held up" };
+            // It had been failing for an unknown time before its first dead letter.
             let state = match search.dead_since {
-                Some(first) => format!("has been {state} for {}", layout.format_age(first)),
+                Some(first) => {
+                    format!("has been {state} for at least {}", layout.format_age(first))
+                }
                 None => format!("is {state}"),
             };
             format!("{subject} {state}, because {}.", list_in_prose(&reasons))
@@ -125,19 +128,25 @@ impl<'l> Timeline<'l> {
         } else if let Some(saga) = search.stuck_saga {
             saga.describe(subject, layout)
         } else if !search.is_complete {
-            format!("No problem was found for {subject}, but the search is incomplete.")
+            format!("The search is incomplete, so {subject} may or may not be stuck.")
         } else if let Some(queued) = count(is_queued, "queued message", "queued messages") {
-            format!("{subject} has {queued}, and none has failed.")
+            format!("{subject} has {queued}, and none is failing.")
         } else {
             format!("{subject} has no queued or failed messages in this service.")
         };
 
         let mut screen = Screen::with_headline(verdict);
-        let error = self.0.iter().find_map(Moment::error);
+        let error = self.main_error();
         screen.indented(|reason| {
             reason.lines(error.map(|error| Text::data(error).one_line()));
         });
         Some(screen)
+    }
+
+    /// The error for the verdict: the first that needs a person, or else the first.
+    fn main_error(&self) -> Option<String> {
+        let stuck = self.0.iter().filter(|it| it.needs_person());
+        stuck.chain(&self.0).find_map(Moment::error)
     }
 
     /// Draws at most `max_lines` lines. What needs attention is left out last.
@@ -156,11 +165,9 @@ impl<'l> Timeline<'l> {
         }
 
         let mut screen = Screen::default();
-        // The verdict has the first error.
-        let mut errors = self.0.iter().filter_map(Moment::error);
-        let first_error = errors.next();
+        let main_error = self.main_error();
         let to_entry = |(_, moment): &(usize, &Moment<'_>)| {
-            let error = moment.error().filter(|it| Some(it) != first_error.as_ref());
+            let error = moment.error().filter(|it| Some(it) != main_error.as_ref());
             moment
                 .to_entry(layout)
                 .details(error.map(|it| Text::data(it).one_line()))
@@ -177,7 +184,7 @@ impl<'l> Timeline<'l> {
     }
 }
 
-fn is_open_letter(state: HitState) -> bool {
+pub(super) fn is_open_letter(state: HitState) -> bool {
     matches!(state, HitState::DeadLetter(state) if !state.is_closed())
 }
 

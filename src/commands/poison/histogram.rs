@@ -200,8 +200,8 @@ async fn mention_unmarked_candidates(context: &mut Context<'_>) -> Result<()> {
     let candidates = context.store.read_each(first_page).await?;
     if candidates.iter().any(|rows| !rows.is_empty()) {
         context.console.note(&format!(
-            "Only messages whose status marks them as failed are counted. Others have \
-             {DEFAULT_MAX_ATTEMPTS} or more attempts without that mark."
+            "This counts only messages that are marked as failed. Some others have \
+             {DEFAULT_MAX_ATTEMPTS} or more attempts, but aren't marked."
         ));
         context.suggest(&command!("poison list"), "list those");
     }

@@ -396,7 +396,7 @@ pub(super) fn sum_amounts(cases: &[&SagaCase]) -> MoneyTotals {
 #[derive(Default)]
 pub(super) struct Reconciliation {
     /// The cases, most urgent first. Within one urgency, those that are not overdue come first,
-    /// then the longest overdue.
+    /// then the longest overdue. If there are too many, [`Self::take_turns`] orders them.
     pub cases: Vec<SagaCase>,
     /// The cases beyond the limit, of which only the stored answers are known.
     pub unexamined: Vec<SagaCase>,
@@ -458,7 +458,8 @@ impl Reconciliation {
             .console
             .start_progress("probing participants", Some(remaining_probes));
 
-        // The others go first, because their answers show whether a participant is down.
+        // Sagas that were silent last time go last, once the others have shown whether a
+        // participant is down.
         let mut cases = Vec::from_iter(&mut self.cases);
         cases.sort_by_key(|case| case.was_silent());
         for case in cases {

@@ -77,7 +77,11 @@ impl Reconciliation {
 
         self.cases.sort_by_cached_key(|case| {
             let probed_at = case.last_probed.as_ref().map(|it| it.at);
-            (!preferred.contains(&case.saga_id), probed_at)
+            (
+                !preferred.contains(&case.saga_id),
+                case.saga.is_none(),
+                probed_at,
+            )
         });
     }
 
@@ -87,13 +91,13 @@ impl Reconciliation {
         context: &mut Context<'_>,
         definition: &SagaDefinition,
         scope: FindingScope<'_>,
-        is_outage: bool,
+        are_participants_up: bool,
     ) -> Result<()> {
         let probed = Vec::from_iter(self.cases.iter().filter_map(|case| {
             let mut probed = case.probed.clone()?;
             probed.is_held_up = case.need.is_some();
             probed.fails_alone =
-                probed.silent_probe.is_some() && (!is_outage || case.is_known_to_fail());
+                probed.silent_probe.is_some() && (are_participants_up || case.is_known_to_fail());
             Some((case.saga_id.clone(), probed))
         }));
         if probed.is_empty() || scope.mode == CommitMode::DryRun {

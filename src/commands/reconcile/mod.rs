@@ -77,8 +77,7 @@ pub struct ReconcileArgs {
     /// Run at most N probes per second
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = at_least(1_u32))]
     rate: u32,
-    /// Maximum number of sagas to examine; they take turns from run to run, beginning with
-    /// invariant violations
+    /// Maximum number of sagas to examine; if there are more, they take turns from run to run
     #[arg(long, value_name = "N", default_value_t = DEFAULT_LIMIT, value_parser = at_least(1_u32))]
     limit: u32,
     #[command(flatten)]
@@ -183,7 +182,12 @@ impl ReconcileArgs {
             .await?;
         let is_outage = limits.too_many_unanswered(prober, 0);
         result
-            .record_probes(context, &definition, scope, is_outage)
+            .record_probes(
+                context,
+                &definition,
+                scope,
+                prober.has_full_answers && !is_outage,
+            )
             .await?;
         if is_outage {
             report::print(context, &run, &result, prober, RepairIntent::Refuse)?;

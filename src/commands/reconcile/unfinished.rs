@@ -1,6 +1,6 @@
 //! Says what a run has left unfinished, for the post of the job that it is a step of.
 //!
-//! The error of a probe or a repair may quote a participant, so it is left to the suggested command.
+//! The error of a probe or a repair may quote a participant, so it is left out.
 
 use std::collections::BTreeMap;
 
@@ -43,7 +43,7 @@ pub(super) fn describe(reconciliation: &Reconciliation) -> UnfinishedStep {
             step.subjects.extend(
                 cases
                     .iter()
-                    .map(|case| format!("{} {setback:?}", case.saga_id)),
+                    .map(|case| format!("{} {}", case.saga_id, <&str>::from(setback))),
             );
         }
     }
@@ -52,7 +52,7 @@ pub(super) fn describe(reconciliation: &Reconciliation) -> UnfinishedStep {
     if unexamined_count > 0 {
         let sagas = counted(unexamined_count, "more saga was", "more sagas were");
         step.sentences.push(format!(
-            "{sagas} not examined, and may be paid. Raise --limit."
+            "{sagas} not examined, and may need a refund. Raise --limit."
         ));
         step.subjects.push("unexamined".to_owned());
         step.count += unexamined_count;
@@ -61,7 +61,7 @@ pub(super) fn describe(reconciliation: &Reconciliation) -> UnfinishedStep {
 }
 
 /// Why a saga that a job would repair is still not repaired.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 enum Setback<'c> {
     Failed,
     FailedEarlier,

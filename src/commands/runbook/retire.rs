@@ -33,7 +33,7 @@ pub(super) async fn run(
         });
     }
 
-    let message = "If it runs again, it is watched again.";
+    let message = "Monitoring resumes if the job runs again.";
     change
         .service(&service)
         .items(vec![ItemOutcome::new(name, ItemResult::Pending, message)])

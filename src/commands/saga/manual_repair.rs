@@ -337,7 +337,7 @@ async fn finish(
     if report.is_open && report.outcome.result == ItemResult::Skipped {
         let message = format!("nothing was changed: {}", report.outcome.message);
         let mut error = Error::conflict(message).hint(format!(
-            "the operation stays open in case that changes. To end it, run {}",
+            "the operation stays open, so you can try again later. To cancel it, run {}",
             command!("operation cancel {id}")
         ));
         if matches!(report.outcome.code.as_deref(), Some("moved" | "rejected")) {
@@ -346,9 +346,7 @@ async fn finish(
                 ChangeAction::Complete => command!("saga complete {saga_id} --dry-run"),
                 _ => command!("saga compensate {saga_id} --dry-run"),
             };
-            error = error.hint(format!(
-                "to plan it on the current facts, start with {preview}"
-            ));
+            error = error.hint(format!("to plan the repair again, start with {preview}"));
         }
         return Err(error);
     }

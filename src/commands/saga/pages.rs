@@ -10,6 +10,8 @@ use crate::session::context::Context;
 
 /// The buffer is not sorted and truncated until it has more rows than this.
 const MIN_BUFFERED_ROWS: usize = 1_000;
+/// The lines around the rows: the totals, the notes, the next steps and the prompt.
+const OTHER_SCREEN_LINES: usize = 16;
 
 /// The sort key of a saga.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -59,6 +61,8 @@ pub struct PageCollector<R> {
     /// The prefix for this page's cursors. See [`Context::cursor_prefix`].
     prefix: String,
     limit: u64,
+    /// How many fit on a terminal. The next steps still consider the whole page.
+    printed_limit: u64,
     is_requested: bool,
     /// How many rows were added, including those that were dropped.
     total: u64,
@@ -87,7 +91,8 @@ impl<R> PageCollector<R> {
         Ok(Self {
             after,
             prefix: context.cursor_prefix(),
-            limit: page_args.printed_limit(context.console.layout()),
+            limit: page_args.limit(),
+            printed_limit: page_args.printed_limit(context.console.layout(), OTHER_SCREEN_LINES),
             is_requested: page_args.is_requested(),
             total: 0,
             rows: Vec::new(),
@@ -136,6 +141,7 @@ impl<R> PageCollector<R> {
         summary: &Summary,
         headline: Option<String>,
     ) -> Result<u64> {
+        self.limit = self.printed_limit;
         self.sort_and_truncate();
         let has_more = self.rows.len() == self.rows_to_keep();
         self.rows.truncate(self.rows_to_keep() - 1);

@@ -191,8 +191,8 @@ impl ParkedBy {
     /// Says that this park of a message has ended early, in whole sentences.
     pub fn describe_loss(&self, message_id: Uuid, now: Instant) -> String {
         format!(
-            "Message {message_id} is no longer parked, although {} parked it {} (\"{}\"). Nothing \
-             in the audit log ended the park, so the service or someone's SQL did.",
+            "Message {message_id} is no longer parked, although {} parked it {} (\"{}\"). The \
+             audit log doesn't say why, so the service or a manual SQL change unparked it.",
             self.actor,
             self.at.ago(now),
             self.reason

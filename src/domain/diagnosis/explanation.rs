@@ -27,7 +27,7 @@ pub(super) fn explain_cause(
             vec!["your role can't read the audit log, which says who parked it and why".to_owned()]
         }
         WaitCause::Parked => vec![describe_parking(facts, now).unwrap_or_else(|| {
-            "it is scheduled for infinity, but whizbang has no record of parking it".to_owned()
+            "it is postponed indefinitely, but whizbang has no record of parking it".to_owned()
         })],
         WaitCause::SetAside(_) => vec![
             "whizbang set it aside to wait for an earlier message".to_owned(),
@@ -52,7 +52,7 @@ pub(super) fn explain_cause(
             explain_late_lease(facts, *instance_id, circumstances)
         }
         WaitCause::BrokerDown { instance_id } => vec![format!(
-            "{} holds it. The service also holds late messages of other streams, without an error",
+            "{} holds it. Messages of other streams are also leased and late, and have no error",
             describe_instance(*instance_id, circumstances)
         )],
         WaitCause::DeadLease(lease) => explain_dead_lease(facts, lease, circumstances),
@@ -137,9 +137,7 @@ fn explain_late_lease(
     if circumstances.stuck_instance.is_some() {
         clauses.push("no other instance holds late messages".to_owned());
     } else {
-        clauses.push(
-            "the service also holds messages like this while it can't reach its broker".to_owned(),
-        );
+        clauses.push("a broker outage can look the same".to_owned());
     }
     clauses
 }

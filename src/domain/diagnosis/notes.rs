@@ -148,6 +148,6 @@ fn forecast_dead_lettering(
         )
     };
     Some(format!(
-        "{forecast} (after {cap} attempts by default). That unblocks the stream."
+        "{forecast} (default limit: {cap} attempts). That unblocks the stream."
     ))
 }

@@ -53,7 +53,7 @@ impl BrokerOutage {
     /// The evidence and the forecast, in sentences that follow one about the messages.
     pub fn explain(self) -> String {
         format!(
-            "They are leased and have no error. Unless their number is falling, \
+            "They are leased and have no error. If this backlog isn't shrinking, \
              {BROKER_IS_UNREACHABLE}. {}",
             self.forecast()
         )

@@ -552,7 +552,7 @@ impl RemedyInputs<'_> {
             _ if self.is_leased_to_live_instance() => "take it from its instance",
             _ if self.lane.standstill.is_some() => "run it as soon as the service works again",
             _ if is_untried(self.facts) => "run it now",
-            _ if self.keeps_failing() => "run it again, once the error is over",
+            _ if self.keeps_failing() => "retry it once the problem is fixed",
             _ => "run it again now",
         }
     }
@@ -687,7 +687,7 @@ impl RemedyInputs<'_> {
         let purpose = match (can_never_run, frees_others) {
             (true, true) => "give it up to free the others",
             (true, false) => "give it up",
-            _ if self.keeps_failing() => "dead-letter it, if no other stream fails",
+            _ if self.keeps_failing() => "dead-letter it if only this stream fails",
             (false, true) => "dead-letter it to free the others",
             (false, false) => "move it to the dead letters",
         };

@@ -98,7 +98,7 @@ impl Failure {
         match self {
             Self::DeadLettered => "dead-lettered again",
             Self::Refused => "not requeued by the service",
-            Self::InQueue => "failed again and waiting for a retry",
+            Self::InQueue => "waiting for another retry",
             Self::Damaged => "sent in a form that receivers can't read",
         }
     }

@@ -23,7 +23,7 @@ impl LateTypes {
         }
 
         let text = format!(
-            "{} may arrive late, which the configuration allows.",
+            "Late delivery of {} is allowed by [[{MAY_ARRIVE_LATE}]].",
             name.short()
         );
         Some(Warning {

@@ -486,9 +486,8 @@ fn repeated_failure_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option
             "It has failed {times} with a transient error, and only the service has retried it. A \
              prompt would include it, but a script needs {higher_limit}."
         );
-        Objection::unless(AGAIN, ObjectionCode::DiedAgain, message).with_plural(
-            "Only the service has retried their transient errors, so a prompt would include them.",
-        )
+        Objection::unless(AGAIN, ObjectionCode::DiedAgain, message)
+            .with_plural("They failed again with a transient error when the service retried them.")
     } else {
         let message =
             format!("It has failed {times} with this error on this version of the service.");

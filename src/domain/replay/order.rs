@@ -185,7 +185,7 @@ fn assess_outbox(later: &LaterMessages) -> (LaterRan, &'static str) {
     match later.own_version {
         Some(_) if later.later_version_ran => (
             LaterRan::Yes,
-            "the event store has a newer version that is no longer waiting",
+            "a newer event in the event store has already left the outbox",
         ),
         _ if later.followers == FormerFollowers::OneRan => (
             LaterRan::Yes,

@@ -15,8 +15,8 @@ use crate::base::instant::Instant;
 pub const AFTER_COMPENSATION: &str = "after-compensation";
 
 const DAY: Duration = Duration::from_hours(24);
-/// How long a compensated saga is probed again: a week, and the day on which that is checked last.
-pub const WATCH_TIME: Duration = Duration::from_hours(8 * 24);
+/// How long a compensated saga is probed again. The first run after that is the last to ask.
+pub const WATCH_TIME: Duration = Duration::from_hours(7 * 24);
 
 /// A compensation that the probes have confirmed.
 #[derive(Clone, Debug)]
@@ -51,7 +51,7 @@ impl ConfirmedCompensation {
     /// Reports a probe that gives no answer on the last day, because no later run would ask again.
     /// The finding keeps the saga due until there is an answer.
     pub fn find_blind_spot(&self, reply: &ParticipantAnswer, now: Instant) -> Option<LateEffect> {
-        let is_last_day = self.confirmed_at.saturating_add(WATCH_TIME) <= now.saturating_add(DAY);
+        let is_last_day = self.confirmed_at.saturating_add(WATCH_TIME) <= now;
         if !is_last_day || reply.answer.unknown_reason().is_none() {
             return None;
         }

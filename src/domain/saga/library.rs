@@ -199,8 +199,9 @@ pub fn stuck_advice(saga: &Saga, has_dead_tick: bool) -> &'static str {
             "Its watchdog has stopped, because its tick was dead-lettered. Replay the tick."
         }
         WatchdogState::Absent => {
-            "It needs a new tick. Replay its tick if that is a dead letter. Otherwise, the library \
-             schedules one if the service overrides LoadIncompleteSagasAsync."
+            "Its watchdog needs a new tick. If the last tick is a dead letter, replay it. \
+             Otherwise, the library schedules one if the service overrides \
+             LoadIncompleteSagasAsync."
         }
     }
 }

@@ -273,8 +273,8 @@ impl SagaNeed {
                 Some("The message never ran. No job refunds the saga, but `saga compensate` can.")
             }
             SagaMessageState::GivenUpByService => Some(
-                "The service has given the message up. A job refunds the saga only if you give it \
-                 up too.",
+                "The service gave up on the message. A job refunds the saga only after you run \
+                 `dlq give-up`.",
             ),
             // The message may be the refund.
             _ if self.status != SagaStatus::Running => None,

@@ -76,7 +76,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         remedy.push(format!(
             "Some have used {attempts} attempts, and by default the service gives up after \
              {DEFAULT_MAX_ATTEMPTS}. If the order of their streams matters, park them until the \
-             error is over."
+             problem is fixed."
         ));
     } else {
         remedy.push("They run again by themselves when the pause ends.");

@@ -97,8 +97,8 @@ async fn count_at_risk(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
         "dead letters will be damaged by the service's retry",
     );
     let remedy = "This version sends outbox messages in a form that receivers can't read. Hold \
-                  them, and replay them when the cause is gone. Check in the preview that no \
-                  others on hold are among them.";
+                  them, and replay them when the cause is gone. Check that the replay's preview \
+                  includes no other held messages.";
     let command = "dlq hold --table outbox --status pending";
     Ok(reading(count, was_requested, message, command, remedy))
 }
@@ -119,8 +119,8 @@ async fn count_damaged(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
         "waiting message was damaged by the service's retry",
         "waiting messages were damaged by the service's retry",
     );
-    let remedy = "Receivers can't read them. Dead-letter them before they are sent. Then repair \
-                  them at once with `replay --table outbox --since 10m`, which asks about their \
+    let remedy = "Receivers can't read them. Dead-letter them before they are sent. Right after \
+                  that, repair them with `replay --table outbox --since 10m`. It asks about their \
                   order.";
 
     let command = "promote --where envelope_type=recovered";

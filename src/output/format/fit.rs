@@ -12,8 +12,11 @@ use crate::invocation::suggest::PROGRAM_NAMES;
 pub const GAP: usize = 2;
 /// A sentence or a type name truncated to less than this would be useless.
 pub const MIN_TRUNCATED_WIDTH: usize = 20;
-/// Text is not wrapped if fewer columns than this are available.
+/// Running text needs at least this many columns.
 pub const MIN_WRAP_WIDTH: usize = 30;
+/// A cell that wraps at this width leaves room for another sentence on a terminal of 80 columns.
+/// Nothing is wrapped at a smaller one.
+pub const MIN_WRAPPED_CELL_WIDTH: usize = 25;
 
 /// The width requirements of a column.
 #[derive(Clone, Copy, Debug)]
@@ -76,7 +79,7 @@ pub fn assign_widths(requests: &[WidthRequest], terminal_width: usize) -> Vec<Op
 ///
 /// Text that users copy is never split: ids, quoted code, and a command after a colon.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
-    if width < MIN_WRAP_WIDTH || text.width() <= width {
+    if width < MIN_WRAPPED_CELL_WIDTH || text.width() <= width {
         return vec![text.to_owned()];
     }
 

@@ -266,7 +266,7 @@ fn describe_result(task: &RepairTask<'_>, before: &[StepFacts], judged: &RepairR
     }
     if !judged.remaining.is_empty() {
         let remaining = list_in_prose(&judged.remaining);
-        sentences.push(format!("That leaves {remaining}."));
+        sentences.push(format!("Still unresolved: {remaining}."));
     }
     if judged.state == RepairState::CompensationFailed {
         let retry = command!("saga compensate {} --again", quote(&task.saga.saga_id));

@@ -130,14 +130,15 @@ async fn find_begins_with_its_verdict(db: TestDatabase) {
     let letter = || with_payload(&payload).stream(stream).source(message);
     db.insert(letter().status(3).at("-2h")).await;
     let letter = db.insert(letter().status(2).at("-5m")).await;
-    assert!(verdict().starts_with("SO-7 has been stuck for 2h"));
+    assert!(verdict().starts_with("SO-7 has been stuck for at least 2h"));
+    run(&db, "find SO-7 --in events").assert_stdout_contains("The search is incomplete");
 
     run(&db, &format!("dlq give-up {letter} --reason r --yes")).expect_status(0);
     assert!(verdict().ends_with("will never run."));
 
     let row = Row::outbox().stream(stream).body(json!({"p": payload}));
     db.insert(row.scheduled_in("2 days")).await;
-    assert!(verdict().starts_with("SO-7 is delayed"));
+    assert!(verdict().starts_with("SO-7 is held up"));
 }
 
 #[suite::test(era(EPlus))]
@@ -159,6 +160,22 @@ async fn find_reports_an_order_whose_saga_is_stuck(db: TestDatabase) {
         assert_eq!(find.stdout.starts_with("The order saga of SO-7"), is_stuck);
         assert_eq!(find.stderr.contains("saga show"), is_stuck);
     }
+}
+
+#[suite::test(era(EPlus))]
+async fn find_advises_on_the_dead_letter_that_needs_a_person(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let letter = |key: &str| with_payload(&json!({key: "SO-7"})).stream(stream);
+    let closed = db.insert(letter("Reference").status(3)).await;
+    db.insert(letter("Order").error("deadlock").at("-2h")).await;
+    db.insert(letter("Order").error("a bug").status(2).at("-1h"))
+        .await;
+
+    let find = run(&db, "find SO-7");
+
+    assert_eq!(find.stdout.lines().nth(1), Some("  a bug"));
+    assert!(!find.stdout.contains("was recovered"), "{find:#?}");
+    assert!(!find.stderr.contains(&closed.to_string()), "{find:#?}");
 }
 
 #[suite::test]

@@ -112,7 +112,7 @@ async fn a_replaced_dead_letter_never_runs_its_message_again(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, [second.id]);
 
     let given_up = change(&db, "dlq give-up --status replaced").expect_status(0);
-    assert!(!given_up.stdout.contains("never retried"));
+    assert!(!given_up.stdout.contains("never be retried"));
     assert_eq!(list(&db, "given-up"), [deaths.replaced]);
 
     let replay = "replay --status given-up --again --override-disposition --allow-out-of-order";

@@ -282,10 +282,9 @@ async fn messages_can_be_selected_by_outcome(db: TestDatabase) {
     }
 
     let table = ["audit", "show", operation, "--each", "--columns", "outcome"];
-    Whizbang::new(&db)
-        .args(table)
-        .run()
-        .assert_stdout_contains("sent");
+    let table = || Whizbang::new(&db).args(table);
+    table().run_on_terminal().assert_stdout_contains("sent");
+    assert!(!table().run().stdout.contains("sent"));
 
     show(&["--outcome", "failed"]).expect_status(2);
     show(&["--each", "--result", "failed"]).assert_stderr_contains("--outcome failed-again");

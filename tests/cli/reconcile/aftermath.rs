@@ -54,7 +54,9 @@ async fn a_late_step_or_a_second_refund_is_a_critical_finding(db: TestDatabase) 
     db.execute("DELETE FROM captures").await;
     assert_eq!(find(&silent).await, [shipped_late]);
 
-    pass_days(&db, 7).await;
+    pass_days(&db, 6).await;
+    assert_eq!(find(&config).await, [shipped_late]);
+    pass_days(&db, 1).await;
     ship(&db, too_old).await;
     assert_eq!(find(&config).await, [shipped_late]);
 }

@@ -286,9 +286,25 @@ async fn many_silent_sagas_stop_only_one_run(db: TestDatabase) {
 async fn silence_about_refunded_sagas_is_no_outage(db: TestDatabase) {
     let sagas = insert_sagas::<2>(&db).await;
     assert_eq!(run_job(&db, &prompt_config()).await, sagas);
+    reconcile(&db, &prompt_config(), &[]).expect_status(0);
     super::aftermath::pass_days(&db, 7).await;
 
     let job = reconcile(&db, &silent_for(&sagas), APPLY).expect_status(0);
 
     assert_eq!(rows(&job).len(), 2);
+}
+
+#[suite::test(era(EPlus))]
+async fn the_totals_of_many_stuck_sagas_stay_in_view(db: TestDatabase) {
+    let [first, ..] = insert_sagas::<20>(&db).await;
+    db.insert(undecided(first).error("TimeoutException: no answer"))
+        .await;
+    reconcile(&db, &quiet_config(), &[]).expect_status(0);
+
+    let stuck = Whizbang::new(&db)
+        .config(&quiet_config())
+        .args(["saga", "stuck"]);
+    let screen = stuck.spawn_on_terminal_with_size(24, 80).finish().stdout;
+
+    assert!(screen.lines().count() < 24, "{screen}");
 }

@@ -41,7 +41,7 @@ async fn a_script_replays_only_the_listed_types_and_records_why(db: TestDatabase
     let replay = change(&db, RECEIPTS, "replay --all --yes -o json").run();
 
     assert_eq!(requeued_types(&db).await, ["Shop.SendReceipt, Shop"]);
-    replay.assert_stdout_contains("the configuration allows");
+    replay.assert_stdout_contains("allowed by [[may_arrive_late]]");
     let report = replay.expect_status(3).json();
     let operation = report["summary"]["operation_id"].as_str().unwrap();
     let audit = Whizbang::new(&db).args(["audit", "show", operation]).run();

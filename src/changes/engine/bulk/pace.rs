@@ -267,7 +267,8 @@ impl BulkPace {
         };
 
         let message = format!(
-            "the plan's approval is for {limit}, which these flags would weaken; nothing was changed"
+            "the plan was approved with {limit}, and these flags would relax that limit; nothing \
+             was changed"
         );
         Err(Error::new(ExitStatus::Declined, message)
             .hint("apply it without them, or make a new plan with them and have that approved")

@@ -10,7 +10,7 @@ use crate::domain::objection::{
 };
 
 const ASK_RECEIVERS: &str =
-    "whizbang can't tell. Ask the receivers' teams whether late ones are safe.";
+    "whizbang can't tell. Ask the receiving teams if late delivery is safe.";
 
 #[derive(Debug, Default)]
 pub struct SkipReasons {

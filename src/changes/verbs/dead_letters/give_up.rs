@@ -85,7 +85,7 @@ impl DeadLetterRule for GiveUpVerb {
                      runs."
                         .into()
                 }
-                None => "Its message is never retried.".into(),
+                None => "Its message will never be retried.".into(),
             };
         }
 

@@ -208,9 +208,9 @@ impl DeadLetterRule for HoldVerb {
 fn warn_if_handed_over(letter: &DeadLetter) -> Option<Warning> {
     letter.is_handed_over().then(|| {
         Warning::new(
-            "Someone has asked the service to requeue it, as a replay does. The hold cancels that \
-             request.",
-            "Someone has asked the service to requeue them, as a replay does. The hold cancels \
+            "A replay or another command has asked the service to requeue it. The hold cancels \
+             that request.",
+            "A replay or another command has asked the service to requeue them. The hold cancels \
              that request.",
         )
     })

@@ -138,8 +138,8 @@ impl DeadLetterRule for ReleaseCohortVerb {
             return;
         }
 
-        let message = "The service releases all dead letters held for an error together, and some \
-                       of these can't be released. Hold those first.";
+        let message = "The service releases the whole cohort at once, but some of its dead letters \
+                       can't be released. Hold those first.";
         for item in planned.iter_mut().filter(|item| item.is_ready(overrides)) {
             item.objections
                 .push(Objection::new(ObjectionCode::WholeCohort, message));

@@ -402,10 +402,10 @@ fn describe_consequences(
             warnings.push(describe_recovery_risk(rules, resolved));
             match policy.end_state {
                 RecoveryEndState::Held => {
-                    "The service will requeue them, and holds those whose last attempt fails."
+                    "The service will requeue them, and hold any that fail their last attempt."
                 }
                 RecoveryEndState::GivenUp => {
-                    "The service will requeue them, and gives up those whose last attempt fails."
+                    "The service will requeue them, and give up any that fail their last attempt."
                 }
             }
         }

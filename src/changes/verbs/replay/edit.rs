@@ -69,10 +69,12 @@ impl Verb for EditVerb {
 
             if let Some(copy) = replay.message.details.edited_copy {
                 let rows = work_rows::fetch_by_id(tx, &[copy]).await?;
-                let mut rows = rows.iter().filter_map(|(_, row)| row.as_read());
-                if rows.any(|row| row.processed_at.is_none()) {
-                    let message =
-                        format!("Its earlier copy, {copy}, is still queued. Undo that edit first.");
+                let mut rows = rows.iter().map(|(_, row)| row.as_read());
+                if rows.any(|row| row.is_none_or(|it| it.processed_at.is_none())) {
+                    let message = format!(
+                        "Its earlier copy, {copy}, is still queued. Undo that edit, or \
+                         promote the copy and edit it."
+                    );
                     item.objections
                         .push(Objection::new(ObjectionCode::AlreadyBack, message));
                 }

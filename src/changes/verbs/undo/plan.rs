@@ -373,9 +373,8 @@ async fn warn_about_lasting_effects(
         }
         if added.contains(&facts.recorded.ordinal) {
             item.warnings.push(Warning::new(
-                "The event that the service stored when it requeued the message stays in the event \
-                 store.",
-                "The events that the service stored when it requeued them stay in the event store.",
+                "Requeuing the message added its event to the event store. That can't be undone.",
+                "Requeuing them added their events to the event store. That can't be undone.",
             ));
         }
     }

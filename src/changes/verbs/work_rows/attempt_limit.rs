@@ -69,9 +69,9 @@ impl AttemptLimitArgs {
             item.warnings.push(warning);
         } else if self.reset_attempts {
             // The objection records the override, and is shown as a warning.
-            let message = "It has used all its attempts, and gets new ones.";
+            let message = "It has used all its attempts, so its count is reset.";
             item.objections.push(Objection {
-                about_many: "They have used all their attempts, and get new ones.",
+                about_many: "They have used all their attempts, so their counts are reset.",
                 ..Objection::unless(RESET_ATTEMPTS, ObjectionCode::AtCap, message)
             });
         } else {

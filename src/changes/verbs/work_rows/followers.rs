@@ -244,7 +244,10 @@ impl StreamQueues {
             return "Any messages that only it was blocking can run. They were not counted.".into();
         };
 
-        let followers = format_message_count(behind.follower_count);
+        let followers = match behind.follower_count {
+            1 => "message".to_owned(),
+            count => format_message_count(count),
+        };
         let freed = behind.freed_count;
         let remaining = behind.follower_count - freed;
         let still_waiting = describe_remaining(remaining, behind.other_blockers);

@@ -217,7 +217,7 @@ fn describe_wait(row: &WorkRow, until: Instant, is_stolen: bool) -> String {
     if row.table == WorkTable::Perspective {
         format!("Its retry is postponed until {end}.")
     } else if is_stolen {
-        format!("It isn't claimed again until {end}.")
+        format!("It won't be claimed again until {end}.")
     } else {
         format!("It won't run until {end}.")
     }

@@ -135,9 +135,9 @@ impl PromoteRule {
         let mut effect = batch.queues.describe_unblocked(row, removed);
         match self.options.fate {
             PromotedFate::Hold => {
-                effect.push("It won't run until someone replays it.");
+                effect.push("The promoted message won't run until someone replays it.");
             }
-            PromotedFate::GiveUp => effect.push("It is given up, and is never retried."),
+            PromotedFate::GiveUp => effect.push("It is given up, and will never be retried."),
             PromotedFate::Service => effect.push(format!(
                 "It is left to the service, with the failure reason {}.",
                 self.failure_reason(row)

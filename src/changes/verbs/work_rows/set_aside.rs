@@ -56,7 +56,7 @@ impl WorkRowRule for SetAsideRule {
                 item.warnings.push(overtaking::set_aside_warning());
             } else {
                 item.effect
-                    .push("The stream continues in order when it is released.");
+                    .push("The stream continues in order once this message is released.");
             }
             item.effect.push(ANNOUNCEMENT);
         }

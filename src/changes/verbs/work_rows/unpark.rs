@@ -75,7 +75,7 @@ fn restored_schedule(
 
             Some(RestoredSchedule {
                 scheduled_for,
-                effect: format!("{schedule}, as before {} parked it.", park.actor).into(),
+                effect: format!("{schedule}, as it was before {} parked it.", park.actor).into(),
             })
         }
         _ if park.is_some() || row.is_parked() => Some(RestoredSchedule {

@@ -74,12 +74,12 @@ pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
              unknown; or its result, if it wasn't changed",
         )
         .with_cell(|row| match &row.since {
-            Some(since) => Cell::from(TimedStatus {
+            Some(since) if row.is_on_terminal => Cell::from(TimedStatus {
                 word: since.outcome.released_words(),
                 label: since.outcome.label().words(),
                 at: None,
             }),
-            None => row.outcome().into(),
+            _ => row.released_outcome().into(),
         }),
         Column::new(
             "possibly_late",

@@ -21,6 +21,8 @@ pub struct AffectedMessage {
     pub(super) since: Option<MessageOutcome>,
     /// Whether the row that the change named still exists.
     pub(super) is_stored: bool,
+    /// Whether a person reads its fields. A table in a pipe keeps their released words.
+    pub(super) is_on_terminal: bool,
 }
 
 impl AffectedMessage {
@@ -30,6 +32,7 @@ impl AffectedMessage {
             recorded,
             since: None,
             is_stored: false,
+            is_on_terminal: false,
         }
     }
 

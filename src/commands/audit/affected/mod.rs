@@ -132,6 +132,7 @@ impl AffectedMessages {
 
         let mut outcomes = BTreeMap::from_iter(outcomes.into_iter().map(|it| (it.ordinal, it)));
         for message in self.messages.iter_mut().filter(|it| it.is_in_effect()) {
+            message.is_on_terminal = context.console.is_on_terminal();
             message.since = outcomes.remove(&message.recorded.ordinal);
         }
         Ok(())

@@ -33,15 +33,21 @@ pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
         .with_cell(|line| Cell::from(differing_role(&line.operation)).toned(Tone::Muted)),
     Column::titled("Change")
         .no_truncate()
-        .with_cell(|line| describe_change(line).into()),
-    Column::titled("Status")
-        .no_truncate()
-        .with_cell(|line| status_cell(&line.operation)),
+        .with_cell(|line| change_cell(line)),
     Column::titled("Ticket")
         .low_priority()
         .with_cell(|line| line.operation.ticket.clone().into()),
     Column::titled("Reason").with_cell(|line| line.operation.reason.as_str().into()),
 ];
+
+/// Most operations have no status, so a column for it would only crowd out the reason.
+fn change_cell(line: &OperationLine) -> Cell {
+    let change = describe_change(line);
+    match describe_status(&line.operation) {
+        Some((status, tone)) => Cell::Text(format!("{change} ({status})")).toned(tone),
+        None => change.into(),
+    }
+}
 
 fn describe_change(line: &OperationLine) -> String {
     let operation = &line.operation;
@@ -60,33 +66,33 @@ fn describe_change(line: &OperationLine) -> String {
 }
 
 /// The most important way in which an operation differs from one that simply succeeded.
-fn status_cell(operation: &AuditedOperation) -> Cell {
-    let warning = |text: String| Cell::Text(text).toned(Tone::Warning);
+fn describe_status(operation: &AuditedOperation) -> Option<(String, Option<Tone>)> {
+    let plain = |text: &str| Some((text.to_owned(), None));
+    let warning = |text: &str| Some((text.to_owned(), Some(Tone::Warning)));
+    let urgent = |text: &str| Some((text.to_owned(), Some(Tone::Urgent)));
+    let &AuditedOperation {
+        pending,
+        failed,
+        skipped,
+        ..
+    } = operation;
 
     if let Some(wait) = operation.wait {
-        return warning(format!("{}, {} left", wait.label(), operation.pending));
+        return warning(&format!("{}, {pending} left", wait.label()));
     }
 
     match (&operation.state, operation.undone) {
-        (OperationState::AwaitingApproval, _) => warning("needs approval".to_owned()),
-        (OperationState::Running, _) if operation.pending > 0 => {
-            warning(format!("{} left", operation.pending))
-        }
-        (OperationState::Running, _) => warning("running".to_owned()),
-        (OperationState::Failed, _) => Cell::text("failed").toned(Tone::Urgent),
-        _ if operation.glass_broken_at.is_some() => warning("approval skipped".to_owned()),
-        (_, Some(undone)) if undone >= operation.done => Cell::text("undone"),
-        (_, Some(undone)) => Cell::Text(format!("{undone} undone")),
-        (OperationState::Settled, _) if operation.failed > 0 => {
-            Cell::Text(format!("{} failed", operation.failed)).toned(Tone::Urgent)
-        }
-        (OperationState::Settled, _) if operation.skipped > 0 => {
-            format!("{} skipped", operation.skipped).into()
-        }
-        (OperationState::Settled, _) if operation.pending > 0 => {
-            format!("{} not done", operation.pending).into()
-        }
-        (OperationState::Settled, _) => Cell::None,
-        (state, _) => Cell::text(state.name()),
+        (OperationState::AwaitingApproval, _) => warning("needs approval"),
+        (OperationState::Running, _) if pending > 0 => warning(&format!("{pending} left")),
+        (OperationState::Running, _) => warning("running"),
+        (OperationState::Failed, _) => urgent("failed"),
+        _ if operation.glass_broken_at.is_some() => warning("approval skipped"),
+        (_, Some(undone)) if undone >= operation.done => plain("undone"),
+        (_, Some(undone)) => plain(&format!("{undone} undone")),
+        (OperationState::Settled, _) if failed > 0 => urgent(&format!("{failed} failed")),
+        (OperationState::Settled, _) if skipped > 0 => plain(&format!("{skipped} skipped")),
+        (OperationState::Settled, _) if pending > 0 => plain(&format!("{pending} not done")),
+        (OperationState::Settled, _) => None,
+        (state, _) => plain(state.name()),
     }
 }

@@ -49,7 +49,7 @@ impl ReplayReason {
             (Self::NotFailing, _) => "replay this transient group".to_owned(),
             (Self::HasPassed, _) => "replay those whose error has passed".to_owned(),
             (Self::Trial, Some(1)) => "try it again".to_owned(),
-            (Self::Trial, _) => "try a few, and the rest if they run".to_owned(),
+            (Self::Trial, _) => "try a few first, then the rest".to_owned(),
         }
     }
 }
@@ -246,7 +246,7 @@ impl<'a> GroupAdvisor<'a> {
         if was_declined(context, &self.service, &previews).await {
             let flags = format!(" {selection}{}", self.select_undecided(&previews));
             let histogram = command!("dlq histogram{flags} --by type");
-            let ask = "list their types, to ask the receivers' teams".to_owned();
+            let ask = "list their types, to ask the receiving teams".to_owned();
             return vec![self.hold_for_order(&selection, &previews), (histogram, ask)];
         }
 

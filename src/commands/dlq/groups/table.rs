@@ -195,7 +195,7 @@ pub(super) fn describe_failing_groups<'l>(
     let first = failing.next()?;
     if let Some(mark) = first.style.failing_mark {
         return Some(format!(
-            "the errors marked {mark} have just occurred. Wait before you replay those."
+            "the errors marked {mark} are very recent. Wait before you replay them."
         ));
     }
 

@@ -306,7 +306,7 @@ impl listing::PagedList for DeadLetterListing {
     }
 
     fn note_when_long(&self) -> Option<&'static str> {
-        Some("To see what they are about, name a field, as in --columns payload.OrderNumber.")
+        Some("To show a field of the payload, add for example --columns payload.OrderNumber.")
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {

@@ -77,7 +77,7 @@ impl ReplayAdvice {
                 with_obstacle("Don't replay it, because its request was rejected.")
             }
             _ if details.activity().calls_for_waiting() => with_obstacle(
-                "Wait before you replay it, because others have just failed with its error.",
+                "Don't replay it yet. Other messages have just failed with the same error.",
             ),
             _ => {
                 with_obstacle("Read its error before you replay it, because the cause is unknown.")

@@ -48,7 +48,7 @@ impl<'a> ActionWords<'a> {
             ChangeAction::Retry => Self::new("retry", "retried", MESSAGES),
             ChangeAction::Release => Self::new("release", "released", ("lease", "leases")),
             ChangeAction::SetAside => {
-                let words = "set aside the followers of";
+                let words = "set aside the messages behind";
                 Self::new(words, words, MESSAGES).labelled_without_count("set aside")
             }
             ChangeAction::Replay => Self::new("replay", "replayed", DEAD_LETTERS),

@@ -38,7 +38,7 @@ impl PolicyShowArgs {
             context.suggest(&command, "require approval for the job too");
         }
         match gap.as_ref().and_then(ReplayGap::closing_command) {
-            Some(command) => context.suggest(&command, "require approval as for replay"),
+            Some(command) => context.suggest(&command, "use the same rule as for replay"),
             None => context.suggest(&command!("policy set replay --over 1000"), "change a rule"),
         }
         Ok(status)

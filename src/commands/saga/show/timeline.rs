@@ -192,7 +192,7 @@ pub fn repair_entries(repairs: &[RecordedRepair]) -> Vec<SagaTimelineEntry> {
         let mut status = format!("{repair} is {}", recorded.state.name());
         let mut description = format!("The {} {}", repair.noun(), recorded.state.predicate());
         if !recorded.remaining.is_empty() {
-            description += &format!(". That leaves {}", list_in_prose(&recorded.remaining));
+            description += &format!(". Still unresolved: {}", list_in_prose(&recorded.remaining));
             status.push_str(&format!("; remaining: {}", recorded.remaining.join(", ")));
         }
         entries.push(

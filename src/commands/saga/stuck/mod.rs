@@ -118,7 +118,7 @@ impl SagaStuckArgs {
         context.console.suggest(suggestions);
         if let Some(at) = probed_at {
             let when = context.console.layout().format_past(at);
-            let note = format!("NEEDS relies on the last probes of `reconcile` ({when}).");
+            let note = format!("The NEEDS column uses the last probes by `reconcile` ({when}).");
             context.console.note(&note);
         }
         for note in counts.notes(&definitions) {

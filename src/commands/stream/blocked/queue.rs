@@ -132,7 +132,7 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     }));
     let keeps_order = facts.row.is_parked() && facts.row.table != WorkTable::Perspective;
     if keeps_order && lane.counts.followers > Some(0) && deliberate_park(lane).is_none() {
-        screen.line("If the others may depend on it, leave the stream blocked.");
+        screen.line("If later messages might depend on this one, leave the stream blocked.");
     }
 
     if lane.is_blocked && lane.counts.blockers > 1 {
@@ -209,7 +209,10 @@ pub fn subject_entry(lane: &LaneDiagnosis, layout: &Layout) -> Option<Entry> {
             }
         }
         (None, WaitCause::RetryScheduled(_)) if row.status.is_failed() && row.tries() > 0 => {
-            format!("failed {}, {label}", counted(row.tries(), "time", "times"))
+            match row.tries() {
+                1 => format!("failed once, {label}"),
+                count => format!("failed {count} times, {label}"),
+            }
         }
         (
             None,
@@ -312,13 +315,13 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause, may_pass: bool) -> Op
     match cause {
         WaitCause::RetryScheduled(_) if lane.is_out_of_attempts => lane.is_paused().then(|| {
             "It has no attempts left, so it may not run when the pause ends. To keep it in its \
-             stream, park it, and reset its attempts once the error is over."
+             stream, park it, and reset its attempts once the problem is fixed."
                 .to_owned()
         }),
         _ if lost_park(lane).is_some() || lane.suggests_park => None,
         WaitCause::RetryScheduled(_) if deliberate_park(lane).is_some() => None,
         WaitCause::RetryScheduled(_) if lane.is_paused() => Some(
-            "The pause may be renewed until the error is over. They then resume automatically."
+            "The pause may be renewed while failures continue. Messages resume when it ends."
                 .to_owned(),
         ),
         WaitCause::RetryScheduled(_) if is_scheduled_by_application(lane) => Some(
@@ -395,8 +398,8 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
         .filter(|remedy| remedy.name != "park" || !lane.is_blocked || lane.suggests_park)
         .filter_map(|remedy| {
             let purpose = match (park, remedy.name) {
-                (Some(_), "promote") => "dead-letter it, once that is agreed",
-                (Some(_), "retry") => "run it again, once that is agreed",
+                (Some(_), "promote") => "dead-letter it, but ask first",
+                (Some(_), "retry") => "run it again, but ask first",
                 (None, "promote") if may_have_run.is_some() => "dead-letter it, if it ran",
                 (None, "retry") if may_have_run.is_some() => "run it again, if it didn't",
                 (None, "promote") if is_scheduled => "cancel it, if the others can't wait",

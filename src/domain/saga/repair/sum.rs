@@ -113,7 +113,8 @@ impl RepairFacts {
 
         let mut details = self.steps_done().flat_map(|step| &step.details);
         Some(if details.any(|detail| detail.is_money()) {
-            "No probe returned a sum as `captured`, so whizbang may miss a change of the refund."
+            "No probe returned a sum as `captured`, so whizbang may not notice if the refund \
+             changes."
         } else {
             "No probe returned a sum as `captured`, so whizbang can't limit what is refunded."
         })

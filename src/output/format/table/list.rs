@@ -11,7 +11,8 @@ use crate::output::format::cell::NestedRows;
 use crate::output::format::cell_text::format_abbreviated;
 use crate::output::format::column::{Column, ColumnPriority};
 use crate::output::format::fit::{
-    GAP, MIN_TRUNCATED_WIDTH, MIN_WRAP_WIDTH, WidthRequest, assign_widths, wrap,
+    GAP, MIN_TRUNCATED_WIDTH, MIN_WRAP_WIDTH, MIN_WRAPPED_CELL_WIDTH, WidthRequest, assign_widths,
+    wrap,
 };
 use crate::output::format::layout::Layout;
 use crate::output::format::tone::Tone;
@@ -169,7 +170,7 @@ impl<'r> FormattedColumn<'r> {
         };
 
         if is_sentence && self.definition.is_untruncated {
-            text.width().min(MIN_WRAP_WIDTH)
+            text.width().min(MIN_WRAPPED_CELL_WIDTH)
         } else if is_sentence || self.definition.is_type_name {
             text.width().min(MIN_TRUNCATED_WIDTH)
         } else {

@@ -12,7 +12,9 @@ SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, 
            ) AS other
            CROSS JOIN LATERAL operation_of(other) AS later
            WHERE other.result = 'done' AND other.source_table = i.source_table AND later.service = o.service
-             AND later.action = 'replay' AND later.started_at > o.started_at AND NOT was_undone(other)
+             AND later.action = 'replay' AND NOT was_undone(other)
+             -- Plans may be applied in any order, but a later replay is that of a newer dead letter.
+             AND (other.before ->> 'dead_lettered_at')::timestamptz > (i.before ->> 'dead_lettered_at')::timestamptz
            ORDER BY later.started_at DESC
            LIMIT 1
        ) END AS later_replay,

@@ -16,7 +16,7 @@ use crate::store::operator::{bulk, outcomes};
 const DEFAULT_CANARY_WAIT: Duration = Duration::from_secs(300);
 
 const BLIND_SPOT: &str =
-    "canary: it can't show whether a message arrives, or its receptors succeed";
+    "canary: whizbang can't see whether messages arrive or their receptors succeed";
 
 pub(super) enum CanaryStatus {
     /// The canary has items left, which must go first.

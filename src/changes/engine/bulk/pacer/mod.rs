@@ -207,8 +207,8 @@ impl Pacer {
         Ok(None)
     }
 
-    /// Warns if too many messages have failed again since the last check, which a short run never
-    /// reaches. The change is complete, so an error in reading them must not fail it.
+    /// Warns if too many messages have failed again by the end, because a short run finishes
+    /// between two checks. The change is complete, so an error in reading them must not fail it.
     pub async fn warn_about_refailures(&mut self, context: &mut Context<'_>) {
         if let Ok(Some(stop)) = self.check_refailures(context).await {
             context

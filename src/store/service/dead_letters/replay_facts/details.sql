@@ -14,7 +14,6 @@ SELECT
     coalesce(jsonb_typeof(d.envelope #> '{event_data,h}') = 'array', false) AS has_hops,
     CASE WHEN has_saved_row(d) THEN (d.envelope ->> 'is_event')::boolean END AS saved_is_event,
     was_tried(d) AS was_tried,
-    -- The service and a promotion both put a sentence of their own before the row's error.
     postponement_as_json(d) AS postponement,
     CASE WHEN is_held_indefinitely(d) AND NOT is_promoted(d)
          THEN (SELECT hold.covered FROM last_decision_on(d) AS hold) END AS covered,
