@@ -7,7 +7,7 @@ use super::{
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-use crate::support::worker::RowOutcome;
+use crate::support::worker::{RowOutcome, publish};
 
 #[suite::test(quick, any_era)]
 async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
@@ -127,7 +127,7 @@ async fn a_resumed_run_reports_only_its_own_changes(db: TestDatabase) {
     screens.add(&resume().expect_status(3));
     assert_eq!(count_requeued(&db).await, (5, 5));
 
-    db.execute("DELETE FROM wh_outbox").await;
+    publish(&db, "true").await;
     let last = resume().expect_status(0);
     screens.add_part(&last, "result", &last.stdout);
 }
