@@ -7,6 +7,7 @@ mod order;
 mod placer;
 mod plan;
 mod preview;
+mod recording;
 mod retried_anyway;
 mod unknown_ids;
 mod verb;

@@ -1,5 +1,4 @@
-//! Applies a replay: locks the dead letters, requeues their messages, updates the dead letters, and
-//! wakes the workers.
+//! Applies a replay: locks the dead letters, requeues their messages, and wakes the workers.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,17 +10,14 @@ use uuid::Uuid;
 use super::live_streams;
 use super::options::ReplayOptions;
 use super::plan::{ReplayItem, locate, plan};
+use super::recording::{ReplayEffects, ReplayRecording, record_recovering, settle_dead_letters};
 use super::retried_anyway::RetriedAnyway;
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::changes::engine::any_verb;
 use crate::changes::engine::{bulk, guards};
 use crate::changes::verbs::dead_letters::save_before_images;
-use crate::changes::verbs::work_rows::append_woken;
-use crate::changes::{
-    ConfiguredGuards, HANDED_OVER, ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved,
-};
-use crate::domain::audit_record::ReplayRecord;
+use crate::changes::{ConfiguredGuards, ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::judgement::Judge;
 use crate::domain::no_op::NoOp;
@@ -33,22 +29,17 @@ use crate::domain::replay::late_types::{LateTypes, MAY_ARRIVE_LATE};
 use crate::domain::replay::objections::script_flag;
 use crate::domain::replay::warnings::postponement_warning;
 use crate::domain::rerun::{MessageSource, RerunRoute};
-use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::settings::Settings;
 use crate::store::operator::bulk::MemberSelection;
-use crate::store::operator::operations;
 use crate::store::service::dead_letters;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::writes::recovery::{self, LetterToRecover};
-use crate::store::service::writes::replay::{self, MessageToRequeue, ObservationChange};
+use crate::store::service::writes::replay::{self, MessageToRequeue};
 use crate::store::service::writes::stream_locks;
 use crate::store::service::writes::wakeups::{self, WokenInstances};
 use crate::store::{AuditedTx, ReadTx};
-
-/// How many items are recorded at once. Their audit values are large.
-const RECORD_BATCH_SIZE: usize = 1_000;
 
 pub struct ReplayVerb {
     options: ReplayOptions,
@@ -154,11 +145,11 @@ impl ReplayVerb {
     }
 }
 
-fn dead_letter_id(item: &ReplayItem) -> Uuid {
+pub(super) fn dead_letter_id(item: &ReplayItem) -> Uuid {
     item.message.choice.chosen.letter.dead_letter_id
 }
 
-fn message_id(item: &ReplayItem) -> Uuid {
+pub(super) fn message_id(item: &ReplayItem) -> Uuid {
     item.message.choice.chosen.letter.source_id
 }
 
@@ -414,113 +405,6 @@ impl Verb for ReplayVerb {
     }
 }
 
-/// How the dead letters of a replay are settled and recorded.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum ReplayRecording {
-    /// The service's recovery follows each message and settles its dead letter itself. The rows are
-    /// saved first, and the engine records the outcomes.
-    LeftToService,
-    /// The rows are saved first, and the engine records the outcomes with the side effects of
-    /// unknown triggers.
-    BeforeAndAfter,
-    /// A row and its outcome are recorded in one statement. This is faster, but leaves no way to
-    /// add the side effects of unknown triggers, or the followers that are set aside.
-    InOneStatement,
-}
-
-impl ReplayRecording {
-    fn choose(capabilities: &Capabilities, reopens_letters: bool) -> Self {
-        if capabilities.recovery_rules().follows_message {
-            Self::LeftToService
-        } else if !reopens_letters
-            && capabilities.unknown_objects.is_empty()
-            && !capabilities.has_claim_window(WorkTable::Outbox)
-        {
-            Self::InOneStatement
-        } else {
-            Self::BeforeAndAfter
-        }
-    }
-}
-
-/// An item whose message was requeued or handed to the service.
-struct RequeuedItem<'a> {
-    ordinal: i32,
-    item: &'a ReplayItem,
-    /// The position of its outcome among those of the batch.
-    outcome_index: usize,
-}
-
-/// The side effects of a replay so far, besides the changes to its rows and their dead letters.
-#[derive(Default)]
-struct ReplayEffects {
-    /// The instances that were woken for each message that was requeued or handed to the service.
-    woken: BTreeMap<(WorkTable, Uuid), WokenInstances>,
-    /// The earlier state of the dead letters that were given up.
-    superseded: BTreeMap<Uuid, Value>,
-    /// The earlier observation counts, by message.
-    observed: BTreeMap<Uuid, ObservationChange>,
-}
-
-impl ReplayEffects {
-    /// Returns an outcome for each item, still without its `after` value, and the items that were
-    /// requeued.
-    fn build_outcomes<'a>(
-        &self,
-        items: &[(i32, &'a PlannedItem<ReplayItem>)],
-    ) -> (Vec<ItemOutcome>, Vec<RequeuedItem<'a>>) {
-        let mut outcomes = Vec::with_capacity(items.len());
-        let mut requeued = Vec::with_capacity(items.len());
-        for &(ordinal, planned) in items {
-            if let Some(item) = &planned.facts
-                && let Some(table) = item.message.table
-                && let Some(woken) = self.woken.get(&(table, message_id(item)))
-            {
-                requeued.push(RequeuedItem {
-                    ordinal,
-                    item,
-                    outcome_index: outcomes.len(),
-                });
-                let message = append_woken(&planned.effect, Some(woken));
-                outcomes.push(done(planned, message, Value::Null));
-            } else {
-                outcomes.push(moved(planned));
-            }
-        }
-        (outcomes, requeued)
-    }
-
-    /// Completes the outcome of an item whose dead letter is left to the service as `image`.
-    fn complete_recovering(
-        &self,
-        item: &ReplayItem,
-        image: Option<Value>,
-        outcome: &mut ItemOutcome,
-    ) {
-        let handed_over = item.message.is_delegated_to_service;
-        let status = if handed_over {
-            RecoveryStatus::PENDING
-        } else {
-            RecoveryStatus::RECOVERING
-        };
-
-        outcome.code = handed_over.then(|| HANDED_OVER.to_owned());
-        outcome.after = json!(ReplayRecord {
-            status: status.to_string(),
-            left: Some(image.unwrap_or_default()),
-            ..self.audit_record(item)
-        });
-    }
-
-    fn audit_record<'a>(&'a self, item: &'a ReplayItem) -> ReplayRecord<'a> {
-        let observed = self.observed.get(&message_id(item));
-        ReplayRecord {
-            observations: observed.map(|observed| observed.counts()),
-            ..item.audit_record(&self.superseded)
-        }
-    }
-}
-
 /// Returns the items that go to `table`. They are sorted because messages that go to the end of a
 /// stream are placed in insertion order.
 fn items_in_stream_order<'a>(
@@ -684,67 +568,6 @@ impl ReplayVerb {
         let streams: Vec<Option<Uuid>> = items.iter().map(|item| item.message.stream_id).collect();
         wakeups::wake_for_work(tx, table, &streams).await
     }
-}
-
-/// Completes the outcomes with the state in which the dead letters are left to the service.
-async fn record_recovering(
-    tx: &mut AuditedTx<'_>,
-    requeued: &[RequeuedItem<'_>],
-    effects: &ReplayEffects,
-    outcomes: &mut [ItemOutcome],
-) -> Result<()> {
-    let dead_letter_ids: Vec<Uuid> = requeued
-        .iter()
-        .map(|entry| dead_letter_id(entry.item))
-        .collect();
-    let mut images = recovery::fetch_current_images(tx, &dead_letter_ids).await?;
-
-    for entry in requeued {
-        let image = images.remove(&dead_letter_id(entry.item));
-        effects.complete_recovering(entry.item, image, &mut outcomes[entry.outcome_index]);
-    }
-    Ok(())
-}
-
-/// Completes the outcomes and marks the dead letters as recovered.
-async fn settle_dead_letters(
-    tx: &mut AuditedTx<'_>,
-    recording: ReplayRecording,
-    requeued: &[RequeuedItem<'_>],
-    effects: &ReplayEffects,
-    outcomes: &mut [ItemOutcome],
-) -> Result<()> {
-    let records_outcomes = recording == ReplayRecording::InOneStatement;
-    for batch in requeued.chunks(RECORD_BATCH_SIZE) {
-        for entry in batch {
-            outcomes[entry.outcome_index].after = json!(effects.audit_record(entry.item));
-        }
-
-        if records_outcomes {
-            let records: Vec<(i32, Uuid, &ItemOutcome)> = batch
-                .iter()
-                .map(|entry| {
-                    let outcome = &outcomes[entry.outcome_index];
-                    (entry.ordinal, dead_letter_id(entry.item), outcome)
-                })
-                .collect();
-            operations::record_done(tx, &records).await?;
-        }
-
-        let dead_letter_ids: Vec<Uuid> = batch
-            .iter()
-            .map(|entry| dead_letter_id(entry.item))
-            .collect();
-        replay::settle(tx, &dead_letter_ids).await?;
-
-        // A bulk run never shows these values, and they are already recorded.
-        if records_outcomes && tx.chunk().is_some() {
-            for entry in batch {
-                outcomes[entry.outcome_index].after = Value::Null;
-            }
-        }
-    }
-    Ok(())
 }
 
 pub(super) fn to_requeue_message(item: &ReplayItem) -> MessageToRequeue {
