@@ -1,6 +1,8 @@
 //! `whizbang dlq show`: shows dead letters in full, with the other failures of the same messages.
 
 mod advice;
+mod kind;
+mod read;
 mod screen;
 mod suggestions;
 
@@ -11,39 +13,30 @@ use clap::Args;
 use uuid::Uuid;
 
 use self::advice::ReplayAdvice;
-use super::list::{next_at, next_cell};
+pub use self::kind::KIND;
+use self::read::{ServiceDeadLetters, read_dead_letters};
 use crate::base::ids::IdSpace;
-use crate::base::text::counted;
 use crate::changes::verbs::replay::{ReplayPreview, preview_replays};
 use crate::domain::campaign::HeldCohort;
-use crate::domain::correlation::Correlation;
-use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
+use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::dead_letter_state::DeadLetterState;
-use crate::domain::error_activity::{ActivitySummary, ErrorActivity, RecentErrors};
+use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
 use crate::domain::filter::MessageFilter;
-use crate::domain::incarnation::{Incarnation, NEVER_RAN};
+use crate::domain::incarnation::Incarnation;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::signature::signature;
-use crate::domain::tables::short_table_name;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
-use crate::output::format::{
-    Cell, Column, ColumnLookup, InService, NextStep, ReportKind, ReportShape, Summary, short_type,
-};
+use crate::output::format::{ColumnLookup, InService, NextStep, Summary};
 use crate::output::terminal::output_error;
-use crate::reporting::error_cells::{ACTIVITY, ACTIVITY_EVIDENCE, short_headline, signature_cell};
 use crate::reporting::listing::placeholder_cells;
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
-use crate::reporting::verdicts::CAUSE;
-use crate::reporting::verdicts::judge_dead_letters;
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
-use crate::store::service::dead_letters::incarnations::{self, OtherSchemaCopies, OtherSchemaCopy};
-use crate::store::service::dead_letters::successors::{self, SuccessorFate};
-use crate::store::service::dead_letters::{campaigns, damage};
+use crate::store::service::dead_letters::incarnations::OtherSchemaCopy;
+use crate::store::service::dead_letters::successors::SuccessorFate;
 use crate::store::service::messages::bodies::StoredBody;
-use crate::store::service::messages::{journey, tenants};
 use crate::store::service::recent_errors;
 use crate::store::{DecodedRow, ReadTx};
 
@@ -53,69 +46,6 @@ pub struct DlqShowArgs {
     ids: IdArgs,
     #[command(flatten)]
     payload: PayloadArgs,
-}
-
-/// The requested dead letters and related data, as read from one service.
-struct ServiceDeadLetters {
-    service: String,
-    /// The schema that holds the dead-letter table, which several services may share.
-    home: String,
-    recovery: RecoveryRules,
-    incarnations: Vec<DecodedRow<Incarnation>>,
-    missing_successors: BTreeMap<Uuid, SuccessorFate>,
-    /// Those whose messages the service's own retry has damaged.
-    damaged: BTreeSet<Uuid>,
-    stacks: BTreeMap<String, Vec<String>>,
-    envelopes: BTreeMap<Uuid, StoredBody>,
-    other_schemas: OtherSchemaCopies,
-    /// For each dead letter, the campaign for its error and whether it is one of the probes.
-    campaigns: BTreeMap<Uuid, (HeldCohort, bool)>,
-    /// Read only for the screen, like `causes`.
-    tenants: BTreeMap<Uuid, String>,
-    causes: BTreeMap<Uuid, ErrorCause>,
-    trace_urls: BTreeMap<Uuid, String>,
-    recent: Option<RecentErrors>,
-}
-
-impl ServiceDeadLetters {
-    /// `rules` is `None` if the configured rules for verdicts are unknown.
-    async fn read_tenants_and_causes(
-        &mut self,
-        tx: &mut ReadTx<'_>,
-        rules: Option<&MessageFilter>,
-    ) -> Result<()> {
-        let readable = self.incarnations.iter().filter_map(DecodedRow::as_read);
-        let (ids, letters): (Vec<_>, Vec<_>) = readable
-            .map(|row| {
-                (
-                    row.letter.dead_letter_id,
-                    DecodedRow::Read(row.letter.clone()),
-                )
-            })
-            .unzip();
-        self.tenants = tenants::fetch_by_dead_letter(tx, &ids).await?;
-
-        if let Some(rules) = rules {
-            let needs_verdicts = !letters.is_empty();
-            let judgements = judge_dead_letters(tx, rules, needs_verdicts, &letters).await?;
-            self.causes = ids
-                .into_iter()
-                .zip(judgements)
-                .filter_map(|(id, judgement)| Some((id, judgement?.cause)))
-                .collect();
-        }
-        Ok(())
-    }
-
-    async fn read_trace_urls(&mut self, tx: &mut ReadTx<'_>, template: &str) -> Result<()> {
-        for row in self.incarnations.iter().filter_map(DecodedRow::as_read) {
-            let correlations = journey::fetch_dead_letter_correlations(tx, row).await?;
-            if let Some(url) = Correlation::format_url(template, &correlations) {
-                self.trace_urls.insert(row.letter.dead_letter_id, url);
-            }
-        }
-        Ok(())
-    }
 }
 
 impl DlqShowArgs {
@@ -377,61 +307,6 @@ async fn unknown_id_warnings(
     Ok(warnings)
 }
 
-async fn read_dead_letters(
-    tx: &mut ReadTx<'_>,
-    ids: &[Uuid],
-    with_bodies: bool,
-) -> Result<ServiceDeadLetters> {
-    let with_full_errors = true;
-    let incarnations = incarnations::fetch_for_messages(tx, ids, with_full_errors).await?;
-    let dead_letter_ids: Vec<Uuid> = incarnations
-        .iter()
-        .map(|row| match row {
-            DecodedRow::Read(row) => row.letter.dead_letter_id,
-            DecodedRow::Unreadable(unreadable) => unreadable.id,
-        })
-        .collect();
-
-    let mut stacks = BTreeMap::new();
-    for row in incarnations.iter().filter_map(DecodedRow::as_read) {
-        if let Some(id) = &row.stack_id
-            && !stacks.contains_key(id)
-        {
-            stacks.insert(id.clone(), incarnations::fetch_stack(tx, id).await?);
-        }
-    }
-
-    let letters = incarnations.iter().filter_map(DecodedRow::as_read);
-    let missing_successors = successors::find_missing(tx, letters.map(|row| &row.letter)).await?;
-
-    let count_whole_cohort = true;
-    Ok(ServiceDeadLetters {
-        service: tx.capabilities().service.clone(),
-        home: tx.capabilities().dead_letter_schema().to_owned(),
-        recovery: tx.capabilities().recovery_rules(),
-        campaigns: campaigns::fetch_by_dead_letter(tx, &dead_letter_ids, count_whole_cohort)
-            .await?,
-        tenants: BTreeMap::new(),
-        causes: BTreeMap::new(),
-        trace_urls: BTreeMap::new(),
-        recent: None,
-        incarnations,
-        stacks,
-        missing_successors,
-        damaged: damage::find_retried_by_service(tx, &dead_letter_ids).await?,
-        envelopes: if with_bodies {
-            incarnations::fetch_envelopes(tx, &dead_letter_ids).await?
-        } else {
-            BTreeMap::new()
-        },
-        other_schemas: if dead_letter_ids.is_empty() {
-            OtherSchemaCopies::default()
-        } else {
-            incarnations::find_in_other_schemas(tx, &dead_letter_ids).await?
-        },
-    })
-}
-
 /// A dead letter with everything that was looked up about it.
 pub struct DeadLetterDetails {
     incarnation: Incarnation,
@@ -519,60 +394,6 @@ impl DeadLetterDetails {
     fn letter(&self) -> &DeadLetter {
         &self.incarnation.letter
     }
-
-    fn summary(&self) -> String {
-        let letter = self.letter();
-        let error = letter
-            .error_text
-            .as_deref()
-            .map(short_headline)
-            .filter(|line| !line.is_empty())
-            .unwrap_or_else(|| "no error text".to_owned());
-        let attempts = counted(letter.attempts, "attempt", "attempts");
-
-        format!(
-            "{} was dead-lettered after {attempts}: {error}",
-            short_type(letter.subject_name())
-        )
-    }
-
-    fn outlook(&self) -> String {
-        if self.incarnation.never_ran() {
-            format!("nothing; {NEVER_RAN}")
-        } else {
-            self.letter().describe_outlook(self.next, None)
-        }
-    }
-
-    /// Describes the campaign for the dead letter's error.
-    fn describe_campaign(&self) -> Option<String> {
-        let (cohort, is_probe) = self.campaign.as_ref()?;
-        let campaign = cohort.campaign.as_ref()?;
-        let probe = if *is_probe {
-            " This is one of its probes."
-        } else {
-            ""
-        };
-
-        Some(format!(
-            "The verdict of build {} is {}.{probe} {}",
-            campaign.generation,
-            campaign.verdict.name(),
-            cohort.describe()
-        ))
-    }
-
-    fn describe_copies(&self) -> Option<Vec<String>> {
-        Some(self.copies.as_ref()?.iter().map(describe_copy).collect())
-    }
-
-    /// Formats a stored body, or returns null unless `--payload` or `--raw` was given.
-    fn payload_cell(&self, stored: Option<&String>) -> Cell {
-        match &self.payload {
-            Some(payload) => payload.to_cell(stored.cloned()),
-            None => Cell::None,
-        }
-    }
 }
 
 /// Prints the fields of the dead letters, with a placeholder for each unreadable one.
@@ -590,173 +411,3 @@ fn print_rows(context: &mut Context<'_>, rows: Vec<ShownDeadLetter>) -> Result<(
 
     writer.finish(None, &Summary::new()).map_err(output_error)
 }
-
-fn describe_copy(copy: &OtherSchemaCopy) -> String {
-    let state = if copy.recovered {
-        "recovered"
-    } else {
-        "unrecovered"
-    };
-    format!("{} ({state})", copy.schema)
-}
-
-pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
-    name: "dead-letter",
-    version: 1,
-    doc: "One dead letter in full",
-    columns: &[
-        InService::SERVICE,
-        Column::new("summary", "what failed, when and with which error")
-            .table_only()
-            .headline()
-            .with_cell(|row| row.summary().into()),
-        Column::new("dead_letter_id", "dead letter ID")
-            .with_cell(|row| row.letter().dead_letter_id.into()),
-        Column::new(
-            "message_id",
-            "message ID (event_work_id for a perspective event)",
-        )
-        .with_cell(|row| row.letter().source_id.into()),
-        Column::new("table", "source: outbox, inbox, perspective or broker")
-            .with_cell(|row| short_table_name(&row.letter().source_table).into()),
-        Column::new(
-            "message_type",
-            "message type; perspective_event for a projection",
-        )
-        .with_cell(|row| row.letter().message_type.clone().into()),
-        Column::new("stream_id", "stream ID").with_cell(|row| row.letter().stream_id.into()),
-        Column::new("destination", "destination of an outbox message")
-            .with_cell(|row| row.letter().destination.clone().into()),
-        Column::new("perspective_name", "perspective name, for a projection")
-            .with_cell(|row| row.letter().perspective_name.clone().into()),
-        Column::new("event_id", "ID of the event, for a projection")
-            .with_cell(|row| row.incarnation.event_id.into()),
-        Column::new(
-            "at_most_once",
-            "the schedule, if the message is a scheduled occurrence that must run at most once",
-        )
-        .with_cell(|row| row.incarnation.at_most_once_schedule.clone().into()),
-        Column::new("failure_reason", "why the message was dead-lettered")
-            .with_cell(|row| row.letter().failure_reason.to_string().into()),
-        Column::new("attempts", "number of attempts before it was dead-lettered")
-            .with_cell(|row| row.letter().attempts.into()),
-        Column::new("dead_lettered_at", "when the message was dead-lettered")
-            .with_label("Dead-lettered")
-            .with_cell(|row| row.letter().dead_lettered_at.into()),
-        Column::new(
-            "dead_lettered_by",
-            "instance that dead-lettered the message; null if an operator did",
-        )
-        .wide_only()
-        .with_cell(|row| row.letter().dead_lettered_by.into()),
-        Column::new(
-            "generation",
-            "generation of the service when it was dead-lettered",
-        )
-        .with_cell(|row| row.letter().generation.clone().into()),
-        Column::new("status", "pending, recovering, held, recovered or given-up")
-            .with_cell(|row| row.letter().recovery_status.to_string().into()),
-        Column::new(
-            "next",
-            "what happens next: service (automatic recovery), held, held-until-deploy, \
-             held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery \
-             started but did not finish), given-up, done or unknown",
-        )
-        .with_label("Recovery")
-        .with_cell(|row| next_cell(row.next)),
-        Column::new(
-            "next_at",
-            "when the service will recover it; if next is service, null means at the next scan",
-        )
-        .future_time()
-        .wide_only()
-        .with_cell(|row| next_at(row.next).into()),
-        Column::new(
-            "outlook",
-            "description of what the service will do with it automatically",
-        )
-        .leading()
-        .with_label("What's next")
-        .with_cell(|row| row.outlook().into()),
-        Column::new(
-            "never_ran",
-            "true if the service marked it as recovered, but never ran the message; otherwise null",
-        )
-        .with_cell(|row| row.incarnation.never_ran().then_some(true).into()),
-        Column::new(
-            "replay",
-            "what `replay` would do without extra flags, or why it would refuse; null if this \
-             could not be determined",
-        )
-        .leading()
-        .requires_lookup(ColumnLookup::ReplayPlan)
-        .with_cell(|row| row.replay.as_ref().map(ReplayPreview::describe).into()),
-        Column::new("recovery_attempts", "number of recovery attempts")
-            .wide_only()
-            .with_cell(|row| row.letter().recovery_attempts.into()),
-        Column::new("last_recovery_at", "when the last recovery started")
-            .with_cell(|row| row.incarnation.last_recovery_at.into()),
-        Column::new("recovered_at", "when it was recovered")
-            .with_cell(|row| row.letter().recovered_at.into()),
-        Column::new(
-            "retried_on_generations",
-            "generations in which it was retried",
-        )
-        .with_label("Retried on")
-        .with_cell(|row| row.incarnation.retried_on_generations.clone().into()),
-        Column::new("disposition", "the operator's decision")
-            .wide_only()
-            .with_cell(|row| row.letter().disposition.to_string().into()),
-        Column::new("operator_actor", "the last operator to act on it")
-            .with_label("Operator")
-            .with_cell(|row| row.incarnation.operator_actor.clone().into()),
-        Column::new("operator_notes", "notes added by operators")
-            .with_label("Notes")
-            .with_cell(|row| row.incarnation.operator_notes.clone().into()),
-        Column::new(
-            "also_in",
-            "other schemas that contain the same dead letter, and whether it was recovered there",
-        )
-        .with_cell(|row| row.describe_copies().into()),
-        Column::new(
-            "envelope_bytes",
-            "size of the stored envelope on disk, in bytes",
-        )
-        .wide_only()
-        .with_cell(|row| row.incarnation.body_bytes.into()),
-        Column::new("signature", "error signature, for use with `--group`")
-            .with_cell(|row| signature_cell(row.letter().error_text.as_deref())),
-        Column::new("fingerprint", "error fingerprint computed by the service")
-            .wide_only()
-            .with_cell(|row| row.letter().error_fingerprint.clone().into()),
-        Column::new(
-            "campaign",
-            "verdict, build and status of the service's latest canary campaign for this error; \
-             null if there is none",
-        )
-        .with_cell(|row| row.describe_campaign().into()),
-        Column::new("error", "full error text")
-            .with_cell(|row| row.incarnation.full_error.clone().into()),
-        Column::new(
-            "stack",
-            "stack frames that the service stored separately, innermost first",
-        )
-        .with_cell(|row| row.stack.as_ref().map(|frames| frames.join("\n")).into()),
-        Column::new(
-            "envelope",
-            "the body with its metadata; only with --payload (redacted) or --raw (as stored)",
-        )
-        .with_cell(|row| row.payload_cell(row.stored.body.as_ref())),
-        Column::new(
-            "metadata",
-            "metadata of the dead letter itself; only with --payload or --raw",
-        )
-        .with_cell(|row| row.payload_cell(row.stored.metadata.as_ref())),
-        ACTIVITY.with_cell(|row| row.activity().name().into()),
-        ACTIVITY_EVIDENCE.with_cell(|row| row.evidence.map(ActivitySummary::describe).into()),
-        CAUSE.with_cell(|row| row.cause.map(ErrorCause::name).into()),
-    ],
-    id: "dead_letter_id",
-    shape: ReportShape::Record,
-    summary: &[],
-};
