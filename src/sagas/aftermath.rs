@@ -1,7 +1,7 @@
 //! Probes compensated sagas again, and records what has happened to them since as findings.
 
 use super::findings::{self, BuiltInCheck, FindingScope};
-use super::probe::Prober;
+use super::probe::{Prober, Silence};
 use crate::domain::finding::OPEN;
 use crate::domain::invariant::{RepairPolicy, Violation};
 use crate::domain::saga::SagaDefinition;
@@ -46,7 +46,10 @@ pub async fn check(
     let mut problems = Vec::new();
     for compensation in &due {
         let saga_id = &compensation.saga_id;
-        for reply in prober.probe_all(context, definition, saga_id).await? {
+        let replies = prober
+            .probe_all(context, definition, saga_id, Silence::SuggestsOutage)
+            .await?;
+        for reply in replies {
             // Each step has its own findings, so that one silent probe hides nothing else.
             let key = format!("{saga_id}/{}", reply.probe);
             let blind_spot = compensation.find_blind_spot(&reply, context.now());

@@ -23,6 +23,14 @@ pub struct ProbeReply {
     pub duration: Duration,
 }
 
+/// What it means if a probe gives no answer about a saga.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Silence {
+    SuggestsOutage,
+    /// It says nothing about the participant's other sagas.
+    ConcernsOnlyThisSaga,
+}
+
 /// Runs probes at a limited rate, and counts the answers.
 #[derive(Clone, Copy, Debug)]
 pub struct Prober {
@@ -31,7 +39,7 @@ pub struct Prober {
     pub probe_count: u64,
     /// How many of the answers were unknown.
     pub unknown_count: u64,
-    /// For how many sagas [`probe_all`](Self::probe_all) got such an answer.
+    /// For how many sagas [`probe_all`](Self::probe_all) got such an answer unexpectedly.
     pub silent_saga_count: u64,
     /// Whether it got every answer for some saga, which shows that no participant is down.
     pub has_full_answers: bool,
@@ -76,6 +84,7 @@ impl Prober {
         context: &mut Context<'_>,
         definition: &SagaDefinition,
         saga_id: &str,
+        silence: Silence,
     ) -> Result<Vec<ParticipantAnswer>> {
         let unknown_before = self.unknown_count;
         let mut answers = Vec::with_capacity(definition.probes.len());
@@ -95,7 +104,7 @@ impl Prober {
         }
 
         let is_silent = self.unknown_count > unknown_before;
-        self.silent_saga_count += u64::from(is_silent);
+        self.silent_saga_count += u64::from(is_silent && silence == Silence::SuggestsOutage);
         self.has_full_answers |= !is_silent;
         Ok(answers)
     }

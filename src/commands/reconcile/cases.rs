@@ -469,10 +469,10 @@ impl Reconciliation {
 
             if case.saga.is_some() {
                 case.probed_at = context.store.server_now();
-                case.answers = prober.probe_all(context, definition, &case.saga_id).await?;
-                if case.silent_probe().is_some() && !case.suggests_outage(*prober) {
-                    prober.silent_saga_count -= 1;
-                }
+                let silence = case.interpret_silence(*prober);
+                case.answers = prober
+                    .probe_all(context, definition, &case.saga_id, silence)
+                    .await?;
                 remaining_probes -= probes_per_saga;
                 progress.advance(probes_per_saga);
             }

@@ -9,7 +9,7 @@ use crate::domain::saga::probed::ProbedSaga;
 use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
 use crate::sagas::findings::FindingScope;
-use crate::sagas::probe::Prober;
+use crate::sagas::probe::{Prober, Silence};
 use crate::session::context::Context;
 use crate::store::operator::probed_sagas;
 use crate::store::{CommitMode, ReadTx};
@@ -38,10 +38,13 @@ impl SagaCase {
         has_ended && self.policy() == RepairPolicy::Human
     }
 
-    /// Whether a missing answer about it counts as a sign that a participant is down.
-    pub(super) fn suggests_outage(&self, prober: Prober) -> bool {
+    pub(super) fn interpret_silence(&self, prober: Prober) -> Silence {
         let fails_alone = self.is_known_to_fail() || (self.was_silent() && prober.has_full_answers);
-        !fails_alone && !self.is_only_watched()
+        if fails_alone || self.is_only_watched() {
+            Silence::ConcernsOnlyThisSaga
+        } else {
+            Silence::SuggestsOutage
+        }
     }
 }
 

@@ -15,7 +15,7 @@ use crate::domain::saga::repair::{
     RepairProposal, RepairState, SagaRepair, StepFacts, steps_to_undo,
 };
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
-use crate::sagas::probe::Prober;
+use crate::sagas::probe::{Prober, Silence};
 use crate::session::context::Context;
 use crate::store::operator::repairs::RepairRefusal;
 
@@ -96,7 +96,12 @@ impl RepairTask<'_> {
         prober: &mut Prober,
     ) -> crate::error::Result<Vec<ParticipantAnswer>> {
         prober
-            .probe_all(context, self.definition, &self.saga.saga_id)
+            .probe_all(
+                context,
+                self.definition,
+                &self.saga.saga_id,
+                Silence::SuggestsOutage,
+            )
             .await
     }
 
