@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::tables::WorkTable;
 use crate::base::sentences::Sentences;
-use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
 
 /// The kind of change that an operation makes.
 #[derive(
@@ -456,6 +456,18 @@ impl ItemOutcome {
             result,
             code: Some(code.name().to_owned()),
             ..self
+        }
+    }
+
+    /// The message for the audit log. It notes when the configuration allowed late delivery, which
+    /// the recorded command line doesn't show.
+    pub fn recorded_message(&self) -> String {
+        let mut warnings = self.warnings.iter();
+        match warnings.find(|it| it.kind == WarningKind::AllowedToBeLate) {
+            Some(allowance) if self.result == ItemResult::Done => {
+                format!("{} {}", self.message, allowance.about_one)
+            }
+            _ => self.message.clone(),
         }
     }
 

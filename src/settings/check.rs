@@ -134,10 +134,9 @@ fn describe_settings(settings: &Settings) -> Vec<ConfigFinding> {
         )));
     }
 
-    let late_types = &settings.late_types.or_default().value.0;
-    if !late_types.is_empty() {
-        let names = Vec::from_iter(late_types.iter().map(ToString::to_string)).join(", ");
-        let message = format!("these message types may arrive late: {names}");
+    let late_types = &settings.late_types.or_default().value;
+    if !late_types.0.is_empty() {
+        let message = format!("these message types may arrive late: {late_types}");
         findings.push(ConfigFinding::info(message));
     }
 

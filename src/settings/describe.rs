@@ -8,6 +8,7 @@ use super::origin::Sourced;
 use super::resolve::Settings;
 use super::target::ConnectTarget;
 use crate::domain::judgement::{Judge, JudgementLimits};
+use crate::domain::replay::late_types::MAY_ARRIVE_LATE;
 use crate::domain::scope::ServiceScope;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,6 +74,7 @@ impl Settings {
 
     /// The settings that come only from the configuration file.
     fn file_rows(&self) -> Vec<SettingRow> {
+        let late_types = Some(self.late_types.or_default()).filter(|it| !it.value.0.is_empty());
         vec![
             duration_row("retention_items", self.item_retention.or_default().as_ref()),
             row("redact", Some(&self.redacts_output)),
@@ -81,6 +83,7 @@ impl Settings {
                 &invariant.name
             }),
             list_row("sagas", self.sagas.or_default(), |saga| &saga.name),
+            row(MAY_ARRIVE_LATE, late_types),
         ]
     }
 }

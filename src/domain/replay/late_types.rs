@@ -1,5 +1,7 @@
 //! The message types that may arrive late without harm, as a team has decided once and for all.
 
+use std::fmt;
+
 use crate::base::glob::Glob;
 use crate::base::message_type::MessageType;
 use crate::domain::dead_letter::DeadLetter;
@@ -30,5 +32,12 @@ impl LateTypes {
             kind: WarningKind::AllowedToBeLate,
             ..Warning::general(text)
         })
+    }
+}
+
+impl fmt::Display for LateTypes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let patterns = Vec::from_iter(self.0.iter().map(Glob::to_string));
+        f.write_str(&patterns.join(", "))
     }
 }

@@ -240,7 +240,7 @@ async fn write_items(
         .param("codes", column(&outcomes, |outcome| outcome.code.clone()))
         .param(
             "result_messages",
-            column(&outcomes, |outcome| outcome.message.clone()),
+            column(&outcomes, |outcome| outcome.recorded_message()),
         )
         .param(
             "after_images",
@@ -282,7 +282,7 @@ pub async fn record_done(
         )
         .param(
             "result_messages",
-            column(&outcomes, |outcome| outcome.message.clone()),
+            column(&outcomes, |outcome| outcome.recorded_message()),
         )
         .param(
             "after_images",

@@ -113,3 +113,31 @@ async fn the_prompt_says_who_knows_and_is_not_suggested_again(db: TestDatabase) 
     assert!(!groups.stderr.contains("whizbang replay"), "{groups:#?}");
     screens.add_stderr(&groups);
 }
+
+#[suite::test(any_era(C, EPlus))]
+async fn every_change_records_which_of_its_messages_were_allowed_to_be_late(db: TestDatabase) {
+    for verb in ["replay --allow-unknown-order", "dlq unhold"] {
+        let receipt = db.insert(letter("SendReceipt")).await;
+        let payment = db.insert(letter("CapturePayment")).await;
+        let line = format!("{verb} {receipt} {payment} --yes");
+        change(&db, RECEIPTS, &line).run().expect_status(0);
+
+        let allowed: Vec<uuid::Uuid> = db
+            .scalar(&format!(
+                "SELECT ARRAY(SELECT dead_letter_id FROM whizbang_operator.items
+                              WHERE dead_letter_id IN ('{receipt}', '{payment}')
+                                AND message LIKE '%[[may_arrive_late]]%')"
+            ))
+            .await;
+        assert_eq!(allowed, [receipt], "{verb}");
+    }
+}
+
+#[suite::test(era(EPlus))]
+async fn the_listed_types_are_shown_among_the_settings(db: TestDatabase) {
+    let show = Whizbang::new(&db)
+        .config(RECEIPTS)
+        .args(["config", "show", "-o", "csv"]);
+    show.run()
+        .assert_stdout_contains("may_arrive_late,SendReceipt,");
+}
