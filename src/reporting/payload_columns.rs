@@ -86,10 +86,14 @@ impl PayloadColumns {
         if context.console.layout().is_human_readable() && !context.console.is_on_terminal() {
             warnings.extend(warn_about_ids(&report));
         }
+        let notes = describe_partial_columns(&report);
         let page = report.page.clone();
         context.console.emit_recorded(report)?;
         for warning in warnings {
             context.console.warn(&warning);
+        }
+        for note in notes {
+            context.console.note(&note);
         }
         if let Some(page) = page {
             context.console.offer_next_page(&page);
@@ -138,6 +142,24 @@ impl PayloadColumns {
         }
         warnings
     }
+}
+
+/// Says how many rows lack each payload field, because message types may name it differently. This
+/// is only a note, since the field may be optional.
+fn describe_partial_columns(report: &RecordedReport) -> Vec<String> {
+    let total = report.rows.len();
+    let mut notes = Vec::new();
+    for (index, column) in report.outline.columns.iter().enumerate() {
+        let rows = report.rows.iter();
+        let count = rows.filter(|row| matches!(row[index], Cell::None)).count();
+        if column.is_from_payload && (1..total).contains(&count) {
+            notes.push(format!(
+                "{} is empty in {count} of {total} rows.",
+                column.key
+            ));
+        }
+    }
+    notes
 }
 
 /// After `grep` has removed a table's header, nothing tells a row's own id from one in its payload.

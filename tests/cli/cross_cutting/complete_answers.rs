@@ -210,3 +210,26 @@ async fn a_refused_approver_is_not_told_to_get_write_access(db: TestDatabase) {
     assert_eq!(refused.stderr.matches("hint:").count(), 1, "{refused:#?}");
     refused.assert_stderr_contains("--approver");
 }
+
+#[suite::test(era(EPlus))]
+async fn a_list_says_how_many_rows_lack_a_payload_field(db: TestDatabase) {
+    for payload in [
+        json!({"Order": "A", "Sum": 1}),
+        json!({"OrderNo": "B", "Sum": 2}),
+    ] {
+        db.insert(DeadLetter::outbox().body(json!({"p": payload})))
+            .await;
+    }
+    let list = |flags: &str| {
+        let line = format!("dlq list -o csv --columns {flags}");
+        Whizbang::new(&db)
+            .args(line.split(' '))
+            .run()
+            .expect_status(0)
+            .stderr
+    };
+
+    assert!(list("payload.Order").contains("1 of 2"));
+    assert!(!list("payload.Sum").contains("of 2"));
+    assert_eq!(list("payload.Order --quiet"), "");
+}
