@@ -68,6 +68,13 @@ pub struct WorkRow {
 }
 
 impl WorkRow {
+    /// The message type, or the name of the projection.
+    pub fn subject_name(&self) -> Option<&str> {
+        self.message_type
+            .as_deref()
+            .or(self.perspective_name.as_deref())
+    }
+
     /// Whether later messages may have to wait for this one (facts §4).
     pub fn can_have_followers(&self) -> bool {
         self.stream_id.is_some() && (self.table != WorkTable::Inbox || self.is_unstored)

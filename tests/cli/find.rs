@@ -531,3 +531,73 @@ async fn notes_and_tickets_are_searched() {
     let mut screens = Screens::new();
     screens.add(&run(&["find", "inc-2041"]));
 }
+
+#[suite::test(any_era)]
+async fn a_stream_gets_a_verdict_only_if_it_is_held_up(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let stream = Uuid::now_v7();
+    let id = stream.to_string();
+    db.insert(Row::stored_event(stream, 1).at("-4h")).await;
+    db.insert(Row::outbox().stream(stream).at("-2m")).await;
+    let reminder = Row::inbox().stream(stream).at("-1m").scheduled_in("3h 30m");
+    db.insert(reminder).await;
+    screens.add(&run(&db, &["find", &id]));
+
+    let letter = DeadLetter::outbox().stream(stream).status(2).at("-3h");
+    db.insert(letter.error("TimeoutException: no answer")).await;
+    screens.add(&run(&db, &["find", &id]));
+
+    assert_eq!(match_locations(&find_rows(&db, &[&id])), ["1 stream - id"]);
+}
+
+#[suite::test(any_era)]
+async fn the_dead_letter_of_a_projection_has_its_name(db: TestDatabase) {
+    let letter = DeadLetter::perspective().perspective("Shop.OrderList");
+    let letter = db.insert(letter.error("zebrafish")).await.to_string();
+
+    for text in ["zebrafish", &letter] {
+        assert_eq!(find_rows(&db, &[text])[0]["message_type"], "Shop.OrderList");
+    }
+}
+
+#[suite::test(era(EPlus))]
+async fn a_message_is_still_failing_during_its_next_attempt(db: TestDatabase) {
+    let instance = db.insert(Row::live_instance()).await;
+    let failed = Row::outbox()
+        .attempts(3)
+        .failed("TimeoutException: no answer");
+    db.insert(failed.body(order_body("SO-77")).leased_by(instance, "4m"))
+        .await;
+
+    run(&db, &["find", "SO-77"]).assert_stdout_contains("1 message keeps failing");
+}
+
+#[suite::test(era(EPlus))]
+async fn a_parked_order_has_been_stuck_since_its_park(db: TestDatabase) {
+    let id = db.insert(Row::outbox().body(order_body("SO-77"))).await;
+    run(&db, &["park", &id.to_string(), "--yes", "--reason", "r"]).expect_status(0);
+
+    run(&db, &["find", "SO-77"]).assert_stdout_contains("SO-77 has been stuck for at least");
+}
+
+#[suite::test(era(EPlus))]
+async fn the_verdict_stays_on_the_screen_if_every_message_has_its_own_error(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    for number in 0..20 {
+        let letter = DeadLetter::outbox()
+            .stream(stream)
+            .body(order_body("SO-77"));
+        db.insert(letter.error(&format!("Step{number}Exception: failed")))
+            .await;
+    }
+
+    let find = Whizbang::new(&db).args(["find", "SO-77"]);
+    let found = find
+        .spawn_on_terminal_with_size(24, 80)
+        .finish()
+        .expect_status(0);
+    assert!(
+        (15..24).contains(&found.stdout.lines().count()),
+        "{found:#?}"
+    );
+}

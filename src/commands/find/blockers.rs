@@ -17,7 +17,7 @@ use crate::store::service::streams::{self, BlockedFilter};
 const MAX_EXPLAINED_STREAMS: usize = 3;
 
 /// The timeout for each query. `--within` covers only the search itself.
-const QUERY_TIMEOUT: Duration = Duration::from_secs(1);
+pub(super) const QUERY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Adds advice to the groups whose messages are blocked or failing.
 pub async fn add_advice(

@@ -23,10 +23,7 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<HitGroup>> {
     for (key, row) in work_rows::fetch_by_id(tx, &[id]).await? {
         let hit = match row {
             DecodedRow::Read(row) => {
-                let message_type = row
-                    .message_type
-                    .as_deref()
-                    .or(row.perspective_name.as_deref());
+                let message_type = row.subject_name();
                 SearchHit {
                     tenant: tenants::fetch_for_work_row(tx, id).await?,
                     ..SearchHit::by_id(id, row.stream_id, message_type, row.created_at)
@@ -88,7 +85,7 @@ async fn read_dead_letter_hits(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Sear
         ..SearchHit::by_id(
             letter.dead_letter_id,
             letter.stream_id,
-            Some(&letter.message_type),
+            Some(letter.subject_name()),
             letter.dead_lettered_at,
         )
     });

@@ -190,6 +190,7 @@ impl HitGroup {
         };
         let condition = match field {
             MatchedField::Id | MatchedField::Notes => return None,
+            MatchedField::Stream => format!("--stream {}", self.first_stream_id()?),
             MatchedField::At(TextMatch { path, value }) => {
                 format!("--where {}", quote(&format!("{path}={}", value.as_ref()?)))
             }

@@ -12,6 +12,7 @@ use super::follow_up::FollowUp;
 use crate::base::instant::Instant;
 use crate::changes::verbs::replay::ReplayPreview;
 use crate::commands::dlq::show::LetterAdvice;
+use crate::commands::stream::blocked::queue::deliberate_park;
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::diagnosis::LaneDiagnosis;
@@ -195,7 +196,7 @@ async fn read_work_row_statuses(
                 dead_since: None,
                 name: row.state(now).name(),
                 state: match row.state(now) {
-                    WorkState::Waiting if is_failing => HitState::Failing,
+                    WorkState::Waiting | WorkState::Leased if is_failing => HitState::Failing,
                     state => HitState::Queued(state),
                 },
                 failing_attempts: is_failing.then(|| row.tries()),
@@ -261,7 +262,7 @@ impl HitGroup {
         self.hits.push(hit);
     }
 
-    fn field(&self) -> Option<&MatchedField> {
+    pub fn field(&self) -> Option<&MatchedField> {
         match &self.kind {
             GroupKind::Rows(_, field) => Some(field),
             GroupKind::Other { .. } => None,
@@ -293,6 +294,15 @@ impl HitGroup {
     pub fn add_blocked_lanes(&mut self, lanes: Vec<LaneDiagnosis>, blocks_others: bool) {
         self.blocks_others |= blocks_others && !lanes.is_empty();
         self.blocked_lanes.extend(lanes);
+    }
+
+    /// When the first of its messages was dead-lettered or parked, if that is known.
+    pub fn stuck_since(&self) -> Option<Instant> {
+        let parks = self.blocked_lanes.iter().filter_map(|lane| {
+            let id = lane.subject_row()?.message_id;
+            deliberate_park(lane).filter(|_| self.hits.iter().any(|hit| hit.id == id))
+        });
+        parks.map(|park| park.at).chain(self.dead_since).min()
     }
 
     pub fn blocks_others(&self) -> bool {
@@ -362,6 +372,7 @@ impl HitGroup {
         match &self.kind {
             GroupKind::Other { name: TICKET, .. } => TICKET,
             GroupKind::Other { .. } | GroupKind::Rows(_, MatchedField::Id) => "id",
+            GroupKind::Rows(_, MatchedField::Stream) => "stream",
             GroupKind::Rows(_, MatchedField::Notes) => "notes",
             GroupKind::Rows(_, MatchedField::Error) => "error",
             GroupKind::Rows(_, MatchedField::At(text_match)) => &text_match.path,

@@ -6,6 +6,7 @@ mod follow_up;
 mod group;
 mod sagas;
 mod screen;
+mod stream;
 mod timeline;
 
 use std::collections::BTreeSet;
@@ -140,6 +141,11 @@ impl FindArgs {
             service, groups, ..
         } in &mut results
         {
+            let layout = context.console.layout();
+            if layout.shows_screen() && !layout.has_several_services && query.tenant.is_none() {
+                stream::replace_with_messages(context, service, groups).await;
+            }
+
             // The hits matter more than the advice, so a failure here is only a warning.
             if let Err(error) = blockers::add_advice(context, service, groups).await {
                 context.console.warn(&format!(
@@ -293,7 +299,7 @@ impl FindArgs {
         let search = SearchResult {
             is_complete: self.places.is_empty() && extents.iter().all(|it| it.gap.is_none()),
             has_blocked_stream: rows.iter().any(|it| !it.group.blocked_lanes.is_empty()),
-            dead_since: rows.iter().filter_map(|it| it.group.dead_since).min(),
+            stuck_since: rows.iter().filter_map(|it| it.group.stuck_since()).min(),
             stuck_saga: sagas.stuck.as_ref(),
         };
         let status = show_answer(context, &KIND, &rows, &summary, steps, |layout| {

@@ -22,8 +22,8 @@ use crate::store::service::messages::search::{MatchedField, SearchPlace};
 
 pub(super) type Line = InService<SearchLine>;
 
-/// The lines around a timeline: the verdict, the gaps, an error, the next steps and the prompt.
-const OTHER_LINES: usize = 13;
+/// The lines that the gaps, the next steps and the prompts need.
+const OTHER_LINES: usize = 9;
 
 pub(super) fn draw(
     query: &ContentSearch,
@@ -57,7 +57,8 @@ pub(super) fn draw(
             let with_open_letters = lines.iter().filter(|line| line.group.dead_since.is_some());
             advice.lines(with_open_letters.flat_map(caveats));
 
-            let used = advice.render(layout).len() + explanations.render(layout).len();
+            let parts = [&screen, &advice, &explanations];
+            let used: usize = parts.iter().map(|part| part.render(layout).len()).sum();
             let room = layout.room_for_rows(used + OTHER_LINES);
             screen.indented(|list| {
                 list.append(timeline.draw(room.unwrap_or(usize::MAX), layout));
@@ -201,6 +202,9 @@ fn headline(
         _ => String::new(),
     };
     let is_id = lines.iter().all(|line| line.group.found_in() == "id");
+    let is_stream = lines
+        .iter()
+        .any(|line| line.group.field() == Some(&MatchedField::Stream));
 
     match lines.first() {
         None if is_complete => format!("No messages{of_tenant} contain \"{text}\"."),
@@ -209,6 +213,10 @@ fn headline(
         }
         None => format!("\"{text}\" was not found, but the search is incomplete."),
         Some(first) if count == 0 => format!("{text} is {}.", describe_object(&first.group)),
+        Some(_) if is_stream => format!(
+            "It is a stream with {}.",
+            counted(count, "unfinished message", "unfinished messages")
+        ),
         Some(_) if is_id => format!("{text}{tenant} is the id of {messages}."),
         Some(_) if is_complete => format!("{text}{tenant} appears in {messages}."),
         Some(_) => format!("{text}{tenant} appears in at least {messages}."),
@@ -278,6 +286,7 @@ fn group_entry(line: &Line, names_field: bool, layout: &Layout) -> Option<Entry>
 
     let field = match field {
         MatchedField::Id => "the id",
+        MatchedField::Stream => "the stream id",
         MatchedField::Error => "the error",
         MatchedField::Notes => "the notes",
         MatchedField::At(text_match) => &text_match.path,

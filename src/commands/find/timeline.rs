@@ -20,7 +20,7 @@ use crate::store::service::messages::search::{MatchedField, SearchHit, SearchPla
 
 /// With more streams or messages, the text is not about one thing, and counts say more.
 pub(super) const MAX_STREAMS: usize = 3;
-const MAX_MESSAGES: usize = 60;
+pub(super) const MAX_MESSAGES: usize = 60;
 
 struct Moment<'l> {
     hit: &'l SearchHit,
@@ -31,7 +31,8 @@ struct Moment<'l> {
 /// What a search has found besides the messages.
 #[derive(Clone, Copy)]
 pub(super) struct SearchResult<'s> {
-    pub dead_since: Option<Instant>,
+    /// The earliest time at which a message is known to have been dead-lettered or parked.
+    pub stuck_since: Option<Instant>,
     pub stuck_saga: Option<&'s StuckSagaHit>,
     /// Whether every place was searched to its end. Only then can a verdict reassure.
     pub is_complete: bool,
@@ -83,6 +84,7 @@ impl<'l> Timeline<'l> {
     ) -> Option<Screen> {
         let names_subject = |it: &Moment<'_>| match &it.hit.field {
             MatchedField::At(found) => found.is_in_payload() || self.is_story(),
+            MatchedField::Stream => true,
             MatchedField::Id => self.is_story(),
             MatchedField::Error | MatchedField::Notes => false,
         };
@@ -102,19 +104,22 @@ impl<'l> Timeline<'l> {
                 "messages are dead letters",
             ),
             count(is_failing, "message keeps failing", "messages keep failing"),
+            count(is_parked, "message is parked", "messages are parked"),
             count(
-                is_postponed,
-                "message is parked or scheduled",
-                "messages are parked or scheduled",
-            ),
+                is_scheduled,
+                "message is postponed",
+                "messages are postponed",
+            )
+            // A saga's own reminder doesn't explain why it is stuck.
+            .filter(|_| search.stuck_saga.is_none()),
         ];
         let reasons = Vec::from_iter(reasons.into_iter().flatten());
 
         let verdict = if !reasons.is_empty() {
             let needs_person = self.0.iter().any(Moment::needs_person);
             let state = if needs_person { "stuck" } else { "held up" };
-            // It had been failing for an unknown time before its first dead letter.
-            let state = match search.dead_since {
+            // It may have been failing for an unknown time before that.
+            let state = match search.stuck_since {
                 Some(first) => {
                     format!("has been {state} for at least {}", layout.format_age(first))
                 }
@@ -158,19 +163,23 @@ impl<'l> Timeline<'l> {
         if layout.width.is_some() && !layout.wide && shown.iter().any(is_open) {
             shown.retain(is_open);
         }
-        if shown.len() > max_lines {
-            shown.sort_by_key(|(index, moment)| Reverse((moment.importance(), *index)));
-            shown.truncate(max_lines - 1);
-            shown.sort_by_key(|(index, _)| *index);
-        }
+
+        let main_error = self.main_error();
+        let own_error = |it: &Moment<'_>| it.error().filter(|it| Some(it) != main_error.as_ref());
+        shown.sort_by_key(|(index, moment)| Reverse((moment.importance(), *index)));
+        let mut line_count = 0;
+        shown.retain(|(_, moment)| {
+            line_count += 1 + usize::from(own_error(moment).is_some());
+            // The last line counts the others.
+            line_count < max_lines
+        });
+        shown.sort_by_key(|(index, _)| *index);
 
         let mut screen = Screen::default();
-        let main_error = self.main_error();
         let to_entry = |(_, moment): &(usize, &Moment<'_>)| {
-            let error = moment.error().filter(|it| Some(it) != main_error.as_ref());
             moment
                 .to_entry(layout)
-                .details(error.map(|it| Text::data(it).one_line()))
+                .details(own_error(moment).map(|it| Text::data(it).one_line()))
         };
         screen.entries(shown.iter().map(to_entry));
         let omitted_count = self.0.len() - shown.len();
@@ -195,12 +204,17 @@ fn is_failing(state: HitState) -> bool {
     )
 }
 
+fn is_parked(state: HitState) -> bool {
+    state == HitState::Queued(WorkState::Parked)
+}
+
 /// The row doesn't show whether a person or the application has chosen its time.
-fn is_postponed(state: HitState) -> bool {
-    matches!(
-        state,
-        HitState::Queued(WorkState::Parked | WorkState::Scheduled)
-    )
+fn is_scheduled(state: HitState) -> bool {
+    state == HitState::Queued(WorkState::Scheduled)
+}
+
+pub(super) fn needs_attention(state: HitState) -> bool {
+    is_open_letter(state) || is_failing(state) || is_parked(state)
 }
 
 fn is_queued(state: HitState) -> bool {
@@ -224,9 +238,7 @@ enum Importance {
 impl Moment<'_> {
     fn importance(&self) -> Importance {
         match self.state {
-            state if is_open_letter(state) || is_failing(state) || is_postponed(state) => {
-                Importance::NeedsAttention
-            }
+            state if needs_attention(state) || is_scheduled(state) => Importance::NeedsAttention,
             state if is_queued(state) => Importance::Waiting,
             _ => Importance::Finished,
         }
@@ -235,7 +247,7 @@ impl Moment<'_> {
     fn needs_person(&self) -> bool {
         match self.state {
             HitState::DeadLetter(DeadLetterState::WillBeRetried(_)) => false,
-            state => is_open_letter(state) || state == HitState::Queued(WorkState::Parked),
+            state => is_open_letter(state) || is_parked(state),
         }
     }
 

@@ -177,10 +177,7 @@ impl<'r> JudgedRow<'r> {
     pub fn from_work_row(row: &'r WorkRow, tx: &ReadTx<'_>) -> Self {
         Self {
             case: FailureCase {
-                message_type: row
-                    .message_type
-                    .as_deref()
-                    .or(row.perspective_name.as_deref()),
+                message_type: row.subject_name(),
                 reason: row.failure_reason,
                 attempts: Some(row.tries()),
                 is_at_most_once: row.at_most_once_schedule.is_some() && row.is_parked(),

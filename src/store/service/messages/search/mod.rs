@@ -87,6 +87,7 @@ impl SearchPlace {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MatchedField {
     Id,
+    Stream,
     Error,
     /// The notes of a dead letter, which include the reasons and tickets of its changes.
     Notes,
@@ -115,7 +116,9 @@ impl SearchHit {
     fn is_in_payload_or_error(&self) -> bool {
         match &self.field {
             MatchedField::At(text_match) => text_match.is_in_payload(),
-            MatchedField::Id | MatchedField::Error | MatchedField::Notes => true,
+            MatchedField::Id | MatchedField::Stream | MatchedField::Error | MatchedField::Notes => {
+                true
+            }
         }
     }
 
