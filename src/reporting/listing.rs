@@ -180,6 +180,11 @@ pub trait PagedList {
         None
     }
 
+    /// What the rows shown prove about a longer list, if it has no totals.
+    fn partial_headline(&self) -> Option<String> {
+        None
+    }
+
     /// Sums up all pages, for one that is only part of the list. Returns `None` unless they are
     /// cheap to count.
     #[allow(
@@ -392,7 +397,10 @@ async fn sum_up<L: PagedList>(
         None if needs_totals => {
             // The rows are of use without their total.
             let totals = list.fetch_totals(store).await.unwrap_or_default();
-            totals.map(|it| (it.count, it.headline)).unzip()
+            match totals {
+                Some(totals) => (Some(totals.count), Some(totals.headline)),
+                None => (None, list.partial_headline()),
+            }
         }
         None => (None, None),
     }

@@ -11,6 +11,7 @@ use super::layout::{ColumnSelection, Format, Layout};
 use super::recorded::RecordedReport;
 use super::{delimited, markdown, table};
 use crate::base::cursor::{CursorKey, PageCursor};
+use crate::base::text::counted;
 
 /// The `summary` object of a report.
 pub type Summary = Map<String, Value>;
@@ -37,7 +38,8 @@ impl PageInfo {
                 "Showing only {count} of {total} rows. Use --limit {total} to list them all."
             ),
             None => {
-                format!("Showing only the first {count}. Use --limit 1000000 to list them all.")
+                let rows = counted(count, "row", "rows");
+                format!("Showing only {rows}. Use --limit 1000000 to list them all.")
             }
         }
     }

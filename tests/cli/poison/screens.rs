@@ -27,6 +27,7 @@ async fn failing_messages_are_listed_counted_and_scheduled() {
     for line in [
         "poison list",
         "poison list --min-attempts 1",
+        "poison list --limit 2",
         "poison histogram",
         "backlog",
     ] {

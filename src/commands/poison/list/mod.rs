@@ -405,6 +405,10 @@ impl listing::PagedList for PoisonListing {
         self.shown.describe()
     }
 
+    fn partial_headline(&self) -> Option<String> {
+        self.shown.describe_as_minimum()
+    }
+
     fn notes(&self) -> Vec<String> {
         let mut notes = self.filter.messages.local_time_notes();
         if let Some(outage) = self.broker_outage {
@@ -531,12 +535,6 @@ fn time_to_dead_letter(row: &WorkRow, max_attempts: i32, now: Instant) -> Option
     }
 }
 
-fn type_or_perspective(row: &WorkRow) -> Option<&str> {
-    row.message_type
-        .as_deref()
-        .or(row.perspective_name.as_deref())
-}
-
 fn failure_reason(row: &WorkRow) -> Option<String> {
     row.failure_reason.map(|reason| reason.to_string())
 }
@@ -560,7 +558,7 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
             "message type, or the perspective name for a perspective event",
         )
         .strip_namespace()
-        .with_cell(|row| type_or_perspective(&row.work).into()),
+        .with_cell(|row| row.work.subject_name().into()),
         Column::new(
             "tries",
             "the count used for sorting and dead-lettering: attempts, or failures for a projection",

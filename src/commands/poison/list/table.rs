@@ -1,8 +1,8 @@
-//! The table of `poison list` for people, and the sentences below it.
+//! The table of `poison list` for people, and the sentences above it.
 
 use std::time::Duration;
 
-use super::{PoisonRow, type_or_perspective};
+use super::PoisonRow;
 use crate::base::duration::format_coarse;
 use crate::base::ids::IdSpace;
 use crate::base::text::counted;
@@ -20,7 +20,7 @@ pub(super) const TABLE: &[Field<InService<PoisonRow>>] = &[
         .showing("table")
         .low_priority()
         .with_cell(|row| queue_name(row.work.table.wh_name()).into()),
-    MESSAGE.with_cell(|row| type_or_perspective(&row.work).into()),
+    MESSAGE.with_cell(|row| row.work.subject_name().into()),
     Column::titled("Attempts")
         .align_right()
         .with_cell(|row| row.work.tries().into()),
@@ -121,6 +121,20 @@ impl PoisonTotals {
             ));
         }
         (!sentences.is_empty()).then(|| sentences.join(" "))
+    }
+
+    /// Sums up a part of the list. It must not reassure, because the other rows may be worse off.
+    pub fn describe_as_minimum(&self) -> Option<String> {
+        let minimum = match (self.used_up, self.with_attempts_left) {
+            (0, 0) => return None,
+            (0, count) => counted(count, "message matches", "messages match"),
+            (count, _) => counted(
+                count,
+                "message has no attempts left",
+                "messages have no attempts left",
+            ),
+        };
+        Some(format!("At least {minimum}."))
     }
 
     fn describe_dead_lettering(&self) -> Option<String> {
