@@ -7,6 +7,7 @@
 use super::ChangeRun;
 use super::preview::{ItemProspect, Preview};
 use super::read_preview::ListedItems;
+use crate::base::text::counted;
 use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
 use crate::domain::objection::SuggestedFlags;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
@@ -133,20 +134,14 @@ fn describe_prompt(prompt: &Preview) -> String {
     let expected = prompt.expected_counts();
     let in_order = expected.of(ItemProspect::Ready);
     let about = if prompt.is_estimated() { "about " } else { "" };
+    let messages = counted(expected.changed(), "message", "messages");
 
-    let which = if prompt.has_late_types {
-        ""
-    } else {
-        " in order"
-    };
-
-    let start = "On a terminal without --yes, you could choose to run";
+    let offer = format!("On a terminal without --yes, you could replay {about}{messages}");
     match expected.changed() - in_order {
-        0 => format!("{start} {about}{in_order}, including those that failed during an outage."),
-        at_risk if in_order == 0 => format!("{start} {at_risk} whose order is unknown."),
-        at_risk => format!(
-            "{start} {about}{in_order}{which}, and {at_risk} that may run after \
-             newer messages."
-        ),
+        0 => format!("{offer}, including any that failed during an outage."),
+        _ if in_order == 0 => format!("{offer} whose order is unknown."),
+        at_risk => {
+            format!("{offer}. You would have to decide on {at_risk} whose order is unknown.")
+        }
     }
 }

@@ -57,7 +57,7 @@ impl ConfirmedCompensation {
         }
 
         let problem = format!(
-            "the probe {} can't tell whether its step has run since",
+            "the final check got no answer from the probe {}",
             reply.probe
         );
         Some(self.late_effect(&problem))

@@ -262,11 +262,11 @@ fn describe_result(task: &RepairTask<'_>, before: &[StepFacts], judged: &RepairR
         sentences.extend(judged.why.as_deref().map(as_sentence));
     }
     if task.repair == SagaRepair::Compensate && !confirmed.is_empty() {
-        sentences.push(format!("Nothing is left of {confirmed}."));
+        sentences.push(format!("Nothing is left to undo for {confirmed}."));
     }
     if !judged.remaining.is_empty() {
         let remaining = list_in_prose(&judged.remaining);
-        sentences.push(format!("Still unresolved: {remaining}."));
+        sentences.push(format!("What remains unresolved is {remaining}."));
     }
     if judged.state == RepairState::CompensationFailed {
         let retry = command!("saga compensate {} --again", quote(&task.saga.saga_id));

@@ -70,7 +70,8 @@ fn the_answer_stays_in_view_and_the_advice_is_the_same_everywhere() {
 fn a_dry_run_prints_the_unattended_command_for_the_safe_answer() {
     let demo = start();
     let piped = demo.run_on_profile(&["replay", "--group", "60eb09a6", "--dry-run"]);
-    piped.assert_stderr_contains("160 in order, and 141");
+    piped.assert_stderr_contains("301 messages");
+    piped.assert_stderr_contains("141 whose order is unknown");
 
     let preview = on_terminal(&demo, "replay --group 60eb09a6 --dry-run").stdout;
     let (_, step) = preview.split_once("Next:  whizbang ").unwrap();

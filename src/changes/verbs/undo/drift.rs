@@ -10,6 +10,7 @@ use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::changes::engine::side_effects;
 use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
+use crate::domain::diagnosis::describe_queue;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -210,17 +211,17 @@ fn describe_row_change(
     table: WorkTable,
     method: UndoMethod,
 ) -> Option<String> {
-    let table = table.name();
+    let queue = describe_queue(table, None);
     match method {
         UndoMethod::RestoreRow | UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow
             if !row.here =>
         {
-            Some(format!("its row is no longer in the {table}"))
+            Some(format!("its row is no longer in {queue}"))
         }
         UndoMethod::RestoreRow | UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow => {
             describe_changed_columns("its row", row)
         }
-        UndoMethod::ReinsertRow if row.here => Some(format!("its message is back in the {table}")),
+        UndoMethod::ReinsertRow if row.here => Some(format!("its message is back in {queue}")),
         UndoMethod::ReinsertRow | UndoMethod::RestoreDeadLetter | UndoMethod::RemoveDeadLetter => {
             None
         }
@@ -258,7 +259,7 @@ fn describe_effect(
     settings: UndoSettings,
 ) -> Sentences {
     let action = settings.action.name();
-    let table = table.name();
+    let queue = describe_queue(table, None);
     let effect = match settings.method {
         UndoMethod::RestoreRow => {
             let schedule = match done.row_before.as_ref().and_then(|row| row.scheduled_for) {
@@ -269,7 +270,7 @@ fn describe_effect(
             format!("It is {schedule}, as before the {action}.")
         }
         UndoMethod::ReinsertRow => {
-            format!("It returns to the {table}. Its dead letter is removed.")
+            format!("It returns to {queue}. Its dead letter is removed.")
         }
         UndoMethod::RemoveRow if done.handed_over && is_due => {
             "Its dead letter is restored. It was pending before the replay, so the service may \
@@ -280,14 +281,14 @@ fn describe_effect(
             "The request to requeue it is cancelled. Its dead letter is restored.".to_owned()
         }
         UndoMethod::RemoveRow if letter_exists => {
-            format!("It leaves the {table}. Its dead letter is restored.")
+            format!("It leaves {queue}. Its dead letter is restored.")
         }
         UndoMethod::RemoveEditedRow if letter_exists => {
             let copy = done.row_id;
-            format!("The edited copy {copy} leaves the {table}. The dead letter is restored.")
+            format!("The edited copy {copy} leaves {queue}. The dead letter is restored.")
         }
         UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow => format!(
-            "It leaves the {table}. Its dead letter is recreated, because the service had deleted \
+            "It leaves {queue}. Its dead letter is recreated, because the service had deleted \
              it."
         ),
         UndoMethod::RestoreDeadLetter => {

@@ -46,9 +46,8 @@ const ERROR_WIDTH: usize = 120;
 
 /// Says what became of the messages: `8 messages were sent and 2 failed again.`
 pub fn summarize(items: &[MessageOutcome]) -> String {
-    OutcomeLabel::summarize(items.iter().map(|item| item.outcome.label())).unwrap_or_else(|| {
-        "There are no outcomes, because nothing was changed or it was undone.".to_owned()
-    })
+    OutcomeLabel::summarize(items.iter().map(|item| item.outcome.label()))
+        .unwrap_or_else(|| "The operation either changed no messages or was undone.".to_owned())
 }
 
 /// Says what the outcomes don't prove.

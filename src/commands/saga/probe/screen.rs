@@ -24,11 +24,18 @@ fn headline(probes: &[ProbeRow]) -> String {
     let done_count = answers.clone().filter(|answer| answer.is_done()).count();
     let unknown_count = answers.filter_map(ProbeAnswer::unknown_reason).count();
 
-    let steps = counted(probes.len(), "step", "steps");
-    let headline = format!("The probes confirm {done_count} of {steps} of {kind} saga {saga_id}.");
+    let steps = match (done_count, probes.len()) {
+        (0, _) => "none of the steps".to_owned(),
+        (1, 1) => "the only step".to_owned(),
+        (done, all) => format!("{done} of the {all} steps"),
+    };
+    let headline = format!("The probes confirm {steps} of {kind} saga {saga_id}.");
     match unknown_count {
         0 => headline,
-        count => format!("{headline} {count} gave no answer."),
+        count => format!(
+            "{headline} {} gave no answer.",
+            counted(count, "probe", "probes")
+        ),
     }
 }
 

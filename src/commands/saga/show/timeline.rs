@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::base::sentences::list_in_prose;
+use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::base::text::counted;
 use crate::commands::stream::show::entry_status;
 use crate::domain::dead_letter::DeadLetter;
@@ -192,13 +192,14 @@ pub fn repair_entries(repairs: &[RecordedRepair]) -> Vec<SagaTimelineEntry> {
         let mut status = format!("{repair} is {}", recorded.state.name());
         let mut description = format!("The {} {}", repair.noun(), recorded.state.predicate());
         if !recorded.remaining.is_empty() {
-            description += &format!(". Still unresolved: {}", list_in_prose(&recorded.remaining));
+            let remaining = list_in_prose(&recorded.remaining);
+            description += &format!(". What remains unresolved is {remaining}");
             status.push_str(&format!("; remaining: {}", recorded.remaining.join(", ")));
         }
         entries.push(
             SagaTimelineEntry::new(Some(recorded.changed_at), "repair", status)
                 .described(description)
-                .with_remark(recorded.why.clone()),
+                .with_remark(recorded.why.as_deref().map(as_sentence)),
         );
     }
     entries
@@ -293,11 +294,7 @@ fn message_entry(
 }
 
 fn work_row_entry(row: &WorkRow, state: &str) -> SagaTimelineEntry {
-    let name = row
-        .message_type
-        .as_deref()
-        .or(row.perspective_name.as_deref())
-        .unwrap_or_default();
+    let name = row.subject_name().unwrap_or_default();
     let state = if row.is_untried_watchdog_tick() && state == "retry-scheduled" {
         "waiting normally"
     } else {
