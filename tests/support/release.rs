@@ -16,7 +16,8 @@ impl Release {
     pub const FIFTH: Self = Self("0da195f");
     pub const SIXTH: Self = Self("0fe407a");
     pub const SEVENTH: Self = Self("647c236");
-    pub const ALL: [Self; 7] = [
+    pub const EIGHTH: Self = Self("8c4fc21");
+    pub const ALL: [Self; 8] = [
         Self::FIRST,
         Self::SECOND,
         Self::THIRD,
@@ -24,6 +25,7 @@ impl Release {
         Self::FIFTH,
         Self::SIXTH,
         Self::SEVENTH,
+        Self::EIGHTH,
     ];
 
     pub fn commit(self) -> &'static str {

@@ -42,9 +42,14 @@ macro_rules! on_every_release {
                 super::$name(super::Fixture::open(&super::recorded::SIXTH).await).await;
             }
 
-            #[suite::test(quick)]
+            #[suite::test]
             async fn release_647c236() {
                 super::$name(super::Fixture::open(&super::recorded::SEVENTH).await).await;
+            }
+
+            #[suite::test(quick)]
+            async fn release_8c4fc21() {
+                super::$name(super::Fixture::open(&super::recorded::EIGHTH).await).await;
             }
         })+
     };
@@ -401,6 +406,7 @@ async fn a_finished_request_keeps_its_reply_and_its_requester() {
         &recorded::FIFTH,
         &recorded::SIXTH,
         &recorded::SEVENTH,
+        &recorded::EIGHTH,
     ] {
         let fixture = Fixture::open(recorded).await;
         let requests_sql = "SELECT jsonb_agg(r) FROM whizbang_operator.requests AS r";

@@ -1,6 +1,7 @@
 //! What the database of each release holds, and what should happen when the current version uses
 //! it.
 
+mod eighth;
 mod fifth;
 mod first;
 mod fourth;
@@ -9,6 +10,7 @@ mod seventh;
 mod sixth;
 mod third;
 
+pub use eighth::EIGHTH;
 pub use fifth::FIFTH;
 pub use first::FIRST;
 pub use fourth::FOURTH;
