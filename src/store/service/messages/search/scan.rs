@@ -1,5 +1,6 @@
 //! Keeps track of how far one place has been searched, and chooses its next batch.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -162,11 +163,14 @@ impl<'s> PlaceScan<'s> {
 
     pub fn finish(self) -> (SearchPlace, SearchOutcome) {
         let whole = self.whole.coverage;
+        let mut hits = Vec::from_iter(self.hits.into_values());
+        hits.sort_by_key(|hit| Reverse((hit.created_at, hit.id)));
+
         let outcome = SearchOutcome {
             payloads: self.payloads.coverage,
             whole,
-            reached_max_hits: !whole.is_complete && self.hits.len() >= MAX_HITS,
-            hits: self.hits.into_values().rev().collect(),
+            reached_max_hits: !whole.is_complete && hits.len() >= MAX_HITS,
+            hits,
         };
         (self.place, outcome)
     }
