@@ -5,10 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::Args;
 use uuid::Uuid;
 
-use crate::base::sentences::as_clause;
 use crate::changes::engine::declined::MAX_SUGGESTED_IDS;
 use crate::changes::selection::SelectionArgs;
-use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb};
+use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb, warn_about_left_behind};
 use crate::commands::operation::watch::OperationWatchArgs;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::runbook::worst_exit_status;
@@ -66,6 +65,9 @@ impl ReplayArgs {
 
         let filter_flags = self.selection.format_filter(&["--status", "--table"]);
         let mut conclusion = self.selection.run(context, &replay, &self.change).await?;
+        if replay.may_leave_letters_behind() {
+            warn_about_left_behind(context, &conclusion).await;
+        }
         let is_sample = conclusion.preview_counts.is_some_and(|it| it.is_estimated);
         warn_about_retries(
             context,
@@ -140,11 +142,5 @@ fn warn_about_retries(
         "The service will retry {count} of the skipped dead letters by itself, possibly out of \
          order. {advice}"
     );
-
-    // Cron would mail a warning after every run.
-    if context.is_runbook_step() {
-        context.console.note(&text);
-    } else {
-        context.console.warn(&as_clause(&text));
-    }
+    context.warn_unless_in_job(&text);
 }

@@ -99,12 +99,16 @@ impl Worker {
 
     /// Claims available rows, and returns them in the order in which they run.
     pub async fn claim(&mut self, table: WorkTable) -> Result<Vec<Uuid>> {
-        let claimed = self.call_claim(table).await?;
-        if table != WorkTable::Outbox || self.shape < SchemaShape::EPlus {
+        let mut claimed = self.call_claim(table).await?;
+        if table != WorkTable::Outbox {
             return Ok(claimed);
         }
 
-        // This claim returns its rows in no order. The service sorts them when it fetches them.
+        // The service sorts the rows that it has leased again, by id unless they have positions.
+        if self.shape < SchemaShape::EPlus {
+            claimed.sort();
+            return Ok(claimed);
+        }
         sqlx::query_scalar(
             "SELECT message_id FROM wh_outbox WHERE message_id = ANY ($1)
              ORDER BY emission_position, message_id",

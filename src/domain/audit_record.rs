@@ -74,19 +74,9 @@ pub struct PromoteRecord<'a> {
     /// The message's rows in other tables, which went with it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub others: Vec<&'a Value>,
-    #[serde(flatten)]
-    pub followers: RecordedFollowers,
-}
-
-/// The messages that waited behind a promoted one.
-#[derive(Default, Serialize)]
-pub struct RecordedFollowers {
-    /// The first of those that stayed in the queue.
+    /// The first of the messages that waited behind it, and stayed in the queue.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub followers: Vec<Uuid>,
-    /// Whether `followers` is complete and not empty.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub has_all_followers: bool,
 }
 
 /// The postponement that a hold has covered, or that an unhold has restored.

@@ -15,8 +15,10 @@ pub struct QueuedRow {
     pub stream_id: Uuid,
     /// Rows of different projections do not wait for each other.
     pub perspective_name: Option<String>,
-    /// The row's position in the queue. Rows at the same position do not wait for each other.
+    /// The row's place in the queue. Rows at the same place do not wait for each other.
     pub place: i64,
+    /// What orders the outbox rows at the same place, if the schema stores it.
+    pub position: Option<i64>,
     /// The row is not finished.
     pub waiting: bool,
     /// The row keeps later rows from being claimed.
@@ -28,6 +30,12 @@ pub struct QueuedRow {
 }
 
 impl QueuedRow {
+    /// The key by which the service sorts the rows of a queue.
+    fn sort_key(&self) -> (i64, i64, Uuid) {
+        let position = self.position.unwrap_or(i64::MAX);
+        (self.place, position, self.message_id)
+    }
+
     fn shares_queue_with(&self, other: &Self) -> bool {
         self.stream_id == other.stream_id && self.perspective_name == other.perspective_name
     }
@@ -68,16 +76,14 @@ pub fn follower_ids(queue: &[QueuedRow], id: Uuid) -> Vec<Uuid> {
         return Vec::new();
     };
 
-    // Rows at the same position are claimed in the order of their ids.
-    let order = |row: &QueuedRow| (row.place, row.message_id);
-    let mut rows: Vec<_> = queue
+    let mut rows: Vec<&QueuedRow> = queue
         .iter()
-        .filter(|row| row.shares_queue_with(target) && row.waiting && order(row) > order(target))
-        .map(order)
+        .filter(|row| row.shares_queue_with(target) && row.waiting)
+        .filter(|row| row.sort_key() > target.sort_key())
         .collect();
-    rows.sort_unstable();
+    rows.sort_by_key(|row| row.sort_key());
 
-    rows.into_iter().map(|(_, id)| id).collect()
+    rows.into_iter().map(|row| row.message_id).collect()
 }
 
 /// Counts the followers of row `id`, or returns `None` if it is missing.
@@ -117,9 +123,7 @@ pub fn blocking_impact(
         .collect();
 
     // Followers behind the next blocker keep waiting for it.
-    let next_blocker = other_blockers
-        .iter()
-        .min_by_key(|row| (row.place, row.message_id));
+    let next_blocker = other_blockers.iter().min_by_key(|row| row.sort_key());
     let freed = followers
         .iter()
         .filter(|row| row.due && !row.blocks)
@@ -157,6 +161,7 @@ mod tests {
             stream_id: Uuid::nil(),
             perspective_name: None,
             place: number as i64,
+            position: None,
             waiting: true,
             blocks,
             until: blocks.then_some(Instant::Infinity),

@@ -5,6 +5,7 @@ use std::cell::OnceCell;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::base::sentences::as_clause;
 use crate::domain::change::Actor;
 use crate::domain::consent::PriorConsent;
 use crate::domain::invariant::{BuiltInInvariant, Invariant};
@@ -211,6 +212,16 @@ impl Context<'_> {
     /// Whether this process is a step of a runbook that makes changes.
     pub fn is_runbook_step(&self) -> bool {
         self.env.var(PARENT_OPERATION).is_some()
+    }
+
+    /// Prints a warning, or only a note in a step of a runbook, because cron would mail a warning
+    /// after every run.
+    pub fn warn_unless_in_job(&mut self, text: &str) {
+        if self.is_runbook_step() {
+            self.console.note(text);
+        } else {
+            self.console.warn(&as_clause(text));
+        }
     }
 
     /// Identifies the operator for the audit record.

@@ -1,5 +1,6 @@
 //! The contents of rows, in the forms that the library writes (facts §15).
 
+use chrono::{DateTime, Utc};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -12,6 +13,15 @@ pub const ORIGIN: Uuid = Uuid::from_u128(0x5e71ce);
 
 /// Stands for the id of a row's message, which is known only when the row is inserted.
 pub const OWN_ID: Uuid = Uuid::from_u128(0x019b_0000_0000_7000_8000_0000_0000_01d0);
+
+/// Stands for the time of a row's first hop. Unless the test sets that, it is the time in the
+/// message's id.
+pub const OWN_TIME: &str = "0001-01-01T00:00:00+00:00";
+
+/// Formats the time of a hop, with the seven decimals of .NET.
+pub fn hop_time(time: DateTime<Utc>) -> String {
+    time.format("%FT%T%.6f0+00:00").to_string()
+}
 
 /// A type's name in the event store and in the associations.
 pub fn stored_type(name: &str) -> String {
@@ -45,7 +55,7 @@ pub fn hop() -> Value {
         "co": CORRELATION_ID,
         "tp": format!("00-{TRACE_ID}-7d3f19c2a4e6b805-01"),
         "si": {"sn": "Shop.Orders", "ii": Uuid::from_u128(0x1d), "hn": "orders-1", "pi": 1},
-        "ts": "2026-12-01T12:00:00.0000000+00:00",
+        "ts": OWN_TIME,
         "to": "orders",
     })
 }

@@ -1,5 +1,8 @@
 //! Builds test messages and delivers them to a service's outbox, inbox or dead letters.
 
+use std::sync::Mutex;
+
+use chrono::{DateTime, TimeDelta, Utc};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -9,6 +12,7 @@ use super::era::Era;
 use super::library::{self, ORIGIN, envelope_type};
 use super::row::Row;
 use super::stores;
+use super::test_run::TestRun;
 
 const EPHEMERAL_FLAG: i32 = 8;
 
@@ -63,16 +67,28 @@ pub struct Message {
     pub stream: Uuid,
     /// The message's position in its stream, starting at 1.
     pub number: i32,
+    /// The time of its first hop.
+    pub emitted_at: DateTime<Utc>,
     /// Whether the envelope has the sender's commit sequence.
     pub is_sequenced: bool,
     pub has_tenant: bool,
 }
 
 impl Message {
-    /// Creates a message. Its id is greater than those of all messages created before.
+    /// Creates a message that is emitted after all that were created before.
+    ///
+    /// On the newest era, the ids of a stream descend, so that a test fails if anything relies on
+    /// them. Earlier workers send by id, so there they ascend.
     pub fn new(kind: MessageKind, stream: Uuid, number: i32) -> Self {
+        let id = if TestRun::current().era == Some(Era::EPlus) {
+            descending_id(stream, number)
+        } else {
+            Uuid::now_v7()
+        };
+
         Self {
-            id: Uuid::now_v7(),
+            id,
+            emitted_at: next_emission_time(),
             kind,
             stream,
             number,
@@ -120,6 +136,7 @@ impl Message {
     fn envelope(&self) -> Value {
         let mut envelope = library::envelope(json!({"Number": self.number}));
         envelope["id"] = json!(self.id);
+        envelope["h"][0]["ts"] = json!(library::hop_time(self.emitted_at));
         envelope["sid"] = json!(ORIGIN);
         envelope["h"][0]["md"] = json!({"AggregateId": self.stream});
         if self.is_sequenced {
@@ -147,6 +164,7 @@ impl Message {
         };
         let row = row
             .id(self.id)
+            .emitted_at(self.emitted_at)
             .stream(self.stream)
             .message_type(&message_type)
             .set("envelope_type", json!(envelope_type(&message_type)));
@@ -173,6 +191,20 @@ impl Message {
             db.insert(self.stored_event()).await;
         }
         db.insert(row).await;
+    }
+
+    /// Like [`send`](Self::send), for the messages of one store call, which share their time.
+    pub async fn send_together(db: &TestDatabase, messages: &[Self]) {
+        for message in messages {
+            message.send(db).await;
+        }
+
+        let ids = Vec::from_iter(messages.iter().map(|message| message.id.to_string())).join(",");
+        db.execute(&format!(
+            "UPDATE wh_outbox SET created_at = now() WHERE message_id = ANY ('{{{ids}}}');
+             UPDATE wh_event_store SET created_at = now() WHERE event_id = ANY ('{{{ids}}}')"
+        ))
+        .await;
     }
 
     /// Builds the inbox row of the newly received message. An event is not stored until it is
@@ -213,4 +245,25 @@ impl Message {
 
         dead_letter
     }
+}
+
+/// An id in the layout of a derived one (facts §19.1), which is lower for each later message. It
+/// has the stream's first 80 bits, 12 bits for the number, and a random end.
+pub fn descending_id(stream: Uuid, number: i32) -> Uuid {
+    let ordinal = 0xfff - u128::try_from(number).unwrap() % 0x1000;
+    let random = Uuid::now_v7().as_u128() & ((1 << 32) - 1);
+    let bits = (stream.as_u128() >> 48 << 48) | (ordinal << 36) | random;
+    uuid::Builder::from_u128(bits)
+        .with_version(uuid::Version::SortRand)
+        .with_variant(uuid::Variant::RFC4122)
+        .into_uuid()
+}
+
+/// The current time, but at least a microsecond after the last one that was returned.
+fn next_emission_time() -> DateTime<Utc> {
+    static LAST: Mutex<DateTime<Utc>> = Mutex::new(DateTime::UNIX_EPOCH);
+
+    let mut last = LAST.lock().unwrap();
+    *last = Utc::now().max(*last + TimeDelta::microseconds(1));
+    *last
 }

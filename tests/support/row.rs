@@ -9,7 +9,7 @@ use sqlx::postgres::PgConnection;
 use uuid::Uuid;
 
 use super::database::SCHEMA;
-use super::library::{self, OWN_ID, without_version};
+use super::library::{self, OWN_ID, OWN_TIME, without_version};
 use super::stores;
 
 /// The work row status with the Stored and Failed bits set (facts §2).
@@ -24,6 +24,7 @@ pub struct Row {
     /// Columns that the test set by name, which must exist.
     required_columns: Vec<String>,
     has_tenant: bool,
+    emitted_at: Option<DateTime<Utc>>,
 }
 
 impl Row {
@@ -40,6 +41,7 @@ impl Row {
             columns,
             required_columns: Vec::new(),
             has_tenant: false,
+            emitted_at: None,
         };
 
         if row.columns.contains_key(key) {
@@ -141,6 +143,12 @@ impl Row {
         self
     }
 
+    /// Sets the time of the message's first hop.
+    pub fn emitted_at(mut self, time: DateTime<Utc>) -> Self {
+        self.emitted_at = Some(time);
+        self
+    }
+
     /// Leases the row to `instance`. An `until` in the past gives an expired lease.
     pub fn leased_by(self, instance: Uuid, until: &str) -> Self {
         self.set("instance_id", json!(instance))
@@ -226,7 +234,14 @@ impl Row {
     /// The values of the columns, as the service would have them.
     pub(super) fn values(&self) -> Value {
         let mut values = Value::Object(self.columns.clone());
-        fill_in_own_id(&mut values, self.message_id());
+        let id = self.message_id();
+        let emitted_at = self.emitted_at.or_else(|| time_in_id(id));
+        fill_in(&mut values, &OWN_ID.to_string(), &json!(id));
+        fill_in(
+            &mut values,
+            OWN_TIME,
+            &json!(emitted_at.map(library::hop_time)),
+        );
         if self.has_tenant {
             library::add_scope_to_hops(&mut values);
         }
@@ -307,17 +322,27 @@ impl Row {
     }
 }
 
-/// Replaces [`OWN_ID`] in the envelope and the metadata.
-fn fill_in_own_id(value: &mut Value, id: Uuid) {
+/// Replaces a placeholder in the envelope and the metadata.
+fn fill_in(value: &mut Value, placeholder: &str, replacement: &Value) {
     match value {
         Value::Object(fields) => {
             for field in fields.values_mut() {
-                fill_in_own_id(field, id);
+                fill_in(field, placeholder, replacement);
             }
         }
-        Value::String(text) if text.parse() == Ok(OWN_ID) => *text = id.to_string(),
+        Value::Array(items) => {
+            for item in items {
+                fill_in(item, placeholder, replacement);
+            }
+        }
+        Value::String(text) if text == placeholder => *value = replacement.clone(),
         _ => {}
     }
+}
+
+fn time_in_id(id: Uuid) -> Option<DateTime<Utc>> {
+    let (seconds, nanos) = id.get_timestamp()?.to_unix();
+    DateTime::from_timestamp(seconds.try_into().ok()?, nanos)
 }
 
 /// Fetches the schema and the column names of `table`, or `None` if it doesn't exist.

@@ -85,6 +85,8 @@ impl ChangeRun<'_> {
             // With an override, those that are ready may be out of order.
             let which = if prompt.overrides_order() {
                 format!("{about}{in_order} with the same risks")
+            } else if prompt.may_be_reordered {
+                format!("the {about}{in_order} that need no override")
             } else if prompt.has_late_types {
                 format!("the {about}{in_order} that are in order or may be late")
             } else {

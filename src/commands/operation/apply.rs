@@ -15,8 +15,10 @@ use crate::changes::engine::interference::{self, Baseline, GuardedVerb};
 use crate::changes::engine::preview::Preview;
 use crate::changes::engine::stored_plan::StoredPlan;
 use crate::changes::report::preview_screen::PreviewScreen;
+use crate::changes::verbs::replay::warn_about_left_behind;
 use crate::changes::{OneStepChange, report, verbs, warn_about_unused_flags};
 use crate::commands::saga;
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::AuditPosition;
 use crate::domain::operation::OLD_PLAN_AGE;
@@ -172,7 +174,7 @@ impl OperationApplyArgs {
             bulk::reserve(context, spec).await?;
         }
 
-        bulk::apply(
+        let conclusion = bulk::apply(
             context,
             &verb,
             &verb.overrides(),
@@ -181,7 +183,11 @@ impl OperationApplyArgs {
             run.pace,
             &[],
         )
-        .await
+        .await?;
+        if spec.action == ChangeAction::Replay {
+            warn_about_left_behind(context, &conclusion).await;
+        }
+        Ok(conclusion)
     }
 }
 

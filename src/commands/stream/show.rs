@@ -181,19 +181,26 @@ pub(super) fn truncation_note(limit: i64) -> String {
 
 impl CursorKey for EntryKey {
     fn to_parts(&self) -> Vec<String> {
-        vec![
+        let mut parts = vec![
             self.stream_id.to_string(),
             self.table_number.to_string(),
             self.perspective.clone(),
             self.at.to_pg_micros().to_string(),
             self.tiebreaker.to_string(),
             self.dead_letter_id.to_string(),
-        ]
+        ];
+        parts.extend(self.sequence.map(|sequence| sequence.to_string()));
+        parts
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
-        let [stream, table, perspective, at, tie, dead_letter] = parts else {
+        let [stream, table, perspective, at, tie, dead_letter, rest @ ..] = parts else {
             return None;
+        };
+        let sequence = match rest {
+            [] => None,
+            [sequence] => Some(sequence.parse().ok()?),
+            _ => return None,
         };
 
         Some(Self {
@@ -201,6 +208,7 @@ impl CursorKey for EntryKey {
             table_number: table.parse().ok()?,
             perspective: (*perspective).to_owned(),
             at: Instant::from_pg_micros(at.parse().ok()?),
+            sequence,
             tiebreaker: parse_uuid(tie).ok()?,
             dead_letter_id: parse_uuid(dead_letter).ok()?,
         })

@@ -8,6 +8,12 @@ CREATE FUNCTION pg_temp.id_at(at timestamptz, seed text) RETURNS uuid LANGUAGE s
     FROM md5(seed) AS h
 $$;
 
+-- The id of a message that a receptor emits (facts §19.1). It has the first 80 bits of the first message of its chain, the
+-- ordinal 0, and the last 36 bits of `id`. So the ids of a chain sort at random.
+CREATE FUNCTION pg_temp.derived_id(first uuid, id uuid) RETURNS uuid LANGUAGE sql IMMUTABLE AS $$
+    SELECT (left(first::text, 24) || '000' || right(id::text, 9))::uuid
+$$;
+
 -- A number from 0 to `below` - 1 that looks random.
 CREATE FUNCTION pg_temp.pick(seed text, below integer) RETURNS integer LANGUAGE sql IMMUTABLE AS $$
     SELECT (('x' || substr(md5(seed), 1, 7))::bit(28)::integer) % below

@@ -29,7 +29,7 @@ FROM (
 ) AS order_time;
 
 CREATE TEMP TABLE events ON COMMIT DROP AS
-SELECT o.*, v, name, at, event_id, row_number() OVER (ORDER BY at, event_id) AS sequence,
+SELECT o.*, v, name, at, first_id, event_id, row_number() OVER (ORDER BY at, event_id) AS sequence,
        jsonb_build_object('t', tenant, 'u', 'u-' || 7000 + pg_temp.pick('user' || n, 900)) AS scope,
        jsonb_build_object(
            'OrderId', stream_id, 'OrderNumber', order_number, 'Channel', pg_temp.pick('channel' || n, 3),
@@ -40,7 +40,9 @@ FROM orders AS o, unnest(ARRAY['OrderPlaced', 'PaymentRequested', 'PaymentAuthor
                                'InvoiceIssued', 'PickListCreated', 'ParcelPacked', 'LabelPrinted', 'ParcelHandedOver',
                                'CustomerNotified', 'LoyaltyPointsGranted']) WITH ORDINALITY AS e (name, v),
      LATERAL (SELECT placed_at + span * (v / 13.0) + interval '1 millisecond' * pg_temp.pick(format('at %s %s', n, v), 900) AS at) AS time,
-     LATERAL (SELECT pg_temp.id_at(at - interval '30 milliseconds', format('event %s %s', n, v)) AS event_id OFFSET 0) AS id
+     LATERAL (SELECT pg_temp.id_at(placed_at + span / 13, format('event %s 1', n)) AS first_id OFFSET 0) AS first,
+     LATERAL (SELECT CASE v WHEN 1 THEN first_id
+                            ELSE pg_temp.derived_id(first_id, pg_temp.id_at(at, format('event %s %s', n, v))) END AS event_id OFFSET 0) AS id
 WHERE v <= last_version;
 CREATE INDEX ON events (n, v);
 ANALYZE events;
@@ -52,7 +54,7 @@ SELECT n, v, last_version, stream_id, scope, order_number, sent.*,
 FROM events AS e, LATERAL (
     SELECT event_id AS message_id, true AS is_event, 'shop.orders' AS destination, pg_temp.queued_type('Orders', name) AS type, payload, at
     UNION ALL
-    SELECT pg_temp.id_at(at + interval '2 seconds', format('command %s %s', n, v)), false, 'shop.' || lower(area),
+    SELECT pg_temp.derived_id(first_id, pg_temp.id_at(at, format('command %s %s', n, v))), false, 'shop.' || lower(area),
            pg_temp.queued_type(area, command.name), payload || '{"CardNumber": "4111111111111111"}', at + interval '2 seconds 40 milliseconds'
     FROM (VALUES (3, 'Payments', 'CapturePayment'), (7, 'Warehouse', 'PickParcel'), (10, 'Mail', 'SendConfirmation'))
         AS command (after, area, name)

@@ -35,11 +35,13 @@ FROM wh_outbox WHERE destination IS NULL AND attempts = 1;
 INSERT INTO wh_active_streams (stream_id, partition_number, assigned_instance_id)
 SELECT stream_id, compute_partition(stream_id), (SELECT instance_id FROM instance WHERE name = 'a') FROM wh_schedules;
 
--- The vanished instance leased a projection item thirteen minutes ago, for an hour.
+-- The vanished instance leased a projection item thirteen minutes ago, for an hour. A claim begins with the lowest
+-- event id (facts §4).
 UPDATE wh_perspective_events AS w
 SET instance_id = i.instance_id, claimed_at = now() - interval '13 minutes', lease_expiry = now() + interval '47 minutes', attempts = 1
-FROM events AS e, instance AS i
-WHERE w.event_id = e.event_id AND w.perspective_name = 'OrderSummaryProjection' AND e.n = 121 AND e.v = 8 AND i.name = 'vanished';
+FROM instance AS i
+WHERE w.event_id = (SELECT event_id FROM events WHERE n = 121 AND v >= 8 ORDER BY event_id LIMIT 1)
+  AND w.perspective_name = 'OrderSummaryProjection' AND i.name = 'vanished';
 
 -- Failing inbox rows, which block nothing. Most retry, six are at or past the cap, and three passed it without
 -- reporting an error.

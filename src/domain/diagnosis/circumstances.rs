@@ -207,6 +207,8 @@ pub struct RowFacts {
     /// Whether the row's id is in another work table as well (facts §6.24), so that a command has
     /// to name the table.
     pub is_in_several_tables: bool,
+    /// The position that orders an outbox row among those that were stored with it.
+    pub position: Option<i64>,
     /// When a projection item was leased. The other tables do not record this.
     pub claimed_at: Option<Instant>,
     /// Whether the service may still postpone the row on purpose, because of its low priority.

@@ -345,7 +345,7 @@ fn diagnose_in_claim_order(
     mut rows: Vec<RowFacts>,
     circumstances: &ServiceCircumstances,
 ) -> Vec<(RowFacts, WaitCause)> {
-    rows.sort_by_key(|facts| claim_order(&facts.row));
+    rows.sort_by_key(claim_order);
     rows.dedup_by_key(|facts| facts.row.message_id);
 
     rows.into_iter()
@@ -459,10 +459,12 @@ fn subject_without_head(diagnosed_rows: &[(RowFacts, WaitCause)]) -> Option<usiz
         .or(Some(0))
 }
 
-/// The sort key for claims (facts §4): time and then id, or the event id for projections.
-fn claim_order(row: &WorkRow) -> (Option<Instant>, Uuid) {
+/// The sort key for claims (facts §4): time, position and id, or the event id for projections.
+fn claim_order(facts: &RowFacts) -> (Option<Instant>, i64, Uuid) {
+    let row = &facts.row;
+    let position = facts.position.unwrap_or(i64::MAX);
     match row.event_id {
-        Some(event) if row.table == WorkTable::Perspective => (None, event),
-        _ => (Some(row.created_at), row.message_id),
+        Some(event) if row.table == WorkTable::Perspective => (None, position, event),
+        _ => (Some(row.created_at), position, row.message_id),
     }
 }

@@ -244,6 +244,8 @@ pub enum WarningKind {
     Minor,
     /// The item's order is unknown, and the configuration accepts that for its type.
     AllowedToBeLate,
+    /// The item is requeued in order, but the service may sort it by its id.
+    SentById,
 }
 
 impl Warning {

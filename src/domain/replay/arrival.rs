@@ -8,7 +8,6 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::placement::{StreamPlacement, TailReason};
-use crate::base::ids::uuid_v7_millis;
 use crate::base::instant::Instant;
 
 /// How far ahead of the next event a message is placed. That leaves room for the messages between
@@ -19,6 +18,8 @@ const HEADROOM: Duration = Duration::from_millis(100);
 #[derive(Clone, Debug)]
 pub struct ReceivedEvent {
     pub message_id: Uuid,
+    /// When the event was sent, by its sender's clock if possible.
+    pub sent_at: Option<Instant>,
     /// When the event first arrived. That is unknown once it has been requeued, or if the service
     /// dead-lettered it.
     pub first_arrival: Option<Instant>,
@@ -40,8 +41,7 @@ impl ReceivedEvent {
             return Some((at, self.message_id) > (other_at, other.message_id));
         }
 
-        uuid_v7_millis(self.message_id).and(uuid_v7_millis(other.message_id))?;
-        Some(self.message_id > other.message_id)
+        Some((self.sent_at?, self.message_id) > (other.sent_at?, other.message_id))
     }
 }
 
@@ -178,10 +178,11 @@ mod tests {
         Instant::from_pg_micros(value)
     }
 
-    /// An event whose UUIDv7 sorts by `number`.
+    /// An event that was sent at the time `number`, and whose id sorts by it.
     fn event(number: u128, first_arrival: Option<i64>) -> ReceivedEvent {
         ReceivedEvent {
             message_id: Uuid::from_u128(0x0190_a000_0000_7000_8000_0000_0000_0000 + number),
+            sent_at: Some(micros(number as i64)),
             first_arrival: first_arrival.map(micros),
             origin: None,
         }
@@ -247,11 +248,11 @@ mod tests {
 
     #[test]
     fn an_event_has_no_gap_if_nothing_orders_it() {
-        let random = ReceivedEvent {
-            message_id: Uuid::max(),
+        let undated = ReceivedEvent {
+            sent_at: None,
             ..event(0, None)
         };
-        assert_eq!(place(&[random], &[event(1, Some(5_000_000))]), []);
+        assert_eq!(place(&[undated], &[event(1, Some(5_000_000))]), []);
     }
 
     #[test]
@@ -271,7 +272,19 @@ mod tests {
     }
 
     #[test]
-    fn the_sequence_of_one_sender_outranks_the_ids() {
+    fn the_time_of_sending_outranks_the_ids() {
+        let earlier = ReceivedEvent {
+            sent_at: Some(micros(0)),
+            ..event(2, None)
+        };
+        assert_eq!(
+            place(&[earlier], &[event(1, Some(6_000_000))]),
+            [StreamPlacement::Between(micros(5_900_000))]
+        );
+    }
+
+    #[test]
+    fn the_sequence_of_one_sender_outranks_the_time_of_sending() {
         assert_eq!(
             place(&[sent(2, 7, None)], &[sent(1, 8, Some(6_000_000))]),
             [StreamPlacement::Between(micros(5_900_000))]

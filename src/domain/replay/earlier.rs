@@ -29,8 +29,9 @@ pub struct StreamDeadLetter {
     pub message_type: String,
     /// The message has yet to run: it is not requeued, recovered or given up.
     pub is_open: bool,
-    /// The id of the message, or of a projection item's event.
-    pub ordering_id: Uuid,
+    /// Its rank in the order of emission. `None` if it has neither a time nor a version.
+    pub emission_rank: Option<i64>,
+    pub emitted_at: Option<Instant>,
     /// The version of the message's event in the event store.
     pub version: Option<i32>,
     /// The service that sent a received message, and its commit sequence there.
@@ -100,9 +101,8 @@ pub struct DeadLetterQueues {
 }
 
 impl DeadLetterQueues {
-    /// Groups and sorts the dead letters. `projections_follow_versions` means that projections
-    /// apply events in the order of their versions rather than their ids (facts §1.5).
-    pub fn new(letters: Vec<StreamDeadLetter>, projections_follow_versions: bool) -> Self {
+    /// Groups and sorts the dead letters.
+    pub fn new(letters: Vec<StreamDeadLetter>) -> Self {
         let mut by_queue: BTreeMap<DeadLetterLane, Vec<StreamDeadLetter>> = BTreeMap::new();
         for letter in letters.into_iter().filter(StreamDeadLetter::is_ordered) {
             by_queue
@@ -112,10 +112,8 @@ impl DeadLetterQueues {
         }
 
         let mut sorted = Self::default();
-        for (queue, mut letters) in by_queue {
-            let follows_versions =
-                queue.table != WorkTable::Perspective || projections_follow_versions;
-            sort_queue(&mut letters, follows_versions);
+        for mut letters in by_queue.into_values() {
+            sort_queue(&mut letters);
 
             let queue_index = sorted.queues.len();
             for (index, letter) in letters.iter().enumerate() {
@@ -227,55 +225,33 @@ fn earlier_letter_objection(earlier: Uuid) -> Objection {
     Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
 }
 
-/// Sorts a queue by the best evidence that all of its messages have, and drops those whose position
-/// is unknown.
-fn sort_queue(letters: &mut Vec<StreamDeadLetter>, follows_versions: bool) {
+/// Sorts a queue in the order of emission, unless all of its messages have better evidence. Drops
+/// those whose place is unknown.
+fn sort_queue(letters: &mut Vec<StreamDeadLetter>) {
+    let are_all_stored = letters.iter().all(|letter| letter.version.is_some());
     let has_one_origin = letters
         .iter()
         .all(|letter| letter.origin.is_some() && letter.sender() == letters[0].sender());
-    let is_stored = |letter: &StreamDeadLetter| letter.version.is_some();
-    let versions_are_best =
-        letters.iter().all(is_stored) || (!has_one_origin && are_ids_misleading(letters));
+    let are_all_ranked = letters.iter().all(|letter| letter.emission_rank.is_some());
+    let were_all_promoted = letters.iter().all(|letter| letter.first_arrival.is_some());
 
-    if follows_versions && versions_are_best {
-        letters.retain(is_stored);
-        letters.sort_by_key(|letter| letter.version);
-    } else if has_one_origin {
+    if has_one_origin && !are_all_stored {
         letters.sort_by_key(|letter| {
             let commit_sequence = letter.origin.as_ref().map(|&(_, sequence)| sequence);
-            (commit_sequence, letter.ordering_id)
+            (commit_sequence, letter.emission_rank, letter.message_id)
         });
-    } else if letters.iter().all(|letter| letter.first_arrival.is_some())
-        && letters
-            .iter()
-            .any(|letter| letter.ordering_id.get_version_num() != 7)
-    {
+    } else if were_all_promoted && !are_all_ranked {
         letters.sort_by_key(|letter| {
             (
                 letter.first_arrival,
                 letter.first_position,
-                letter.ordering_id,
+                letter.message_id,
             )
         });
     } else {
-        // Projections are ordered by event id, whatever its kind. The other tables are ordered by
-        // time, which only a UUIDv7 contains.
-        letters.retain(|letter| {
-            letter.queue.table == WorkTable::Perspective
-                || letter.ordering_id.get_version_num() == 7
-        });
-        letters.sort_by_key(|letter| letter.ordering_id);
+        letters.retain(|letter| letter.emission_rank.is_some());
+        letters.sort_by_key(|letter| letter.emission_rank);
     }
-}
-
-/// Whether the ids of the stored events would lose or contradict the order of their versions.
-fn are_ids_misleading(letters: &[StreamDeadLetter]) -> bool {
-    let by_version: BTreeMap<i32, Uuid> = letters
-        .iter()
-        .filter_map(|letter| Some((letter.version?, letter.ordering_id)))
-        .collect();
-    let ids: Vec<Uuid> = by_version.into_values().collect();
-    ids.len() > 1 && !(ids.is_sorted() && ids.iter().all(|id| id.get_version_num() == 7))
 }
 
 #[cfg(test)]
@@ -286,12 +262,11 @@ mod tests {
         Uuid::from_u128(number)
     }
 
-    /// An open outbox dead letter whose UUIDv7 sorts by `number`.
+    /// An open outbox dead letter whose rank is `number`. The ids of the messages descend.
     fn letter(number: u128) -> StreamDeadLetter {
-        let message_id = Uuid::from_u128(0x0190_a000_0000_7000_8000_0000_0000_0000 + number);
         StreamDeadLetter {
             dead_letter_id: id_of(number),
-            message_id,
+            message_id: id_of(100 - number),
             queue: DeadLetterLane {
                 table: WorkTable::Outbox,
                 stream_id: Uuid::max(),
@@ -299,7 +274,8 @@ mod tests {
             },
             message_type: "Shop.OrderPlaced".to_owned(),
             is_open: true,
-            ordering_id: message_id,
+            emission_rank: Some(number as i64),
+            emitted_at: None,
             first_arrival: None,
             first_position: None,
             version: None,
@@ -324,7 +300,7 @@ mod tests {
         number: u128,
         requeue: RequeueTime,
     ) -> Option<Uuid> {
-        let queues = DeadLetterQueues::new(letters.to_vec(), true);
+        let queues = DeadLetterQueues::new(letters.to_vec());
         let batch = RequeueBatch::from([(id_of(number), requeue)]);
         queues.objection(id_of(number), &batch)?.lapses_with
     }
@@ -347,7 +323,7 @@ mod tests {
 
     #[test]
     fn the_objection_names_the_first_dead_letter_that_was_not_selected() {
-        let queues = DeadLetterQueues::new((1..=4).map(letter).collect(), true);
+        let queues = DeadLetterQueues::new((1..=4).map(letter).collect());
         let batch = [1, 3, 4]
             .map(|number| (id_of(number), RequeueTime::Now))
             .into();
@@ -358,21 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn versions_and_commit_sequences_outrank_ids() {
-        let stored = |number, version| StreamDeadLetter {
-            version: Some(version),
-            ..letter(number)
-        };
-        assert_eq!(
-            waits_for([stored(1, 8), stored(2, 7)], 1, RequeueTime::Now),
-            Some(id_of(2))
-        );
-
-        assert_eq!(
-            waits_for([stored(1, 8), stored(2, 7), letter(3)], 1, RequeueTime::Now),
-            Some(id_of(2))
-        );
-
+    fn the_sequence_of_one_sender_orders_events_until_all_are_stored() {
         let sent = |number, sequence| StreamDeadLetter {
             origin: Some(("a".to_owned(), sequence)),
             ..received(number, true)
@@ -381,15 +343,32 @@ mod tests {
             waits_for([sent(1, 8), sent(2, 7)], 1, RequeueTime::Now),
             Some(id_of(2))
         );
+
+        let stored = |number, sequence| StreamDeadLetter {
+            version: Some(number as i32),
+            ..sent(number, sequence)
+        };
+        assert_eq!(
+            waits_for([stored(1, 8), stored(2, 7)], 2, RequeueTime::Now),
+            Some(id_of(1))
+        );
     }
 
     #[test]
-    fn a_random_id_is_no_evidence() {
-        let random = StreamDeadLetter {
-            ordering_id: Uuid::from_u128(1),
+    fn a_message_without_a_rank_has_no_place_unless_all_were_promoted() {
+        let unranked = StreamDeadLetter {
+            emission_rank: None,
             ..letter(1)
         };
-        assert_eq!(waits_for([random, letter(2)], 2, RequeueTime::Now), None);
+        let letters = [unranked, letter(2)];
+        assert_eq!(waits_for(letters.clone(), 2, RequeueTime::Now), None);
+
+        let promoted = letters.map(|letter| StreamDeadLetter {
+            first_arrival: Some(Instant::NegInfinity),
+            first_position: letter.emission_rank.or(Some(1)),
+            ..letter
+        });
+        assert_eq!(waits_for(promoted, 2, RequeueTime::Now), Some(id_of(1)));
     }
 
     #[test]
@@ -421,7 +400,7 @@ mod tests {
         let may_follow = |first: StreamDeadLetter, requeues: [RequeueTime; 2]| {
             let batch = [1, 2].map(id_of).into_iter().zip(requeues).collect();
             let objection =
-                DeadLetterQueues::new(vec![first, letter(2)], true).objection(id_of(2), &batch);
+                DeadLetterQueues::new(vec![first, letter(2)]).objection(id_of(2), &batch);
             objection.unwrap().lapses_with.is_some()
         };
 

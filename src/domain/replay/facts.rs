@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::choice::{DeadLetterChoice, is_unrecovered};
-use super::order::{CursorPosition, FormerFollowers, LaterRan};
+use super::order::{CursorPosition, LaterRan};
 use super::placement::{FormerPlace, StreamPlacement};
 use crate::base::instant::Instant;
 use crate::domain::postponement::Postponement;
@@ -36,6 +36,8 @@ pub struct ReplayFacts {
     pub placement: StreamPlacement,
     /// The position to store, if the schema has positions and the row does not go last.
     pub position: Option<i64>,
+    /// The service sends by id, and the ids of the stream contradict its order.
+    pub may_be_reordered: bool,
     /// How often the message was dead-lettered with the same signature in the same generation.
     pub same_error_incarnations: usize,
     /// Those repeats exceed the limit, but the error is transient and only the service has retried
@@ -108,7 +110,8 @@ pub struct ReplayDetails {
     pub observation_count: Option<i32>,
     /// The position of the projection's cursor relative to the event.
     pub cursor: CursorPosition,
-    pub followers: FormerFollowers,
+    /// A message that waited behind this one when whizbang promoted it has run since.
+    pub follower_ran: bool,
     /// An earlier replay of the promoted message accepted that newer ones may have run.
     pub was_replayed_late: bool,
 }

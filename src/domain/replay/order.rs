@@ -1,10 +1,9 @@
 //! Determines whether later messages of the stream ran while a message was dead-lettered. The
 //! answer is only yes or no if the evidence proves it.
 //!
-//! A sent command leaves no trace, so it counts as in order in only two cases. Either whizbang
-//! promoted it, 1 to 100 messages waited behind it, and all of them are still queued and unclaimed.
-//! That says nothing about the time before its promotion. Or `migrate run --stand-alone` created
-//! the tables, and no instance has run on them.
+//! A sent command leaves no trace, so it counts as in order only if `migrate run --stand-alone`
+//! created the tables, and no instance has run on them. Followers that still wait prove nothing,
+//! because others may have overtaken it before (facts §18.1).
 //!
 //! A message that was never claimed from the inbox may be an event or a command, which is inferred
 //! from other messages of its type. If there are none, and its stream has newer events, its order
@@ -57,7 +56,9 @@ pub struct LaterMessages {
     pub own_version: Option<i32>,
     /// The event store has a later version that is neither waiting nor dead-lettered.
     pub later_version_ran: bool,
-    pub followers: FormerFollowers,
+    /// A message that waited behind this one when whizbang promoted it is now neither waiting nor
+    /// dead-lettered.
+    pub follower_ran: bool,
     /// An earlier replay of the promoted message accepted that newer ones may have run.
     pub was_replayed_late: bool,
     /// whizbang created the service's tables, and no instance has run on them.
@@ -67,18 +68,6 @@ pub struct LaterMessages {
     pub events: Option<LaterEvents>,
     /// A later event is stored, and nothing shows whether this received message is an event.
     pub may_be_overtaken: bool,
-}
-
-/// What became of the messages that waited behind one when whizbang promoted it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum FormerFollowers {
-    /// There were none, they weren't all recorded, or some have been claimed or dead-lettered.
-    #[default]
-    Unknown,
-    /// One of them is neither waiting nor dead-lettered.
-    OneRan,
-    /// All of them still wait unclaimed. Whatever was stored since waits behind them.
-    AllUnclaimed,
 }
 
 const SERVICE_NEVER_RAN: &str = "whizbang created the tables, and no instance has run on them";
@@ -144,7 +133,7 @@ pub fn assess_later_messages(
 
 fn assess_inbox(later: &LaterMessages) -> (LaterRan, &'static str) {
     match later.events {
-        Some(events) if events.is_stored || later.followers == FormerFollowers::OneRan => (
+        Some(events) if events.is_stored || later.follower_ran => (
             LaterRan::Yes,
             "a newer event of the stream is in the event store, and this one would be stored after \
              it",
@@ -187,7 +176,7 @@ fn assess_outbox(later: &LaterMessages) -> (LaterRan, &'static str) {
             LaterRan::Yes,
             "a newer event in the event store has already left the outbox",
         ),
-        _ if later.followers == FormerFollowers::OneRan => (
+        _ if later.follower_ran => (
             LaterRan::Yes,
             "a message that was queued behind it at promotion has since left the outbox",
         ),
@@ -195,10 +184,6 @@ fn assess_outbox(later: &LaterMessages) -> (LaterRan, &'static str) {
             LaterRan::Unknown,
             "a newer row may have run, because it is leased by an instance that may no longer be \
              live",
-        ),
-        _ if later.followers == FormerFollowers::AllUnclaimed && !later.was_replayed_late => (
-            LaterRan::No,
-            "the messages that were queued behind it at promotion are all still unclaimed",
         ),
         _ if later.service_never_ran && !later.was_replayed_late => {
             (LaterRan::No, SERVICE_NEVER_RAN)

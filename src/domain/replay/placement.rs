@@ -1,35 +1,47 @@
-//! Places a replayed outbox row between its waiting neighbours, by message id.
+//! Places a replayed outbox row between its waiting neighbours.
 //!
-//! Claims are ordered by `created_at` (facts §4). The time in a UUIDv7 is earlier, because ids are
-//! made before rows are stored, so using it could overtake a waiting predecessor (facts §6.23). Ids
-//! only decide which neighbours come before and after.
+//! Claims are ordered by `created_at` (facts §4). The time of emission is earlier, because a
+//! message is made before its row is stored, so using it could overtake a waiting predecessor
+//! (facts §6.23). The order of emission only decides which neighbours come before and after.
 
 use uuid::Uuid;
 
-use crate::base::ids::uuid_v7_millis;
 use crate::base::instant::Instant;
 
-/// The waiting rows of a stream, relative to the message that is being placed.
+/// The place of a message in its stream, and the rows that wait before and after it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WaitingNeighbours {
-    /// Latest time among rows with a smaller id.
+    pub emitted_at: Option<Instant>,
+    /// The message's rank among those of its stream, in the order of emission.
+    pub emission_rank: i64,
+    /// Latest time among earlier rows.
     pub latest_before: Option<Instant>,
-    /// Earliest time among rows with a greater id.
+    /// Earliest time among later rows.
     pub earliest_after: Option<Instant>,
     /// Latest time among all waiting rows, or `None` if there are none.
     pub latest: Option<Instant>,
-    /// The message or a waiting row has an id that is not ordered by time.
-    pub has_unordered_id: bool,
-    /// Greatest stored position among rows with a smaller id, where the schema stores positions.
+    /// The message or a waiting row has neither a time of emission nor a version.
+    pub has_unknown_place: bool,
+    /// An earlier row has a greater id than the message, or a later row has a smaller one.
+    pub has_id_out_of_order: bool,
+    /// Greatest stored position among earlier rows, where the schema stores positions.
     pub position_before: Option<i64>,
-    /// Least stored position among rows with a greater id.
+    /// The same among those that have come back from a dead letter, edited or not.
+    pub requeued_position_before: Option<i64>,
+    /// Least stored position among later rows.
     pub position_after: Option<i64>,
     /// The number of other dead letters between the message and the next waiting row.
     pub dead_letters_after: i64,
-    /// The number of rows with a greater id that no worker has claimed.
+    /// The number of later rows that no worker has claimed.
     pub unclaimed_after: i64,
-    /// Rows with equal times are claimed in id order (facts §4, era D).
-    pub ties_by_id: bool,
+    /// Rows with equal times are claimed in a fixed order, by position or id (facts §4, era D).
+    pub breaks_ties: bool,
+}
+
+impl WaitingNeighbours {
+    fn has_positions(&self) -> bool {
+        self.position_before.is_some() || self.position_after.is_some()
+    }
 }
 
 /// A message that needs a place in its stream.
@@ -43,8 +55,8 @@ pub struct UnplacedMessage {
     pub neighbours: WaitingNeighbours,
 }
 
-/// A row's former place, which is free again. It outranks ids, because rows are not always stored
-/// in id order.
+/// A row's former place, which is free again. It outranks the order of emission, because rows are
+/// not always stored in that order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FormerPlace {
     pub at: Instant,
@@ -53,13 +65,22 @@ pub struct FormerPlace {
 }
 
 impl FormerPlace {
-    /// Whether this position is ahead of a row that is earlier by both id and time. Such a row was
-    /// requeued while its stream was empty, and got a new position.
+    /// Whether this position is ahead of an earlier message that was requeued with a new one.
     pub fn overtakes(self, neighbours: &WaitingNeighbours) -> bool {
         self.position.is_some()
-            && !neighbours.has_unordered_id
-            && neighbours.position_before > self.position
-            && neighbours.latest_before <= Some(self.at)
+            && !neighbours.has_unknown_place
+            && neighbours.requeued_position_before > self.position
+    }
+
+    /// Whether this place is behind that of a message which the same change has placed. Without a
+    /// position, that one goes behind all rows that have positions.
+    fn is_behind(
+        self,
+        (placement, position): PlacedMessage,
+        neighbours: &WaitingNeighbours,
+    ) -> bool {
+        let is_behind_position = position.is_some() && self.position > position;
+        self.at > placement.created_at() && (is_behind_position || !neighbours.has_positions())
     }
 }
 
@@ -68,7 +89,7 @@ impl FormerPlace {
 pub enum TailReason {
     /// `--at-tail`.
     Requested,
-    /// The id of the message or of a waiting row is not ordered by time.
+    /// The message or a waiting row has neither a time of emission nor a version.
     NoOrder,
     /// The neighbours leave no microsecond between them.
     NoGap,
@@ -115,7 +136,7 @@ impl StreamPlacement {
             }
             Self::Tail(_, TailReason::Requested) => "at the end of its stream, as requested",
             Self::Tail(_, TailReason::NoOrder) => {
-                "at the end of its stream, because the ids there don't indicate an order"
+                "at the end of its stream, because the order of its messages is unknown"
             }
             Self::Tail(_, TailReason::NoGap) => {
                 "at the end of its stream, because there is no gap between its neighbours"
@@ -132,7 +153,7 @@ impl StreamPlacement {
 /// service's default is right.
 pub type PlacedMessage = (StreamPlacement, Option<i64>);
 
-/// Places the messages of one stream, which must be sorted by id. Each one leaves room for the
+/// Places the messages of one stream, which must be in their order. Each one leaves room for the
 /// later ones, and then counts as their waiting neighbour.
 pub fn place_messages(
     items: &[UnplacedMessage],
@@ -140,15 +161,35 @@ pub fn place_messages(
     at_tail: bool,
 ) -> Vec<PlacedMessage> {
     let mut placements: Vec<PlacedMessage> = Vec::with_capacity(items.len());
-    for (index, item) in items.iter().enumerate() {
+    // The last message that didn't get a former place back.
+    let mut last_moved = None;
+    for (index, &(mut item)) in items.iter().enumerate() {
+        let neighbours = &item.neighbours;
+        let is_usable = |former: &FormerPlace| {
+            let follows_moved = last_moved.is_none_or(|moved| former.is_behind(moved, neighbours));
+            neighbours.has_unknown_place || follows_moved && !former.overtakes(neighbours)
+        };
+        item.former_place = item.former_place.filter(is_usable);
+
         let follower_count = items[index + 1..]
             .iter()
             .filter(|later| later.neighbours.earliest_after == item.neighbours.earliest_after)
             .count();
-        let placed = place_after(item, &placements, follower_count, now, at_tail);
+        let placed = place_after(&item, &placements, follower_count, now, at_tail);
+        if item.former_place.is_none() {
+            last_moved = Some(placed);
+        }
         placements.push(placed);
     }
     placements
+}
+
+/// Whether a worker that sorts by id would reorder these messages of one stream, or the rows that
+/// wait there. The messages must be in their order.
+pub fn do_ids_contradict_order(items: &[UnplacedMessage]) -> bool {
+    let ordered = || items.iter().filter(|it| !it.neighbours.has_unknown_place);
+    ordered().any(|item| item.neighbours.has_id_out_of_order)
+        || !ordered().is_sorted_by_key(|item| item.message_id)
 }
 
 /// Places one message after the `earlier` ones of the same change, leaving room for
@@ -165,9 +206,8 @@ fn place_after(
     let preferred_time = item
         .first_stored_at
         .map_or(now, |original| original.min(now));
-    // A random id can't contradict the saved position, and nothing else could restore it later.
-    let has_random_ids = uuid_v7_millis(item.message_id).is_none() || neighbours.has_unordered_id;
-    let fixed_position = if has_random_ids && !at_tail {
+    // If the order is unknown, only the saved position can restore it.
+    let fixed_position = if neighbours.has_unknown_place && !at_tail {
         item.former_place.and_then(|saved| saved.position)
     } else {
         None
@@ -194,25 +234,24 @@ fn place_after(
         after: neighbours.latest_before.max(latest_placed),
         before: neighbours.earliest_after,
         follower_count,
-        ties_by_id: neighbours.ties_by_id,
+        breaks_ties: neighbours.breaks_ties,
     };
-    let has_positions = neighbours.position_before.is_some() || neighbours.position_after.is_some();
+    let has_positions = neighbours.has_positions();
     if let Some(saved) = item.former_place
         && (saved.position.is_some() || !has_positions)
-        && !saved.overtakes(neighbours)
     {
         let position = if has_positions { saved.position } else { None };
         return (gap.at_former_time(saved.at), position);
     }
 
-    if has_random_ids {
+    if neighbours.has_unknown_place {
         return tail(TailReason::NoOrder);
     }
 
     // A later chunk or another replay may need room for the dead letters in between.
     let reserved_micros = usize::try_from(neighbours.dead_letters_after).unwrap_or_default();
     let preferred_time = match gap.before {
-        Some(before) if reserved_micros > 0 && !gap.ties_by_id => {
+        Some(before) if reserved_micros > 0 => {
             preferred_time.min(micros_earlier(before, 1 + reserved_micros))
         }
         _ => preferred_time,
@@ -261,15 +300,15 @@ struct TimeGap {
     before: Option<Instant>,
     /// How many more messages have to fit into the gap after this one.
     follower_count: usize,
-    /// A row may share a neighbour's time, because ids break ties.
-    ties_by_id: bool,
+    /// A row may share a neighbour's time, because the service breaks ties.
+    breaks_ties: bool,
 }
 
 impl TimeGap {
     /// Puts the message back at its former time.
     fn at_former_time(self, at: Instant) -> StreamPlacement {
         let shares_a_time = Some(at) == self.after || Some(at) == self.before;
-        if shares_a_time && !self.ties_by_id {
+        if shares_a_time && !self.breaks_ties {
             StreamPlacement::Among(at)
         } else {
             StreamPlacement::Between(at)
@@ -278,8 +317,8 @@ impl TimeGap {
 
     /// Finds the microsecond in the gap that is nearest to `preferred_time`.
     ///
-    /// Rows with equal times do not wait for each other (facts §4), so a neighbour's time is only
-    /// used if the message had it before or nothing else is left.
+    /// Rows with equal times do not wait for each other (facts §4), and a claim may begin with the
+    /// one that has the lowest id. So a neighbour's time is only used if nothing else is left.
     fn nearest(self, preferred_time: Instant) -> Option<StreamPlacement> {
         // Nothing is later than infinity, and nothing earlier than minus infinity.
         if self.after == Some(Instant::Infinity) || self.before == Some(Instant::NegInfinity) {
@@ -290,17 +329,15 @@ impl TimeGap {
         let last = self.before.map_or(Instant::Infinity, |end| {
             micros_earlier(end, 1 + self.follower_count)
         });
-        let shares_a_time =
-            Some(preferred_time) == self.after || Some(preferred_time) == self.before;
-        if self.ties_by_id && (shares_a_time || first > last) {
+        if first <= last {
+            return Some(StreamPlacement::Between(preferred_time.clamp(first, last)));
+        }
+
+        if self.breaks_ties {
             let after = self.after.unwrap_or(Instant::NegInfinity);
             let before = self.before.unwrap_or(Instant::Infinity);
             return (after <= before)
                 .then(|| StreamPlacement::Between(preferred_time.clamp(after, before)));
-        }
-
-        if first <= last {
-            return Some(StreamPlacement::Between(preferred_time.clamp(first, last)));
         }
 
         // Rows stored by one call share a time, and this message was one of them.
@@ -346,7 +383,7 @@ mod tests {
         Instant::from_pg_micros(micros)
     }
 
-    /// Waiting rows as (id, time), seen from `message`.
+    /// Waiting rows as (id, time), seen from `message`. The ids stand for the order of emission.
     fn neighbours(message: Uuid, waiting: &[(Uuid, Instant)]) -> WaitingNeighbours {
         let times = |keep: &dyn Fn(Uuid) -> bool| -> Vec<Instant> {
             waiting
@@ -360,7 +397,8 @@ mod tests {
             latest_before: times(&|id| id < message).into_iter().max(),
             earliest_after: times(&|id| id > message).into_iter().min(),
             latest: times(&|_| true).into_iter().max(),
-            has_unordered_id: waiting.iter().any(|(id, _)| uuid_v7_millis(*id).is_none()),
+            has_unknown_place: waiting.iter().any(|(id, _)| id.get_version_num() != 7)
+                || message.get_version_num() != 7,
             ..WaitingNeighbours::default()
         }
     }
@@ -467,7 +505,7 @@ mod tests {
         );
 
         let mut item = unplaced(id(5), Some(10), &batch);
-        item.neighbours.ties_by_id = true;
+        item.neighbours.breaks_ties = true;
         assert_eq!(
             place_messages(&[item], at(1_000_000), false),
             [(StreamPlacement::Between(at(10)), None)]
@@ -488,7 +526,7 @@ mod tests {
                         position_before: before,
                         position_after: after,
                         dead_letters_after: dead_after,
-                        ties_by_id: true,
+                        breaks_ties: true,
                         ..neighbours(id(*key), &[(id(1), at(10)), (id(9), at(90))])
                     },
                 })
@@ -497,11 +535,11 @@ mod tests {
             place_messages(&items, at(1_000_000), false)
         };
 
-        let between = (StreamPlacement::Between(at(50)), Some(6));
-        assert_eq!(placed(Some(3), Some(7), &[5]), [between]);
+        let between = |time, position| (StreamPlacement::Between(at(time)), Some(position));
+        assert_eq!(placed(Some(3), Some(7), &[5]), [between(50, 6)]);
         assert_eq!(
             placed(Some(3), Some(7), &[4, 5]),
-            [(StreamPlacement::Between(at(50)), Some(5)), between]
+            [between(50, 5), between(51, 6)]
         );
         assert_eq!(
             placed(None, None, &[5]),
@@ -520,7 +558,7 @@ mod tests {
     }
 
     #[test]
-    fn a_recorded_place_wins_over_the_ids() {
+    fn a_recorded_place_wins_over_the_order_of_emission() {
         let row = |time, position| {
             Some(FormerPlace {
                 at: at(time),
@@ -559,13 +597,75 @@ mod tests {
         );
 
         // Its predecessor has been requeued with a new position since.
-        assert_eq!(
-            placed(row(50, Some(2)), numbered),
-            (StreamPlacement::Between(at(89)), Some(6))
-        );
+        let requeued = WaitingNeighbours {
+            requeued_position_before: Some(3),
+            ..numbered
+        };
+        assert_eq!(placed(row(5, Some(2)), requeued).1, Some(6));
 
         // Recorded before the schema stored positions.
         assert_eq!(placed(row(5, None), numbered).1, Some(6));
+    }
+
+    #[test]
+    fn a_former_place_is_not_used_behind_a_message_that_got_a_new_one() {
+        let waiting = WaitingNeighbours {
+            position_after: Some(40),
+            breaks_ties: true,
+            ..neighbours(id(5), &[(id(9), at(50))])
+        };
+        let mut first = unplaced(id(4), Some(50), &[]);
+        first.neighbours = WaitingNeighbours {
+            dead_letters_after: 1,
+            ..waiting
+        };
+        let promoted = UnplacedMessage {
+            former_place: Some(FormerPlace {
+                at: at(50),
+                position: Some(30),
+            }),
+            neighbours: waiting,
+            ..unplaced(id(5), Some(50), &[])
+        };
+
+        assert_eq!(
+            place_messages(&[first, promoted], at(1_000), false),
+            [
+                (StreamPlacement::Between(at(48)), Some(38)),
+                (StreamPlacement::Between(at(49)), Some(39))
+            ]
+        );
+    }
+
+    #[test]
+    fn a_former_place_in_a_later_gap_is_kept() {
+        // The second was stored before a waiting row that had been emitted earlier.
+        let waiting = [(id(2), at(20)), (id(3), at(40)), (id(5), at(41))];
+        let promoted = UnplacedMessage {
+            former_place: Some(FormerPlace {
+                at: at(30),
+                position: None,
+            }),
+            ..unplaced(id(4), Some(30), &waiting)
+        };
+
+        let items = [unplaced(id(1), Some(10), &waiting), promoted];
+        let (placement, _) = place_messages(&items, at(1_000), false)[1];
+        assert_eq!(placement, StreamPlacement::Between(at(30)));
+    }
+
+    #[test]
+    fn ids_contradict_the_order_only_if_it_is_known() {
+        let item = |key| unplaced(id(key), None, &[]);
+        assert!(!do_ids_contradict_order(&[item(1), item(2)]));
+        assert!(do_ids_contradict_order(&[item(2), item(1)]));
+
+        let mut beside_waiting = item(1);
+        beside_waiting.neighbours.has_id_out_of_order = true;
+        assert!(do_ids_contradict_order(&[beside_waiting]));
+
+        beside_waiting.neighbours.has_unknown_place = true;
+        assert!(!do_ids_contradict_order(&[beside_waiting]));
     }
 
     proptest! {
@@ -575,7 +675,7 @@ mod tests {
         fn a_place_is_inside_its_gap(
             waiting in prop::collection::vec((0_u64..40, 0_i64..60), 0..8),
             messages in prop::collection::btree_map(0_u64..40, prop::option::of(0_i64..60), 1..6),
-            ties_by_id in prop::bool::ANY,
+            breaks_ties in prop::bool::ANY,
         ) {
             let rows: Vec<_> = waiting
                 .into_iter()
@@ -584,7 +684,7 @@ mod tests {
             let mut items = Vec::new();
             for (key, original) in messages {
                 let mut item = unplaced(id(key * 2 + 1), original, &rows);
-                item.neighbours.ties_by_id = ties_by_id;
+                item.neighbours.breaks_ties = breaks_ties;
                 items.push(item);
             }
             let placements: Vec<StreamPlacement> = place_messages(&items, at(30), false)
@@ -593,7 +693,7 @@ mod tests {
                 .collect();
 
             // The order of claims, in which the id may break a tie.
-            let order = |time: Instant, id: Uuid| (time, ties_by_id.then_some(id));
+            let order = |time: Instant, id: Uuid| (time, breaks_ties.then_some(id));
             for (index, (item, place)) in items.iter().zip(&placements).enumerate() {
                 let sort_key = order(place.created_at(), item.message_id);
                 for &(other, time) in &rows {

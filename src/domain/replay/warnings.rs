@@ -6,7 +6,7 @@ use super::order::CursorPosition;
 use super::placement::StreamPlacement;
 use super::restore::ColumnRestoration;
 use crate::base::instant::Instant;
-use crate::domain::objection::Warning;
+use crate::domain::objection::{Warning, WarningKind};
 use crate::domain::postponement::PostponementKind;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
@@ -39,6 +39,9 @@ pub fn warnings(
     }
     warnings.extend(closed_dead_letters_warning(facts));
     warnings.extend(changed_position_warning(facts));
+    if facts.may_be_reordered {
+        warnings.push(sent_by_id_warning());
+    }
     warnings.extend(former_delay_warning(details, rules));
 
     match facts.table {
@@ -120,6 +123,21 @@ fn changed_position_warning(facts: &ReplayFacts) -> Option<Warning> {
             ))
         }
         _ => None,
+    }
+}
+
+fn sent_by_id_warning() -> Warning {
+    const EXPLANATION: &str = "This version of the service sorts waiting messages by id. The order \
+                               is kept only if you promote any that are waiting, replay one \
+                               message at a time, and wait until each has been sent.";
+
+    let warning = Warning::new(
+        format!("Its stream may be sent out of order. {EXPLANATION}"),
+        format!("Their streams may be sent out of order. {EXPLANATION}"),
+    );
+    Warning {
+        kind: WarningKind::SentById,
+        ..warning
     }
 }
 

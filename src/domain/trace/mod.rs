@@ -99,6 +99,8 @@ pub struct TracedCursor {
     pub error: Option<String>,
     /// The projection is flagged to rewind and apply the stream again.
     pub rewinding: bool,
+    /// Whether the last event comes after the traced one. `None` if either is missing.
+    pub is_past_event: Option<bool>,
 }
 
 /// The effect of a whizbang operation on the message.

@@ -293,11 +293,12 @@ fn add_receptor(receptor: &ReceptorRun, entries: &mut Vec<TimelineEntry>) {
 }
 
 fn cursor_entry(cursor: &TracedCursor, event_id: Option<Uuid>) -> TimelineEntry {
-    let position = match (cursor.last_event_id, event_id) {
+    let is_on_event = event_id.is_some() && cursor.last_event_id == event_id;
+    let position = match (cursor.last_event_id, cursor.is_past_event) {
         (None, _) => "hasn't applied any events from the stream",
-        (Some(last), Some(event)) if last == event => "has reached this event",
-        (Some(last), Some(event)) if last > event => "has moved past this event",
-        (Some(_), Some(_)) => "hasn't reached this event",
+        _ if is_on_event => "has reached this event",
+        (Some(_), Some(true)) => "has moved past this event",
+        (Some(_), Some(false)) => "hasn't reached this event",
         (Some(_), None) => "is at an unknown position relative to this event",
     };
     let rewinding = if cursor.rewinding {
@@ -310,7 +311,7 @@ fn cursor_entry(cursor: &TracedCursor, event_id: Option<Uuid>) -> TimelineEntry 
     let detail = format!("{} {position}{rewinding}{error}", cursor.perspective_name);
 
     // Where a projection was before this event is only of interest if something is wrong with it.
-    let has_reached_event = event_id.is_some() && cursor.last_event_id >= event_id;
+    let has_reached_event = is_on_event || cursor.is_past_event == Some(true);
     let caption = (has_reached_event || cursor.rewinding || cursor.error.is_some())
         .then(|| format!("{} {position}{rewinding}", cursor.perspective_name));
 

@@ -10,6 +10,8 @@ pub const MATCHING: &str = include_str!("fragments/matching_dead_letters.sql");
 pub const REQUESTED_MESSAGES: &str = include_str!("fragments/asked.sql");
 /// The rows that a replay requeues.
 pub const TO_REPLAY: &str = include_str!("fragments/replayed.sql");
+/// Defines `line`: the dead and the waiting messages of some outbox streams, in their order.
+pub const OUTBOX_LINE: &str = include_str!("fragments/outbox_line.sql");
 /// Pairs new dead letters with the work rows that they were promoted from.
 pub const PROMOTED: &str = include_str!("fragments/promoted.sql");
 

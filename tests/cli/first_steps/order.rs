@@ -1,4 +1,4 @@
-//! The cases in which a promoted command is known to be in order, although it leaves no trace.
+//! What is known about the order of a promoted command, which leaves no trace once it is sent.
 
 use uuid::Uuid;
 
@@ -12,49 +12,22 @@ fn refusal_code(db: &TestDatabase, message: Uuid) -> Option<String> {
 }
 
 #[suite::test(any_era(B, C, D, E, EPlus))]
-async fn followers_that_were_never_claimed_prove_the_order(db: TestDatabase) {
-    let cases = [
-        ("SELECT FROM wh_outbox", None),
-        ("UPDATE wh_outbox SET attempts = 1", Some("order-unknown")),
-        ("UPDATE wh_outbox SET error = 'e'", Some("order-unknown")),
-        (
-            "UPDATE wh_outbox SET instance_id = gen_random_uuid()",
-            Some("order-unknown"),
-        ),
-        ("DELETE FROM wh_outbox", Some("out-of-order")),
-    ];
-
-    for (stream, (statement, expected)) in (1..).zip(cases) {
-        let head = insert_failing(&db, stream * 100, stream).await;
-        for number in 1..=7 {
-            insert_plain(&db, stream * 100 + number, stream).await;
-        }
-        change(&db, &format!("promote {head}")).expect_status(0);
-
-        let last = id(stream * 100 + 7);
-        db.execute(&format!("{statement} WHERE message_id = '{last}'"))
-            .await;
-        assert_eq!(refusal_code(&db, head).as_deref(), expected, "{statement}");
+async fn followers_can_prove_only_that_it_is_late(db: TestDatabase) {
+    let head = insert_failing(&db, 1, 1).await;
+    for number in 2..=8 {
+        insert_plain(&db, number, 1).await;
     }
+    change(&db, &format!("promote {head}")).expect_status(0);
 
-    change(&db, &format!("replay {}", id(100))).expect_status(0);
-    let first: Uuid = db
-        .scalar("SELECT message_id FROM wh_outbox ORDER BY created_at LIMIT 1")
-        .await;
-    assert_eq!(first, id(100));
-
-    // Its follower has run, so a second promotion doesn't make the fifth message timely again.
-    let late = id(500);
-    change(&db, &format!("replay {late} --allow-out-of-order")).expect_status(0);
-    change(&db, &format!("promote {late}")).expect_status(0);
-    assert_eq!(refusal_code(&db, late).unwrap(), "order-unknown");
-
-    // A follower that was promoted too may have been replayed and sent since.
-    let head = insert_failing(&db, 900, 9).await;
-    let second = insert_plain(&db, 901, 9).await;
-    insert_plain(&db, 902, 9).await;
-    change(&db, &format!("promote {head} {second}")).expect_status(0);
+    // Others may have overtaken it before the promotion.
     assert_eq!(refusal_code(&db, head).unwrap(), "order-unknown");
+
+    db.execute(&format!(
+        "DELETE FROM wh_outbox WHERE message_id = '{}'",
+        id(8)
+    ))
+    .await;
+    assert_eq!(refusal_code(&db, head).unwrap(), "out-of-order");
 }
 
 #[suite::test(any_era(B, C, D, E, EPlus))]

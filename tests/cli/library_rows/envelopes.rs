@@ -129,8 +129,10 @@ async fn an_occurrence_is_found_and_edited_by_its_payload(db: TestDatabase) {
 
 #[suite::test(any_era)]
 async fn a_difference_is_not_repeated_for_each_copy_of_the_envelope(db: TestDatabase) {
-    let left = db.insert(DeadLetter::outbox()).await.to_string();
-    let right = db.insert(DeadLetter::outbox()).await.to_string();
+    let now = chrono::Utc::now();
+    let letter = || DeadLetter::outbox().emitted_at(now);
+    let left = db.insert(letter()).await.to_string();
+    let right = db.insert(letter()).await.to_string();
     let diff = ["dlq", "diff", &left, &right];
 
     run(&db, &diff).assert_stdout_contains("There is 1 difference");

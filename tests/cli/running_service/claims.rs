@@ -40,7 +40,7 @@ fn ids(messages: &[Message]) -> Vec<Uuid> {
 }
 
 async fn fetch_outbox(db: &TestDatabase) -> Value {
-    let sql = "SELECT jsonb_agg(to_jsonb(o) ORDER BY message_id) FROM wh_outbox AS o";
+    let sql = "SELECT jsonb_agg(to_jsonb(o) ORDER BY created_at) FROM wh_outbox AS o";
     db.scalar(sql).await
 }
 
@@ -193,13 +193,11 @@ async fn a_bulk_replay_beside_a_busy_worker_keeps_every_stream_in_order(db: Test
     let mut orders: BTreeMap<Uuid, Vec<i32>> = BTreeMap::new();
     loop {
         let is_replaying = replay.is_running();
-        let mut claimed = worker.claim(WorkTable::Outbox).await;
+        let claimed = worker.claim(WorkTable::Outbox).await;
         if claimed.is_empty() && !is_replaying {
             break;
         }
 
-        // Ids are in the order of sending, in which a worker publishes what it has claimed.
-        claimed.sort();
         for id in claimed {
             assert!(worker.complete(WorkTable::Outbox, id).await);
             let Message { stream, number, .. } = messages[&id];

@@ -83,9 +83,7 @@ impl Outage {
 
     /// Sends one batch, and returns whether there was any.
     async fn send_batch(&mut self) -> bool {
-        let mut claimed = self.worker.claim(WorkTable::Outbox).await;
-        // Ids are in the order of sending, in which a worker publishes what it has claimed.
-        claimed.sort();
+        let claimed = self.worker.claim(WorkTable::Outbox).await;
         for &id in &claimed {
             assert!(self.worker.complete(WorkTable::Outbox, id).await);
         }

@@ -68,6 +68,36 @@ async fn a_claim_in_the_middle_of_a_change_overtakes_nothing(db: TestDatabase) {
     }
 }
 
+/// Covers a whole stream that dies, and returns in one transaction or one message at a time.
+#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+async fn a_dead_stream_returns_in_its_order(db: TestDatabase) {
+    let all_die = Step::Work {
+        fatal: [true; MESSAGES],
+        others_succeed: false,
+    };
+    let event = Arrival {
+        kind: MessageKind::Event,
+        import: None,
+    };
+
+    for chunk in [1, 500] {
+        let replay = Step::Replay {
+            selection: Selection::Filter { chunk },
+            allow: NO_OVERRIDES,
+            worker: WorkerTiming::Afterwards,
+        };
+        let scenario = Scenario {
+            table: WorkTable::Outbox,
+            messages: vec![event; MESSAGES],
+            is_sequenced: false,
+            has_tenant: false,
+            batch_size: 25,
+            steps: [vec![all_die; MESSAGES], vec![replay]].concat(),
+        };
+        assert_eq!(run(&db, &scenario, 1).await, MESSAGES, "{scenario:?}");
+    }
+}
+
 /// Runs a scenario, and returns how many requeued messages had their order checked.
 async fn run(db: &TestDatabase, scenario: &Scenario, seed: u64) -> usize {
     let mut model = Model::start(db, scenario, seed).await;

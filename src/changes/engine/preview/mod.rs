@@ -87,6 +87,8 @@ pub struct Preview {
     pub ready_tables: BTreeSet<String>,
     /// Whether some of them may be late, because the configuration allows that for their types.
     pub has_late_types: bool,
+    /// Whether the service may reorder some of them, because it sends by id.
+    pub may_be_reordered: bool,
 }
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -403,8 +405,9 @@ impl Preview {
             if prospect == ItemProspect::Ready {
                 let table = item.target.as_ref().map(|it| it.source_table.clone());
                 self.ready_tables.extend(table);
-                let mut warnings = item.warnings.iter();
-                self.has_late_types |= warnings.any(|it| it.kind == WarningKind::AllowedToBeLate);
+                let has_warning = |kind| item.warnings.iter().any(|it| it.kind == kind);
+                self.has_late_types |= has_warning(WarningKind::AllowedToBeLate);
+                self.may_be_reordered |= has_warning(WarningKind::SentById);
             }
             if let Some(row) = item.target.as_ref().and_then(|target| target.row()) {
                 self.rows.push(PreviewedRow {

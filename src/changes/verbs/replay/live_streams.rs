@@ -127,10 +127,8 @@ async fn find_overtaken_in_outbox(
         let items = ready.iter().filter_map(|item| item.facts.as_ref());
         items.filter(|item| item.neighbours.unclaimed_after > 0)
     };
-    let keys: Vec<(Uuid, Uuid)> = with_followers()
-        .filter_map(ReplayItem::outbox_key)
-        .collect();
-    let followers = replay_order::fetch_followers(tx, &keys).await?;
+    let letters = Vec::from_iter(with_followers().map(|item| &*item.message.choice.chosen.letter));
+    let followers = replay_order::fetch_followers(tx, &letters).await?;
 
     let overtaken = with_followers().filter_map(|item| {
         let letter = &item.message.choice.chosen.letter;
@@ -217,12 +215,5 @@ impl ReplayItem {
     /// Whether the message returns to an outbox stream that has other rows.
     fn joins_waiting_rows(&self) -> bool {
         self.message.table == Some(WorkTable::Outbox) && self.neighbours.latest.is_some()
-    }
-
-    /// The ids of the message and its stream, if it returns to a stream of the outbox.
-    fn outbox_key(&self) -> Option<(Uuid, Uuid)> {
-        let stream_id = self.message.stream_id?;
-        let message_id = self.message.choice.chosen.letter.source_id;
-        (self.message.table == Some(WorkTable::Outbox)).then_some((message_id, stream_id))
     }
 }

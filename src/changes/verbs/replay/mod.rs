@@ -1,6 +1,7 @@
 //! The rules of `replay`, which moves dead letters back to their work tables.
 
 mod edit;
+mod left_behind;
 mod live_streams;
 mod options;
 mod order;
@@ -13,6 +14,7 @@ mod unknown_ids;
 mod verb;
 
 pub use edit::{EditVerb, object_to_uneditable};
+pub use left_behind::warn_about_left_behind;
 pub use options::ReplayOptions;
 pub use order::{StreamOrder, find_earlier_letters};
 pub use preview::{ReplayPreview, harmless_flag, preview_replays};

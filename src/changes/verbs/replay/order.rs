@@ -45,7 +45,7 @@ impl StreamOrder {
     ) -> Result<Self> {
         let ids: BTreeSet<&Uuid> = dead_letter_ids.iter().collect();
         let requested = select_dead_letters(lookup, |id| ids.contains(id));
-        let mut queries = vec![replay_facts::details_query(tx, lookup, dead_letter_ids)];
+        let mut queries = vec![replay_facts::details_query(lookup, dead_letter_ids)];
         queries.extend(replay_order::stream_letters_query(&requested));
         queries.extend(instances::never_ran_query(tx));
         tx.prefetch("read the dead letters", queries).await;
@@ -107,7 +107,7 @@ impl StreamOrder {
         }
 
         Ok(Self {
-            queues: DeadLetterQueues::new(stream_letters, tx.capabilities().orders_by_version()),
+            queues: DeadLetterQueues::new(stream_letters),
             neighbours: surroundings.neighbours,
             former_positions: details
                 .iter()
@@ -177,6 +177,10 @@ impl StreamOrder {
             .unwrap_or_default()
     }
 
+    pub(super) fn has_dead_neighbours(&self, dead_letter_id: Uuid) -> bool {
+        self.queues.has_neighbours(dead_letter_id)
+    }
+
     /// Whether the order of a dead letter's stream depends on when its message is requeued.
     pub(super) fn is_contested(&self, dead_letter_id: Uuid) -> bool {
         let events = self.later(dead_letter_id).events;
@@ -237,6 +241,7 @@ fn unstored_letters(
                 stream_id: letter.queue.stream_id,
                 event: ReceivedEvent {
                     message_id: letter.message_id,
+                    sent_at: letter.emitted_at,
                     first_arrival: before
                         .filter(|before| !before.was_requeued)
                         .and_then(|before| before.created_at),
@@ -277,8 +282,7 @@ fn types_to_sample(
     requested_types.chain(other_types).cloned().collect()
 }
 
-/// Drops the dead letters of other services, which can be in this table and use the same stream ids
-/// (facts §0).
+/// Drops the dead letters of other services.
 async fn drop_foreign(
     tx: &mut ReadTx<'_>,
     letters: &mut Vec<StreamDeadLetter>,
@@ -289,17 +293,23 @@ async fn drop_foreign(
         .map(|letter| letter.dead_letter_id)
         .filter(|id| !requested.contains_key(id))
         .collect();
-    if other_ids.is_empty() || tx.capabilities().services.len() == 1 {
-        return Ok(());
+    let foreign = find_foreign(tx, &other_ids).await?;
+    letters.retain(|letter| !foreign.contains(&letter.dead_letter_id));
+    Ok(())
+}
+
+/// Finds the dead letters of other services, which can be in this table and use the same stream ids
+/// (facts §0).
+pub(super) async fn find_foreign(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
+    if ids.is_empty() || tx.capabilities().services.len() == 1 {
+        return Ok(BTreeSet::new());
     }
 
-    let lookup = replay_owners::find(tx, &other_ids).await?;
-    let foreign: BTreeSet<Uuid> = lookup
+    let lookup = replay_owners::find(tx, ids).await?;
+    Ok(lookup
         .candidates
         .iter()
         .filter(|candidate| candidate.owner == DeadLetterOwner::Foreign)
         .map(|candidate| candidate.letter.dead_letter_id)
-        .collect();
-    letters.retain(|letter| !foreign.contains(&letter.dead_letter_id));
-    Ok(())
+        .collect())
 }

@@ -8,14 +8,12 @@ use uuid::Uuid;
 use super::options::ReplayOptions;
 use super::order::StreamOrder;
 use super::plan::ReplayItem;
-use crate::base::ids::uuid_v7_millis;
-use crate::base::instant::Instant;
 use crate::domain::change::PlannedItem;
 use crate::domain::replay::arrival::{ArrivalLimits, place_arrivals};
 use crate::domain::replay::facts::{BeforeImage, ReplayDetails};
 use crate::domain::replay::objections::ReplayRules;
 use crate::domain::replay::placement::{
-    StreamPlacement, TailReason, UnplacedMessage, place_messages,
+    StreamPlacement, TailReason, UnplacedMessage, do_ids_contradict_order, place_messages,
 };
 use crate::domain::rerun::stale_arrival;
 use crate::domain::tables::WorkTable;
@@ -93,13 +91,15 @@ impl<'a> Placer<'a> {
     }
 
     fn place_outbox_rows(&self, mut items: Vec<&mut ReplayItem>) {
-        items.sort_by_key(|item| item.message.choice.chosen.letter.source_id);
+        items.sort_by_key(|item| item.neighbours.emission_rank);
         let unplaced = Vec::from_iter(items.iter().map(|item| to_unplaced(item)));
         let places = place_messages(&unplaced, self.limits.now, self.options.at_tail);
+        let may_be_reordered = self.rules.sends_by_id && do_ids_contradict_order(&unplaced);
 
         for (item, (placement, position)) in items.into_iter().zip(places) {
             item.message.placement = placement;
             item.message.position = position;
+            item.message.may_be_reordered = may_be_reordered;
         }
     }
 
@@ -138,18 +138,16 @@ fn to_unplaced(item: &ReplayItem) -> UnplacedMessage {
             .before_image
             .is_some_and(|before| before.was_requeued);
     let saved = if may_be_misplaced { None } else { former };
-    let id_time = uuid_v7_millis(letter.source_id)
-        .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
 
     UnplacedMessage {
         message_id: letter.source_id,
         former_place: saved,
-        // Without a before-image, guess the time from the event or the id. The neighbours limit the
-        // guess.
+        // Without a before-image, guess the time from the event or the emission. The neighbours
+        // limit the guess.
         first_stored_at: former
             .map(|former| former.at)
             .or(details.event.map(|event| event.created_at))
-            .or(id_time),
+            .or(item.neighbours.emitted_at),
         neighbours: item.neighbours,
     }
 }

@@ -28,7 +28,7 @@ use crate::domain::replay::objections::{
     ReplayRules, late_handover_objection, objections, overtaken_objection,
 };
 use crate::domain::replay::order::LaterRan;
-use crate::domain::replay::placement::WaitingNeighbours;
+use crate::domain::replay::placement::{StreamPlacement, WaitingNeighbours};
 use crate::domain::replay::restore::{ColumnRestoration, plan_restoration};
 use crate::domain::replay::warnings::warnings;
 use crate::domain::status::RecoveryStatus;
@@ -56,6 +56,8 @@ pub struct ReplayItem {
     pub neighbours: WaitingNeighbours,
     /// Whether later messages of its stream are waiting in its work table.
     pub has_followers: bool,
+    /// Whether it shares its queue with another dead letter.
+    pub has_dead_neighbours: bool,
 }
 
 /// Each id with the dead letter that it refers to, if any.
@@ -233,7 +235,7 @@ impl<'a> ReplayPlanner<'a> {
         letters: &[&DeadLetter],
         ids: &[Uuid],
     ) -> Result<Self> {
-        let mut queries = vec![replay_facts::details_query(tx, candidates, ids)];
+        let mut queries = vec![replay_facts::details_query(candidates, ids)];
         queries.extend(instances::never_ran_query(tx));
         tx.prefetch("read the dead letters", queries).await;
 
@@ -263,6 +265,7 @@ impl<'a> ReplayPlanner<'a> {
                 now: tx.now(),
                 has_split_inbox: tx.capabilities().has_split_inbox(),
                 follows_message,
+                sends_by_id: tx.capabilities().sends_by_id(),
                 skip_held: options.skip_held,
                 includes_outage: options.includes_outage,
             },
@@ -383,6 +386,7 @@ impl<'a> ReplayPlanner<'a> {
                 .unwrap_or_else(|| (LaterRan::Unknown, "its table is unknown".to_owned())),
             placement: self.placer().place_alone(table, &details),
             position: None,
+            may_be_reordered: false,
             same_error_incarnations: self
                 .identical_failures
                 .get(&id)
@@ -416,6 +420,7 @@ impl<'a> ReplayPlanner<'a> {
                 restoration,
                 neighbours: self.order.neighbours(id),
                 has_followers: later.is_any_waiting(),
+                has_dead_neighbours: self.order.has_dead_neighbours(id),
             }),
         })
     }
@@ -496,8 +501,12 @@ impl<'a> ReplayPlanner<'a> {
 impl ReplayItem {
     fn describe_effect(&self) -> Sentences {
         let facts = &self.message;
+        let is_at_tail = matches!(facts.placement, StreamPlacement::Tail(..));
         let mut effect = Sentences::from(match facts.table {
             _ if facts.is_delegated_to_service => "The service requeues it.".to_owned(),
+            Some(WorkTable::Outbox) if facts.may_be_reordered && !is_at_tail => {
+                "It returns to the outbox.".to_owned()
+            }
             Some(WorkTable::Outbox) if facts.stream_id.is_some() => {
                 format!(
                     "It returns to the outbox, {}.",

@@ -51,6 +51,8 @@ pub struct ReplayVerb {
     /// The service's number of partitions, cached on first use.
     partition_count: Cell<Option<i32>>,
     pub retried_anyway: RetriedAnyway,
+    /// Whether a planned item has shared its queue with another dead letter.
+    has_met_other_letters: Cell<bool>,
 }
 
 /// Rebuilds the verb from a recorded plan.
@@ -95,7 +97,13 @@ impl ReplayVerb {
             judge: settings.judge.if_known().cloned(),
             partition_count: Cell::new(None),
             retried_anyway: RetriedAnyway::default(),
+            has_met_other_letters: Cell::new(false),
         })
+    }
+
+    /// Whether later dead letters may remain in the streams. If not, that needs no further query.
+    pub fn may_leave_letters_behind(&self) -> bool {
+        self.has_met_other_letters.get()
     }
 
     /// Lets the last objection that names a flag also name the one that only a script needs.
@@ -204,6 +212,9 @@ impl Verb for ReplayVerb {
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
         let mut planned = plan(tx, batch.ids, &self.options, self.judge.as_deref()).await?;
         for item in &mut planned {
+            if item.facts.as_ref().is_some_and(|it| it.has_dead_neighbours) {
+                self.has_met_other_letters.set(true);
+            }
             if item.has_objection(ObjectionCode::OrderUnknown)
                 && let Some(replay) = &item.facts
                 && let Some(allowance) = self.late_types.allow(&replay.message.choice.chosen.letter)
@@ -416,13 +427,14 @@ fn items_in_stream_order<'a>(
         .filter_map(|(_, planned)| planned.facts.as_ref())
         .filter(|item| item.message.table == Some(table))
         .collect();
-    in_table.sort_by_key(|ReplayItem { message, .. }| {
+    in_table.sort_by_key(|item| {
+        let message = &item.message;
         let former_position = message.details.before_image.and_then(|row| row.position);
         (
             message.stream_id,
             message.placement.created_at(),
             former_position,
-            // Messages of one millisecond share a time.
+            item.neighbours.emission_rank,
             message.choice.chosen.letter.source_id,
         )
     });

@@ -8,7 +8,6 @@ use super::rule::PlannedRow;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::base::text::counted;
-use crate::domain::audit_record::RecordedFollowers;
 use crate::domain::change::PlannedItem;
 use crate::domain::claim_window::{
     ANNOUNCEMENT, MANY_WAITING_EVENTS, crowded_from, describe_narrowed_window,
@@ -82,39 +81,21 @@ impl StreamQueues {
 
     /// Lists the followers of a row that stay in the queue. A promote records them, because rows
     /// leave no trace of their order after they run.
-    pub fn followers_to_record(
-        &self,
-        row: &WorkRow,
-        removed: &BTreeSet<Uuid>,
-    ) -> RecordedFollowers {
-        /// A few show whether any has run. Only a complete list shows that none has.
-        const MAX_SAMPLED: usize = 5;
-        const MAX_COMPLETE: usize = 100;
+    pub fn followers_to_record(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Vec<Uuid> {
+        /// The first ones are the likeliest to have run.
+        const MAX_RECORDED: usize = 100;
 
         if row.table == WorkTable::Perspective || !self.can_block(row) {
-            return RecordedFollowers::default();
+            return Vec::new();
         }
         let Some(queue) = self.by_table.get(&row.table) else {
-            return RecordedFollowers::default();
+            return Vec::new();
         };
 
         let mut followers = followers::follower_ids(queue, row.message_id);
         followers.retain(|id| !removed.contains(id));
-
-        // A row with the same time may be a follower whatever its id is.
-        let possible_count = self
-            .rows_behind(row, &BTreeSet::new())
-            .map(|rows| rows.follower_count + rows.tied_count);
-        let has_all_followers = (1..=MAX_COMPLETE).contains(&followers.len())
-            && possible_count == Some(followers.len() as u64);
-        if !has_all_followers {
-            followers.truncate(MAX_SAMPLED);
-        }
-
-        RecordedFollowers {
-            followers,
-            has_all_followers,
-        }
+        followers.truncate(MAX_RECORDED);
+        followers
     }
 
     /// Says what postponing a row does to other messages.

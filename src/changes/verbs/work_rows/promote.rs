@@ -15,7 +15,7 @@ use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{followers, tails};
 use crate::changes::{self, done};
-use crate::domain::audit_record::{PromoteRecord, RecordedFollowers};
+use crate::domain::audit_record::PromoteRecord;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::{PLACEHOLDER_GENERATION, RecoveryRules};
@@ -587,7 +587,7 @@ impl PromoteRule {
             at_most_once: row.at_most_once_schedule.is_some(),
             left: None,
             others: Vec::new(),
-            followers: RecordedFollowers::default(),
+            followers: Vec::new(),
         }
     }
 

@@ -14,7 +14,9 @@ use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differe
 use crate::base::text::{escape_terminal, truncate_width};
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::engine::guards;
-use crate::changes::verbs::replay::{EditVerb, ReplayOptions, ReplayVerb, object_to_uneditable};
+use crate::changes::verbs::replay::{
+    EditVerb, ReplayOptions, ReplayVerb, object_to_uneditable, warn_about_left_behind,
+};
 use crate::changes::{self, ConfiguredGuards, ItemBatch, SelectedItems, Verb};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::redact::Redactor;
@@ -115,7 +117,7 @@ impl DlqEditArgs {
             .store
             .read(async |tx| read_editable_body(tx, &replay, &guards, self.id).await)
             .await?;
-        // Older workers send by id (facts §18.10), and a replay places the followers by it.
+        // Older workers send by id (facts §18.10).
         let original_id = original.as_ref().map(|original| original.message_id);
         let message_id = original_id.map_or_else(Uuid::now_v7, uuid_v7_beside);
 
@@ -146,7 +148,12 @@ impl DlqEditArgs {
             ids: vec![self.id],
             malformed: Vec::new(),
         });
-        changes::run(context, &verb, &items, &self.change, &BulkArgs::default()).await
+        let conclusion =
+            changes::run(context, &verb, &items, &self.change, &BulkArgs::default()).await?;
+        if verb.replay.may_leave_letters_behind() {
+            warn_about_left_behind(context, &conclusion).await;
+        }
+        Ok(conclusion)
     }
 
     /// The reason to record for viewing the body. The view comes before any prompt for a reason.

@@ -98,6 +98,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
             EventState::None
         },
         cursor: None,
+        position: None,
         is_passed: false,
         occurrence: None,
         wait: RowWait {

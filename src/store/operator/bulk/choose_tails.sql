@@ -1,7 +1,9 @@
 -- Selects `tails` without the `spared` followers. They are in reverse order, because followers stay blocked while the head
 -- exists.
 SELECT $operation::uuid AS operation_id,
-       row_number() OVER (ORDER BY t.source_table, t.stream_id, t.lane, t.at DESC, t.tie DESC)::int - 1 AS ordinal,
+       row_number() OVER (
+           ORDER BY t.source_table, t.stream_id, t.lane, t.at DESC, position_of(t) DESC, t.tie DESC
+       )::int - 1 AS ordinal,
        t.id, t.source_table, t.id AS message_id, t.stream_id
 FROM tails AS t
 WHERE (t.source_table, t.id) NOT IN (SELECT s.source_table, s.message_id FROM spared AS s)

@@ -1,1 +1,1 @@
-SELECT p.source_table, p.message_id, p.stream_id, p.created_at FROM passing AS p WHERE
+SELECT p.source_table, p.message_id, p.stream_id, p.created_at, p.emission_position FROM passing AS p WHERE

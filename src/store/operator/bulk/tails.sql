@@ -1,6 +1,7 @@
 -- Defines `tails`: work rows and their followers. In the inbox, only events that are not stored yet wait for each other.
 WITH outbox AS MATERIALIZED (
-    SELECT w.message_id, w.stream_id, w.created_at FROM outbox_rows AS w
+    SELECT w.message_id, w.stream_id, w.created_at, w.emission_position, hop_time_of(w.metadata) AS emitted_at
+    FROM outbox_rows AS w
     WHERE w.message_id = ANY ($heads) AND w.processed_at IS NULL
       AND ($tables::text[] IS NULL OR 'wh_outbox' = ANY ($tables))
 ), perspective AS MATERIALIZED (
@@ -8,28 +9,33 @@ WITH outbox AS MATERIALIZED (
     WHERE w.event_work_id = ANY ($heads) AND w.processed_at IS NULL
       AND ($tables::text[] IS NULL OR 'wh_perspective_events' = ANY ($tables))
 ), tails AS (
-    SELECT 'wh_outbox' AS source_table, h.stream_id, '' AS lane, h.created_at AS at, h.message_id AS tie, h.message_id AS id
+    SELECT 'wh_outbox' AS source_table, h.stream_id, '' AS lane, h.created_at AS at, h.emission_position,
+           h.message_id AS tie, h.message_id AS id
     FROM outbox AS h
     UNION
-    SELECT 'wh_outbox', w.stream_id, '', w.created_at, w.message_id, w.message_id
+    SELECT 'wh_outbox', w.stream_id, '', w.created_at, w.emission_position, w.message_id, w.message_id
     FROM outbox AS h
-    JOIN outbox_rows AS w ON w.stream_id = h.stream_id AND (w.created_at, w.message_id) > (h.created_at, h.message_id)
-    WHERE w.processed_at IS NULL
+    JOIN outbox_rows AS w ON w.stream_id = h.stream_id AND w.created_at >= h.created_at
+    WHERE w.processed_at IS NULL AND (
+        (outbox_order_columns(w)) > (outbox_order_columns(h))
+        -- Without positions, only their hops show the order of the rows of one store call.
+        OR h.emission_position IS NULL AND hop_time_of(w.metadata) > h.emitted_at
+    )
     UNION
-    SELECT 'wh_perspective_events', h.stream_id, h.perspective_name::text, '-infinity', h.event_id, h.event_work_id
+    SELECT 'wh_perspective_events', h.stream_id, h.perspective_name::text, '-infinity', NULL, h.event_id, h.event_work_id
     FROM perspective AS h
     UNION
-    SELECT 'wh_perspective_events', w.stream_id, w.perspective_name::text, '-infinity', w.event_id, w.event_work_id
+    SELECT 'wh_perspective_events', w.stream_id, w.perspective_name::text, '-infinity', NULL, w.event_id, w.event_work_id
     FROM perspective AS h
     JOIN perspective_rows AS w
       ON w.stream_id = h.stream_id AND w.perspective_name = h.perspective_name AND w.event_id > h.event_id
     WHERE w.processed_at IS NULL
     UNION
-    SELECT 'wh_inbox', w.stream_id, '', w.received_at, w.message_id, w.message_id
+    SELECT 'wh_inbox', w.stream_id, '', w.received_at, NULL, w.message_id, w.message_id
     FROM inbox_rows AS w
     WHERE w.message_id = ANY ($heads) AND ($tables::text[] IS NULL OR 'wh_inbox' = ANY ($tables))
     UNION
-    SELECT 'wh_inbox', w.stream_id, '', w.received_at, w.message_id, w.message_id
+    SELECT 'wh_inbox', w.stream_id, '', w.received_at, NULL, w.message_id, w.message_id
     FROM inbox_states AS h
     JOIN inbox_states AS w ON w.stream_id = h.stream_id AND (w.received_at, w.message_id) > (h.received_at, h.message_id)
     WHERE h.message_id = ANY ($heads) AND ($tables::text[] IS NULL OR 'wh_inbox' = ANY ($tables))

@@ -16,13 +16,15 @@ use crate::domain::postponement::Postponement;
 use crate::domain::replay::facts::{
     BeforeImage, DeadLetterBody, EventFacts, ReplayDetails, TypicalColumns,
 };
-use crate::domain::replay::order::{CursorPosition, FormerFollowers, LaterMessages};
+use crate::domain::replay::order::{CursorPosition, LaterMessages};
 use crate::domain::replay::ownership::DeadLetterOwner;
 use crate::domain::replay::placement::WaitingNeighbours;
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{DecodedRow, ReadTx};
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::fragments::OUTBOX_LINE;
 use crate::store::service::health::instances;
 
 queries! {
@@ -37,7 +39,7 @@ queries! {
         SELECT e.event_id AS id FROM events AS e
         WHERE e.event_id = ANY ($events) AND jsonb_typeof(e.event_data -> 'h') = 'array'"];
 
-    OUTBOX_NEIGHBOURS = [include_str!("replay_facts/outbox_neighbours.sql")],
+    OUTBOX_NEIGHBOURS = [OUTBOX_LINE, include_str!("replay_facts/outbox_neighbours.sql")],
         needs: ["wh_dead_letters"];
     LATER_ITEMS = [include_str!("replay_facts/later_items.sql")], needs: ["wh_dead_letters"];
     TYPICAL_COLUMNS = [include_str!("replay_facts/habits.sql")];
@@ -87,7 +89,6 @@ struct DetailsRow {
     observation_count: Option<i32>,
     cursor: String,
     follower_ran: bool,
-    followers_still_wait: bool,
     was_replayed_late: bool,
     saved_is_event: Option<bool>,
     has_hops: bool,
@@ -98,7 +99,7 @@ struct DetailsRow {
 }
 
 /// The query behind [`fetch_details`], for prefetching.
-pub fn details_query(tx: &ReadTx<'_>, candidates: &ReplayCandidates, ids: &[Uuid]) -> Statement {
+pub fn details_query(candidates: &ReplayCandidates, ids: &[Uuid]) -> Statement {
     let (operations, ordinals): (Vec<Option<Uuid>>, Vec<Option<i32>>) = ids
         .iter()
         .map(|id| candidates.images.get(id).copied().unzip())
@@ -109,7 +110,6 @@ pub fn details_query(tx: &ReadTx<'_>, candidates: &ReplayCandidates, ids: &[Uuid
         .param("image_operations", operations)
         .param("image_ordinals", ordinals)
         .param("item_events", event_ids(candidates, ids))
-        .param("orders_by_version", tx.capabilities().orders_by_version())
 }
 
 /// The event of each dead letter that is a projection item.
@@ -126,7 +126,7 @@ pub async fn fetch_details(
     candidates: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<(BTreeMap<Uuid, ReplayDetails>, BTreeMap<Uuid, String>)> {
-    let query = details_query(tx, candidates, ids);
+    let query = details_query(candidates, ids);
     let rows = tx
         .fetch_lenient::<DetailsRow>("read the dead letters", "dead_letter_id", query)
         .await?;
@@ -199,11 +199,7 @@ impl DetailsRow {
             has_hops: self.has_hops,
             recovery_was_tried: self.was_tried,
             was_replayed_late: self.was_replayed_late,
-            followers: match (self.follower_ran, self.followers_still_wait) {
-                (true, _) => FormerFollowers::OneRan,
-                (false, true) => FormerFollowers::AllUnclaimed,
-                (false, false) => FormerFollowers::Unknown,
-            },
+            follower_ran: self.follower_ran,
             cursor: match self.cursor.as_str() {
                 "past" => CursorPosition::Past,
                 "on" => CursorPosition::On,
@@ -256,12 +252,16 @@ struct NeighboursRow {
     latest_before: Option<Instant>,
     earliest_after: Option<Instant>,
     latest: Option<Instant>,
-    has_unordered_id: bool,
+    emitted_at: Option<Instant>,
+    emission_rank: i64,
+    has_unknown_place: bool,
+    has_id_out_of_order: bool,
+    requeued_position_before: Option<i64>,
     position_before: Option<i64>,
     position_after: Option<i64>,
     dead_letters_after: i64,
     unclaimed_after: i64,
-    ties_by_id: bool,
+    breaks_ties: bool,
     has_live_lease: bool,
     has_doubtful_lease: bool,
     has_non_events: bool,
@@ -275,12 +275,16 @@ impl NeighboursRow {
             latest_before: self.latest_before,
             earliest_after: self.earliest_after,
             latest: self.latest,
-            has_unordered_id: self.has_unordered_id,
+            emitted_at: self.emitted_at,
+            emission_rank: self.emission_rank,
+            has_unknown_place: self.has_unknown_place,
+            has_id_out_of_order: self.has_id_out_of_order,
+            requeued_position_before: self.requeued_position_before,
             position_before: self.position_before,
             position_after: self.position_after,
             dead_letters_after: self.dead_letters_after,
             unclaimed_after: self.unclaimed_after,
-            ties_by_id: self.ties_by_id,
+            breaks_ties: self.breaks_ties,
         }
     }
 
@@ -318,7 +322,7 @@ impl StreamNeighbours {
         LaterMessages {
             own_version: details.event.map(|event| event.version),
             cursor: details.cursor,
-            followers: details.followers,
+            follower_ran: details.follower_ran,
             was_replayed_late: details.was_replayed_late,
             ..self.later.get(&dead_letter).copied().unwrap_or_default()
         }
@@ -338,16 +342,8 @@ pub async fn fetch_neighbours(
 
     let outbox = letters_from(candidates, "wh_outbox", &requested);
     if !outbox.is_empty() {
-        let streams: BTreeSet<Uuid> = outbox
-            .iter()
-            .filter_map(|letter| letter.stream_id)
-            .collect();
-        let needs_scan = !tx.capabilities().has_outbox_stream_index();
-        let query = statement(OUTBOX_NEIGHBOURS)
-            .param("dead_letters", dead_letter_ids(&outbox))
-            .param("live_instances", live_instances.clone())
-            .param("full_scan", needs_scan)
-            .param("streams", Vec::from_iter(streams));
+        let query = bind_outbox_line(tx, OUTBOX_NEIGHBOURS, &outbox)
+            .param("live_instances", live_instances.clone());
 
         for row in tx.fetch_all::<NeighboursRow>(error_context, query).await? {
             neighbours
@@ -369,8 +365,7 @@ pub async fn fetch_neighbours(
         let query = statement(LATER_ITEMS)
             .param("dead_letters", projections)
             .param("events", events)
-            .param("live_instances", live_instances)
-            .param("orders_by_version", tx.capabilities().orders_by_version());
+            .param("live_instances", live_instances);
 
         for row in tx.fetch_all::<LaterRow>(error_context, query).await? {
             let later = LaterMessages {
@@ -383,6 +378,22 @@ pub async fn fetch_neighbours(
     }
 
     Ok(neighbours)
+}
+
+/// Binds the parameters of [`OUTBOX_LINE`] in a query that begins with it.
+pub(super) fn bind_outbox_line(
+    tx: &ReadTx<'_>,
+    query: Query,
+    letters: &[&DeadLetter],
+) -> Statement {
+    let streams: BTreeSet<Uuid> = letters
+        .iter()
+        .filter_map(|letter| letter.stream_id)
+        .collect();
+    statement(query)
+        .param("dead_letters", dead_letter_ids(letters))
+        .param("full_scan", !tx.capabilities().has_outbox_stream_index())
+        .param("streams", Vec::from_iter(streams))
 }
 
 /// The `requested` dead letters that came from `table`.

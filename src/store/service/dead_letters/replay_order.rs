@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use super::replay_facts::bind_outbox_line;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
@@ -18,10 +19,12 @@ use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::fragments::OUTBOX_LINE;
 
 queries! {
-    FOLLOWERS = [include_str!("replay_order/followers.sql")];
+    FOLLOWERS = [OUTBOX_LINE, include_str!("replay_order/followers.sql")], needs: ["wh_dead_letters"];
     OPEN_LETTERS = [include_str!("replay_order/open_letters.sql")], needs: ["wh_dead_letters"];
+    LEFT_BEHIND = [include_str!("replay_order/left_behind.sql")], needs: ["wh_dead_letters"];
     LATER_EVENTS = [include_str!("replay_order/later_events.sql")], needs: ["wh_dead_letters"];
     WAITING_EVENTS = [include_str!("replay_order/waiting_events.sql")], needs: ["wh_inbox_state", "wh_dead_letters"];
 }
@@ -38,7 +41,8 @@ struct StreamLetterRow {
     message_type: String,
     perspective_name: Option<String>,
     has_yet_to_run: bool,
-    ordering_id: Option<Uuid>,
+    emission_rank: Option<i64>,
+    emitted_at: Option<Instant>,
     version: Option<i32>,
     origin: Option<String>,
     origin_sequence: Option<i64>,
@@ -71,7 +75,8 @@ impl StreamLetterRow {
             },
             message_type: self.message_type,
             is_open: self.has_yet_to_run,
-            ordering_id: self.ordering_id?,
+            emission_rank: self.emission_rank,
+            emitted_at: self.emitted_at,
             version: self.version,
             origin: self.origin.zip(self.origin_sequence),
             first_arrival: self.first_arrival,
@@ -193,11 +198,12 @@ async fn fetch_later_event_rows(
 #[derive(FromRow)]
 struct WaitingEventRow {
     stream_id: Uuid,
-    message_id: Uuid,
+    id: Uuid,
     received_at: Instant,
     was_requeued: bool,
-    origin: Option<String>,
-    origin_sequence: Option<i64>,
+    sender: Option<String>,
+    sequence: Option<i64>,
+    sent_at: Instant,
 }
 
 /// Finds the place of each dead letter among the waiting events, unless it is unknown.
@@ -236,9 +242,10 @@ async fn fetch_waiting_events(
 
     for row in rows {
         let event = ReceivedEvent {
-            message_id: row.message_id,
+            message_id: row.id,
+            sent_at: Some(row.sent_at),
             first_arrival: (!row.was_requeued).then_some(row.received_at),
-            origin: row.origin.zip(row.origin_sequence),
+            origin: row.sender.zip(row.sequence),
         };
         by_stream
             .entry(row.stream_id)
@@ -254,24 +261,39 @@ async fn fetch_waiting_events(
 /// The outbox rows that wait behind a message.
 #[derive(FromRow)]
 pub struct Followers {
-    pub id: Uuid,
+    pub message_id: Uuid,
     pub earliest: Option<Instant>,
     pub unclaimed_count: i64,
 }
 
-/// Reads the followers of messages, which are given as `(message id, stream id)`.
+/// Reads the followers of outbox dead letters, by the ids of their messages.
 pub async fn fetch_followers(
     tx: &mut ReadTx<'_>,
-    messages: &[(Uuid, Uuid)],
+    letters: &[&DeadLetter],
 ) -> Result<BTreeMap<Uuid, Followers>> {
-    if messages.is_empty() {
+    if letters.is_empty() {
         return Ok(BTreeMap::new());
     }
 
-    let (ids, streams): (Vec<Uuid>, Vec<Uuid>) = messages.iter().copied().unzip();
-    let query = statement(FOLLOWERS)
-        .param("messages", ids)
-        .param("streams", streams);
+    let query = bind_outbox_line(tx, FOLLOWERS, letters);
     let rows: Vec<Followers> = tx.fetch_all("read the streams again", query).await?;
-    Ok(rows.into_iter().map(|row| (row.id, row)).collect())
+    Ok(rows.into_iter().map(|row| (row.message_id, row)).collect())
+}
+
+/// A dead letter whose message follows one that was replayed.
+#[derive(FromRow)]
+pub struct LeftBehind {
+    pub dead_letter_id: Uuid,
+    pub stream_id: Uuid,
+    /// Its state, as `--status` spells it.
+    pub state: String,
+    /// Whether the replay selected it, but didn't requeue it.
+    pub was_skipped: bool,
+}
+
+/// Finds the open dead letters that follow those which an operation has requeued.
+pub async fn fetch_left_behind(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<LeftBehind>> {
+    let query = statement(LEFT_BEHIND).param("operation", operation);
+    tx.fetch_all("look for later dead letters in the streams", query)
+        .await
 }

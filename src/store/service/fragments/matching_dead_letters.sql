@@ -6,7 +6,7 @@
 , matching AS NOT MATERIALIZED (
     SELECT DISTINCT ON (CASE WHEN $one_per_message::boolean THEN d.source_id ELSE d.dead_letter_id END, d.source_table)
            d.*,
-           CASE WHEN is_projection_item(d) THEN d.envelope ->> 'event_id' END AS event_id,
+           letter_emission_columns(d),
            sent_stream_of(d) AS sent_stream_id,
            state.no_op, spared.kind AS spared_kind, spared.actor AS spared_actor, spared.reason AS spared_reason
     FROM passing AS d

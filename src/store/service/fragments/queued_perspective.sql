@@ -6,7 +6,8 @@ WITH queued AS NOT MATERIALIZED (
            NULL::text AS handler_name, w.perspective_name::text, w.event_id, w.status, w.attempts,
            w.failures, w.error, w.failure_reason, w.instance_id, w.lease_expiry, w.scheduled_for,
            w.created_at, w.processed_at, w.partition_number, NULL::text AS coalesce_group,
-           NULL::jsonb AS metadata, w.tries, e.scope ->> 't' AS tenant, false AS state_missing
+           NULL::jsonb AS metadata, w.tries, e.scope ->> 't' AS tenant, false AS state_missing,
+           NULL::bigint AS emission_position
     FROM perspective_rows AS w
     LEFT JOIN events AS e ON e.event_id = w.event_id
     WHERE w.processed_at IS NULL

@@ -50,7 +50,7 @@ queries! {
     // Reads the progress of a stream's projections.
     CURSORS = ["
         SELECT c.perspective_name::text, c.last_event_id, c.processed_at, c.error,
-               must_rewind(c) AS rewinding
+               must_rewind(c) AS rewinding, is_cursor_past(c, $event::uuid) AS is_past_event
         FROM wh_perspective_cursors AS c
         WHERE c.stream_id = $stream
           AND ($projections::text[] IS NULL OR c.perspective_name = ANY ($projections))
@@ -285,6 +285,7 @@ async fn load_cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<(
 
     let find = statement(CURSORS)
         .param("stream", stream)
+        .param("event", trace.event_id())
         .param("projections", perspectives);
     trace.cursors = tx.fetch_all("find the projections' cursors", find).await?;
     Ok(())
@@ -385,5 +386,6 @@ columns!(TracedCursor {
     last_event_id,
     processed_at,
     error,
-    rewinding
+    rewinding,
+    is_past_event
 });

@@ -155,6 +155,12 @@ impl Capabilities {
         self.has_column("wh_outbox", "emission_position")
     }
 
+    /// Whether the outbox's worker sends the rows that it has leased together in the order of their
+    /// ids, because they have no positions (facts §19.2).
+    pub fn sends_by_id(&self) -> bool {
+        !self.has_column("wh_outbox", "emission_position")
+    }
+
     /// Whether dead letters exist at all (facts §0: era A has none).
     pub fn has_dead_letters(&self) -> bool {
         self.has_table("wh_dead_letters")

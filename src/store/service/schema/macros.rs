@@ -30,11 +30,12 @@ use crate::domain::stream_hold::{ASIDE_HOLD_INSTANCE, HOLD_INSTANCE};
 use crate::domain::work_row::{MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 use crate::store::postgres::sql_text::{replace_parameters, strip_comments};
 
-const FILES: [&str; 9] = [
+const FILES: [&str; 10] = [
     include_str!("macros/audit.sql"),
     include_str!("macros/dead_letters.sql"),
     include_str!("macros/filters.sql"),
     include_str!("macros/messages.sql"),
+    include_str!("macros/order.sql"),
     include_str!("macros/postponements.sql"),
     include_str!("macros/sagas.sql"),
     include_str!("macros/states.sql"),
@@ -124,6 +125,7 @@ fn built_in(name: &str) -> Option<BuiltIn> {
                     .to_string(),
             )
         },
+        "orders_by_version" => |_, schema| Some(schema.orders_by_version().to_string()),
         "sweep_keeps_held" => {
             |_, schema| Some(schema.recovery_rules().sweep_keeps_held.to_string())
         }

@@ -289,9 +289,12 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
         "wh_outbox" => vec![
             ("coalesce_group", "NULL::text"),
             ("emission_position", "NULL::bigint"),
+            ("recovered_from_dead_letter_id", "NULL::uuid"),
         ],
         "wh_inbox" => vec![
             ("state_missing", "false"),
+            ("source_service_id", "NULL::uuid"),
+            ("source_commit_sequence", "NULL::bigint"),
             ("flags", "NULL::int"),
             ("priority", "NULL::int"),
         ],

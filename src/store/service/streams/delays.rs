@@ -24,7 +24,7 @@ queries! {
     // the few events without a sequence.
     UNSTAMPED = ["
         SELECT count(*) AS count,
-               (array_agg(w.message_id ORDER BY w.created_at, w.message_id))[1] AS first
+               (array_agg(w.message_id ORDER BY outbox_order_columns(w)))[1] AS first
         FROM wh_event_store AS e
         JOIN outbox_rows AS w ON w.message_id = e.event_id
         WHERE e.commit_sequence IS NULL AND w.processed_at IS NULL AND w.sequence_hold_until > now()

@@ -9,14 +9,15 @@ SELECT
         || coalesce(b.coalescing[:1], '{}') AS ids
 FROM (
     SELECT count(*) FILTER (WHERE row.blocks) AS blockers,
-           array_agg(row.message_id ORDER BY row.created_at, row.message_id) FILTER (WHERE row.blocks) AS ids,
-           array_agg(row.created_at ORDER BY row.created_at, row.message_id) FILTER (WHERE row.blocks) AS times,
+           array_agg(row.message_id ORDER BY outbox_order_columns(row)) FILTER (WHERE row.blocks) AS ids,
+           array_agg(row.created_at ORDER BY outbox_order_columns(row)) FILTER (WHERE row.blocks) AS times,
            array_agg(row.message_id) FILTER (WHERE NOT row.blocks) AS coalescing
     FROM (
-        SELECT e.message_id, e.created_at, e.coalesce_group IS NULL OR $grouped_rows_block AS blocks,
+        SELECT e.message_id, e.created_at, e.emission_position,
+               e.coalesce_group IS NULL OR $grouped_rows_block AS blocks,
                has_aside_mark(e) AS is_set_aside,
                (e.scheduled_for <= max(e.scheduled_for) OVER (
-                   ORDER BY e.created_at, e.message_id ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
+                   ORDER BY outbox_order_columns(e) ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
                )) IS NOT TRUE AS outlasts_others
         FROM outbox_rows AS e
         WHERE e.stream_id = $stream AND e.scheduled_for > now() AND e.processed_at IS NULL
@@ -31,9 +32,9 @@ CROSS JOIN LATERAL (
            min(row.created_at) FILTER (WHERE row.behind) AS oldest_follower_at,
            count(*) FILTER (WHERE NOT row.behind AND NOT row.blocks) AS ahead,
            count(*) FILTER (WHERE row.created_at = b.times[1] AND NOT row.blocks) AS tied,
-           array_agg(row.message_id ORDER BY row.created_at, row.message_id) AS ids
+           array_agg(row.message_id ORDER BY outbox_order_columns(row)) AS ids
     FROM (
-        SELECT o.message_id, o.created_at,
+        SELECT o.message_id, o.created_at, o.emission_position,
                coalesce(o.created_at > b.times[1], false) AS behind,
                coalesce(o.created_at > b.times[2], false) AS behind_second,
                is_postponed(o) AS blocks, NOT is_free_of_workers(o) AND is_due(o) AS is_leased,

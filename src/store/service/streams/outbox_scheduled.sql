@@ -6,12 +6,12 @@ SELECT
     NULL::bigint AS waiting,
     count(*) FILTER (WHERE row.blocks) AS blockers,
     NULL::bigint AS followers, NULL::bigint AS freed, NULL::timestamptz AS oldest_follower_at, NULL::bigint AS ahead,
-    coalesce((array_agg(row.message_id ORDER BY row.created_at, row.message_id) FILTER (WHERE row.blocks))[:$max_ids],
+    coalesce((array_agg(row.message_id ORDER BY outbox_order_columns(row)) FILTER (WHERE row.blocks))[:$max_ids],
              '{}')
-        || coalesce((array_agg(row.message_id ORDER BY row.created_at, row.message_id) FILTER (WHERE NOT row.blocks))[:1], '{}')
+        || coalesce((array_agg(row.message_id ORDER BY outbox_order_columns(row)) FILTER (WHERE NOT row.blocks))[:1], '{}')
         AS ids
 FROM (
-    SELECT w.message_id, w.created_at, w.coalesce_group IS NULL OR $grouped_rows_block AS blocks
+    SELECT w.message_id, w.created_at, w.emission_position, w.coalesce_group IS NULL OR $grouped_rows_block AS blocks
     FROM outbox_rows AS w
     WHERE w.stream_id = $stream AND w.scheduled_for > now() AND w.processed_at IS NULL
 ) AS row

@@ -163,6 +163,7 @@ impl FromRow<'_, PgRow> for RowFacts {
             stamp_deadline: None,
             event,
             cursor: Some(cursor),
+            position: row.try_get("position")?,
             is_passed: row.try_get("is_passed")?,
             occurrence: None,
             wait: RowWait::default(),

@@ -49,7 +49,10 @@ pub struct EntryKey {
     pub table_number: i32,
     pub perspective: String,
     pub at: Instant,
-    /// The id that orders entries of the same time.
+    /// The position or version that orders entries of the same time. It is `None` in a list that
+    /// continues from a cursor of 0.7.0 or earlier, which went by ids.
+    pub sequence: Option<i64>,
+    /// The id that breaks the last tie.
     pub tiebreaker: Uuid,
     /// Nil for a work row.
     pub dead_letter_id: Uuid,
@@ -80,6 +83,7 @@ struct PositionRow {
     place: i32,
     perspective: String,
     at: Instant,
+    sequence: Option<i64>,
     tie: Uuid,
     message_id: Uuid,
     dead_letter_id: Uuid,
@@ -94,6 +98,7 @@ impl PositionRow {
             table_number: self.place,
             perspective: self.perspective.clone(),
             at: self.at,
+            sequence: self.sequence,
             tiebreaker: self.tie,
             dead_letter_id: self.dead_letter_id,
         }
@@ -124,6 +129,8 @@ pub async fn fetch_timeline(
     after: Option<(&EntryKey, bool)>,
     limit: i64,
 ) -> Result<Vec<StreamTimelineEntry>> {
+    let after_sequence = after.and_then(|(key, _)| key.sequence);
+    let by_id = after.is_some() && after_sequence.is_none();
     let query = |sql: Query| -> Statement {
         statement(sql)
             .param("streams", streams.to_vec())
@@ -136,6 +143,7 @@ pub async fn fetch_timeline(
                 after.map(|(key, _)| key.perspective.clone()),
             )
             .param("after_time", after.map(|(key, _)| key.at))
+            .param("after_sequence", after_sequence.unwrap_or(0))
             .param("after_tie", after.map(|(key, _)| key.tiebreaker))
             .param(
                 "after_dead_letter",
@@ -154,12 +162,14 @@ pub async fn fetch_timeline(
     }
 
     let mut statements = vec![
-        query(TIMELINE_OUTBOX).param("only_indexed", only_indexed),
+        query(TIMELINE_OUTBOX)
+            .param("by_id", by_id)
+            .param("only_indexed", only_indexed),
         query(TIMELINE_INBOX),
-        query(TIMELINE_PERSPECTIVE),
+        query(TIMELINE_PERSPECTIVE).param("by_id", by_id),
     ];
     if tx.capabilities().has_dead_letters() {
-        statements.push(query(TIMELINE_DEAD_LETTERS));
+        statements.push(query(TIMELINE_DEAD_LETTERS).param("by_id", by_id));
     }
 
     let mut positions: Vec<PositionRow> = Vec::new();
@@ -170,6 +180,11 @@ pub async fn fetch_timeline(
         );
     }
 
+    if by_id {
+        for position in &mut positions {
+            position.sequence = None;
+        }
+    }
     positions.sort_by_cached_key(PositionRow::key);
     positions.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
     fetch_entries(tx, positions).await
@@ -200,6 +215,7 @@ pub async fn fetch_unplaced(
         place: entry.place,
         perspective: String::new(),
         at: entry.at,
+        sequence: None,
         tie: entry.message_id,
         message_id: entry.message_id,
         dead_letter_id: entry.dead_letter_id,

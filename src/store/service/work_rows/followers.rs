@@ -58,6 +58,7 @@ columns!(QueuedRow {
     stream_id,
     perspective_name,
     place,
+    position,
     waiting,
     blocks,
     until,

@@ -274,9 +274,7 @@ fn requeued_values(table: WorkTable, placed_at: Instant, reset_attempts: bool) -
 }
 
 async fn flag_rewinds(tx: &mut AuditedTx<'_>, requeued: &BTreeSet<Uuid>) -> Result<()> {
-    let flag = statement(FLAG_REWINDS)
-        .param("items", requeued.iter().copied().collect::<Vec<_>>())
-        .param("orders_by_version", tx.capabilities().orders_by_version());
+    let flag = statement(FLAG_REWINDS).param("items", requeued.iter().copied().collect::<Vec<_>>());
     tx.enqueue("flag the projections that have to rewind", flag)
         .await
 }

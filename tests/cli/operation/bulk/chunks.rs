@@ -98,6 +98,7 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
         "--at",
         "+1h",
         "--assume-own",
+        "--allow-out-of-order",
         "--all",
         "--yes",
         "--expect",

@@ -73,11 +73,7 @@ SELECT
     CASE
         WHEN cursor.stream_id IS NULL THEN 'missing'
         WHEN cursor.last_event_id = asked.event_id THEN 'on'
-        WHEN coalesce(
-            (SELECT e.version > event.version FROM event_rows AS e
-             WHERE $orders_by_version AND e.event_id = cursor.last_event_id),
-            cursor.last_event_id > asked.event_id
-        ) THEN 'past'
+        WHEN is_cursor_past(cursor, asked.event_id) THEN 'past'
         ELSE 'before'
     END AS cursor,
 
@@ -95,16 +91,6 @@ SELECT
         END
         LIMIT 1
     ) IS NOT NULL AS follower_ran,
-    -- A claim that is given back leaves no attempt. Its row is still queued, and is sent after this one in any case.
-    d.source_table = 'wh_outbox' AND image.has_all_followers IS TRUE AND (
-        SELECT true FROM jsonb_array_elements_text(image.followers) AS follower (id)
-        WHERE (
-            SELECT true FROM outbox_rows AS w
-            WHERE w.message_id = follower.id::uuid AND is_in_line(w)
-              AND w.attempts = 0 AND w.instance_id IS NULL AND w.error IS NULL
-        ) IS NULL
-        LIMIT 1
-    ) IS NULL AS followers_still_wait,
     (
         SELECT true FROM recorded_items AS i
         WHERE image.before IS NOT NULL AND i.message_id = d.source_id AND i.after ->> 'later_ran' IN ('yes', 'unknown')
@@ -114,7 +100,7 @@ FROM unnest($dead_letters::uuid[], $image_operations::uuid[], $image_ordinals::i
     AS asked (dead_letter_id, operation_id, ordinal, event_id)
 CROSS JOIN LATERAL sent_letter_by_id(asked.dead_letter_id) AS d
 LEFT JOIN LATERAL (
-    SELECT i.before, i.after -> 'followers' AS followers, i.after -> 'has_all_followers' = 'true' AS has_all_followers
+    SELECT i.before, i.after -> 'followers' AS followers
     FROM recorded_items AS i
     WHERE i.operation_id = asked.operation_id AND i.ordinal = asked.ordinal
     OFFSET 0

@@ -13,7 +13,7 @@ LEFT JOIN LATERAL (
       AND coalesce(
           (
               SELECT later.version > own.version FROM event_rows AS later JOIN event_rows AS own ON own.event_id = asked.event_id
-              WHERE $orders_by_version AND later.event_id = w.event_id
+              WHERE orders_by_version() AND later.event_id = w.event_id
           ),
           w.event_id > asked.event_id
       )

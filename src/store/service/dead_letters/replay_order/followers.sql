@@ -1,15 +1,9 @@
--- What outbox_neighbours.sql says about the rows behind each message, without the rest.
-SELECT m.id, min(w.created_at) AS earliest,
-       count(w.message_id) FILTER (WHERE is_unleased(w)) AS unclaimed_count
-FROM unnest($messages::uuid[], $streams::uuid[]) AS m (id, stream_id)
-LEFT JOIN (
-    SELECT w.stream_id, w.message_id, w.created_at, w.instance_id, w.lease_expiry
-    FROM outbox_rows AS w
-    WHERE w.stream_id = ANY ($streams) AND is_in_line(w)
-    UNION ALL
-    SELECT w.stream_id, w.message_id, w.created_at, w.instance_id, w.lease_expiry
-    FROM outbox_rows AS w
-    WHERE w.stream_id = ANY ($streams) AND w.processed_at IS NULL AND w.scheduled_for IS NOT NULL
-      AND w.coalesce_group IS NOT NULL
-) AS w ON w.stream_id = m.stream_id AND w.message_id > m.id
-GROUP BY m.id
+-- Follows outbox_line.sql. What outbox_neighbours.sql says about the rows behind each message, without the rest.
+SELECT m.message_id, m.earliest, m.unclaimed_count
+FROM (
+    SELECT w.message_id, min(w.created_at) OVER behind AS earliest,
+           count(*) FILTER (WHERE w.is_waiting AND NOT is_leased(w)) OVER behind AS unclaimed_count
+    FROM line AS w
+    WINDOW behind AS (PARTITION BY w.stream_id ORDER BY w.emission_rank DESC ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)
+) AS m
+WHERE m.message_id IN (SELECT d.source_id FROM dead AS d)

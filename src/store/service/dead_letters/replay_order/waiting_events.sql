@@ -1,6 +1,5 @@
 -- Lists the received events of these streams that the service has yet to store, in the order of their arrival.
-SELECT stream.id AS stream_id, s.message_id, s.received_at, w.source_service_id::text AS origin,
-       nullif(w.source_commit_sequence, 0) AS origin_sequence,
+SELECT stream.id AS stream_id, s.received_at, inbox_sending_columns(w),
        (
            SELECT true FROM wh_dead_letters AS d WHERE is_received(d) AND d.source_id = s.message_id LIMIT 1
        ) IS NOT NULL AS was_requeued

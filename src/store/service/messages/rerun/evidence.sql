@@ -24,7 +24,10 @@ SELECT
     coalesce(stream.has_lost_events, false) AS has_lost_events,
     -- Whether the message is older than all that is left of the stream, which loses its oldest events first.
     stream.has_lost_events IS TRUE AND (
-        SELECT e.event_id > m.source_id FROM event_rows AS e WHERE e.stream_id = m.stream_id ORDER BY e.version LIMIT 1
+        SELECT was_sent_after(oldest, sent)
+        FROM (
+            SELECT event_sending_columns(e) FROM event_rows AS e WHERE e.stream_id = m.stream_id ORDER BY e.version LIMIT 1
+        ) AS oldest
     ) IS NOT FALSE AS predates_stream,
 
     -- Whether one of the message and its stream is ephemeral, and the other permanent. A stream has the kind of its
@@ -61,6 +64,7 @@ SELECT
 
     successor.event_id AS successor, successor.is_waiting AS successor_waits
 FROM message AS m
+CROSS JOIN LATERAL (SELECT letter_sending_columns(m)) AS sent
 LEFT JOIN LATERAL (
     SELECT e.event_id, e.version, e.flags, e.supersede_key, e.supersede_group
     FROM event_rows AS e
@@ -92,21 +96,18 @@ LEFT JOIN LATERAL (
                     ELSE (SELECT w.processed_at IS NULL FROM outbox_rows AS w WHERE w.message_id = e.event_id)
                END IS TRUE AS is_waiting
         FROM event_rows AS e
+        CROSS JOIN LATERAL (SELECT event_sending_columns(e)) AS other
         WHERE e.stream_id = m.stream_id AND e.supersede_key = known.supersede_key AND e.event_id <> m.source_id
-          -- If this message isn't stored yet, any other counts as newer unless the sender's sequence ('sseq') says no.
-          AND coalesce(
-              e.version > event.version,
-              CASE WHEN is_received(m) AND jsonb_typeof(m.envelope #> '{event_data,sseq}') = 'number'
-                   THEN e.origin_commit_sequence >= nullif((m.envelope #>> '{event_data,sseq}')::numeric, 0) END,
-              true
-          )
+          -- If in doubt, the other counts as newer.
+          AND coalesce(e.version > event.version, CASE WHEN is_received(m) THEN was_sent_after(other, sent) END, true)
         UNION ALL
         -- Later events that wait in the inbox.
         SELECT w.message_id, w.message_type, w.metadata ->> 'sg', true
         FROM inbox_states AS s
         JOIN inbox_rows AS w ON w.message_id = s.message_id
-        WHERE is_received(m) AND s.stream_id = m.stream_id AND s.processed_at IS NULL AND s.message_id > m.source_id
-          AND w.metadata ->> 'sk' = known.supersede_key
+        CROSS JOIN LATERAL (SELECT inbox_sending_columns(w)) AS other
+        WHERE is_received(m) AND s.stream_id = m.stream_id AND s.processed_at IS NULL AND s.message_id <> m.source_id
+          AND w.metadata ->> 'sk' = known.supersede_key AND was_sent_after(other, sent) IS NOT FALSE
     ) AS newer
     WHERE known.supersede_key IS NOT NULL AND NOT is_projection_item(m)
       AND coalesce(newer.supersede_group, unversioned_type(newer.event_type))

@@ -120,9 +120,7 @@ open_letters_of($message_id, $stream_id) :=
 letter_order_columns($letter) :=
     $letter.dead_letter_id, $letter.source_id, $letter.perspective_name, $letter.dead_lettered_at,
     is_open($letter) AND NOT is_replaced($letter) AND NOT is_detached($letter) AS is_unclosed,
-    CASE WHEN is_received($letter) THEN 'wh_inbox' ELSE $letter.source_table END AS queue,
-    CASE WHEN is_projection_item($letter) THEN $letter.envelope ->> 'event_id' ELSE $letter.source_id::text END
-        COLLATE "C" AS ordering_id,
+    letter_emission_columns($letter),
     ARRAY[hashtext($letter.message_type COLLATE "C"), $letter.failure_reason, $letter.recovery_status,
           $letter.recovery_attempts] AS kind;
 

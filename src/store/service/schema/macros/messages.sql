@@ -8,6 +8,15 @@ try_uuid($text) := substring($text FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[
 -- The number in a text, or null unless the text consists of one to nine digits.
 try_int($text) := substring($text FROM '^\d{1,9}$')::int;
 
+-- The time in a text that .NET has written in this century, or null. The pattern admits only times that exist, because
+-- the cast would otherwise fail.
+try_time($text) :=
+    CASE WHEN ($text) ~ (
+        '^20(?:[0-9]{2}-(?:(?:0[1-9]|1[0-2])-(?:0[1-9]|1[0-9]|2[0-8])|(?:0[13-9]|1[0-2])-(?:29|30)|(?:0[13578]|1[02])-31)'
+        || '|(?:[02468][048]|[13579][26])-02-29)'
+        || 'T(?:[01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](?:[.][0-9]{1,9})?(?:Z|[+-](?:0[0-9]|1[0-4]):[0-5][0-9])$'
+    ) THEN ($text)::timestamptz END;
+
 -- Old producers write this id for "no stream" (facts §6.17).
 nil_uuid() := '00000000-0000-0000-0000-000000000000'::uuid;
 

@@ -5,7 +5,7 @@
 -- A grouped row waits for the coalesce worker, and not for a claim. A row that is set aside for longer than any
 -- other of its stream waits has been left behind, and takes precedence as the head.
 WITH suspect AS NOT MATERIALIZED (
-    SELECT w.stream_id, w.message_id, w.created_at, is_postponed(w) AS is_postponed,
+    SELECT w.stream_id, w.message_id, w.created_at, w.emission_position, is_postponed(w) AS is_postponed,
            is_parked(w) IS TRUE OR is_set_aside(w) AS needs_release, w.coalesce_group IS NOT NULL AS is_grouped,
            $is_thorough AND is_overdue_for_grouping(w) AS is_overdue,
            is_set_aside(w) AND (
@@ -25,7 +25,7 @@ WITH suspect AS NOT MATERIALIZED (
         SELECT s.stream_id IS NOT NULL AND (NOT s.is_grouped OR $grouped_rows_block AND s.is_postponed)
     ) AS lane (is_in_lane)
     ORDER BY s.stream_id, CASE WHEN NOT is_in_lane THEN s.message_id END,
-             s.is_left_behind DESC, s.is_postponed DESC, s.created_at, s.message_id
+             s.is_left_behind DESC, s.is_postponed DESC, outbox_order_columns(s)
 ), head AS NOT MATERIALIZED (
     SELECT 'wh_outbox' AS source_table, w.stream_id, '' COLLATE "C" AS perspective_name, w.message_id,
            w.created_at AS since, w.is_in_lane AND w.is_postponed AS blocks,
@@ -33,7 +33,7 @@ WITH suspect AS NOT MATERIALIZED (
     FROM waiting AS w
     WHERE w.is_in_lane OR NOT w.is_grouped AND (w.needs_release OR NOT w.is_postponed)
 ), overdue_for_grouping AS (
-    SELECT count(*) AS grouped, (array_agg(w.message_id ORDER BY w.created_at, w.message_id))[1] AS first_grouped
+    SELECT count(*) AS grouped, (array_agg(w.message_id ORDER BY outbox_order_columns(w)))[1] AS first_grouped
     FROM waiting AS w
     WHERE w.is_grouped AND w.is_overdue
 )

@@ -19,7 +19,8 @@ SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_
            LIMIT 1
        ) IS NOT NULL AS is_passed
 FROM (
-    SELECT projection_item_columns(w), w.claimed_at, is_idle_work(w.priority, w.created_at) AS is_idle
+    SELECT projection_item_columns(w), w.claimed_at, is_idle_work(w.priority, w.created_at) AS is_idle,
+           NULL::bigint AS position
     FROM perspective_rows AS w
     WHERE w.event_work_id = ANY ($ids)
 ) AS row

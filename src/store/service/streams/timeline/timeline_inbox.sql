@@ -1,6 +1,6 @@
 -- The inbox rows of streams in order. Only unstored events wait for each other (facts §4).
-SELECT placed.stream_id, 2 AS place, '' AS perspective, placed.at, placed.tie, placed.message_id,
-       nil_uuid() AS dead_letter_id, placed.position, placed.before
+SELECT placed.stream_id, 2 AS place, '' AS perspective, placed.at, 0::bigint AS sequence, placed.tie,
+       placed.message_id, nil_uuid() AS dead_letter_id, placed.position, placed.before
 FROM (
     SELECT item.*,
            CASE WHEN open THEN count(*) FILTER (WHERE open) OVER (PARTITION BY stream_id ORDER BY at, tie) END AS position,
@@ -17,8 +17,8 @@ FROM (
 ) AS placed
 WHERE ($only_messages::uuid[] IS NULL OR message_id = ANY ($only_messages))
   AND ($after_stream::uuid IS NULL OR comes_after(
-      (stream_id, 2, '', at, tie, nil_uuid()),
-      ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter),
+      (stream_id, 2, '', at, 0::bigint, tie, nil_uuid()),
+      ($after_stream, $after_place, $after_projection, $after_time, $after_sequence, $after_tie, $after_dead_letter),
       $inclusive
   ))
 ORDER BY stream_id, at, tie

@@ -1,13 +1,15 @@
 -- The outbox rows of streams in order; "before" counts the rows that block one (see outbox_lane.sql).
-SELECT placed.stream_id, 1 AS place, '' AS perspective, placed.at, placed.tie, placed.message_id,
+SELECT placed.stream_id, 1 AS place, '' AS perspective, placed.at, placed.sequence, placed.tie, placed.message_id,
        nil_uuid() AS dead_letter_id, placed.position, placed.before
 FROM (
     SELECT item.*,
-           CASE WHEN open THEN count(*) FILTER (WHERE open) OVER (PARTITION BY stream_id ORDER BY at, tie) END AS position,
+           CASE WHEN open THEN count(*) FILTER (WHERE open) OVER (PARTITION BY stream_id ORDER BY at, sequence, tie) END
+               AS position,
            count(*) FILTER (WHERE blocks) OVER (PARTITION BY stream_id ORDER BY at)
                - count(*) FILTER (WHERE blocks) OVER (PARTITION BY stream_id, at) AS before
     FROM (
-        SELECT w.stream_id, w.created_at AS at, w.message_id AS tie, w.message_id, w.processed_at IS NULL AS open,
+        SELECT w.stream_id, w.created_at AS at, CASE WHEN $by_id THEN 0 ELSE position_of(w) END AS sequence,
+               w.message_id AS tie, w.message_id, w.processed_at IS NULL AS open,
                coalesce(w.scheduled_for > now() AND w.processed_at IS NULL AND w.coalesce_group IS NULL, false) AS blocks
         FROM outbox_rows AS w
         WHERE w.stream_id = ANY ($streams)
@@ -16,9 +18,9 @@ FROM (
 ) AS placed
 WHERE ($only_messages::uuid[] IS NULL OR message_id = ANY ($only_messages))
   AND ($after_stream::uuid IS NULL OR comes_after(
-      (stream_id, 1, '', at, tie, nil_uuid()),
-      ($after_stream, $after_place, $after_projection, $after_time, $after_tie, $after_dead_letter),
+      (stream_id, 1, '', at, sequence, tie, nil_uuid()),
+      ($after_stream, $after_place, $after_projection, $after_time, $after_sequence, $after_tie, $after_dead_letter),
       $inclusive
   ))
-ORDER BY stream_id, at, tie
+ORDER BY stream_id, at, sequence, tie
 LIMIT $limit

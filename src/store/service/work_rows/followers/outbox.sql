@@ -4,15 +4,15 @@
 -- §4).
 SELECT line.message_id, line.stream_id, NULL::text AS perspective_name,
        -- Rows created at the same instant do not wait for each other.
-       rank() OVER (PARTITION BY line.stream_id ORDER BY line.created_at) AS place,
+       rank() OVER (PARTITION BY line.stream_id ORDER BY line.created_at) AS place, line.emission_position AS position,
        NOT line.grouped AS waiting, line.later AS blocks, line.scheduled_for AS until, NOT line.later AND NOT line.leased AS due
 FROM (
-    SELECT w.message_id, w.stream_id, w.created_at, w.scheduled_for, has_own_wait(w) AS later,
+    SELECT w.message_id, w.stream_id, w.created_at, w.emission_position, w.scheduled_for, has_own_wait(w) AS later,
            is_leased(w) AS leased, false AS grouped
     FROM outbox_rows AS w
     WHERE w.stream_id = ANY ($streams) AND is_in_line(w)
     UNION ALL
-    SELECT w.message_id, w.stream_id, w.created_at, w.scheduled_for, true, true, true
+    SELECT w.message_id, w.stream_id, w.created_at, w.emission_position, w.scheduled_for, true, true, true
     FROM outbox_rows AS w
     WHERE $grouped_rows_block AND w.stream_id = ANY ($streams) AND w.scheduled_for > now() AND w.processed_at IS NULL
       AND w.coalesce_group IS NOT NULL

@@ -2,6 +2,7 @@
 -- keeps them (facts §4).
 SELECT line.message_id, line.stream_id, line.perspective_name,
        rank() OVER (PARTITION BY line.stream_id, line.perspective_name ORDER BY line.event_id) AS place,
+       NULL::bigint AS position,
        line.waiting, line.leased OR line.later AS blocks,
        greatest(line.scheduled_for, CASE WHEN line.leased THEN line.lease_expiry END) AS until, NOT line.later AS due
 FROM (

@@ -8,11 +8,11 @@ WITH late AS (
     CROSS JOIN LATERAL (
         SELECT (SELECT e.version FROM event_rows AS e WHERE e.event_id = w.event_id) AS of_item,
                (SELECT e.version FROM event_rows AS e WHERE e.event_id = c.last_event_id) AS of_cursor,
-               (SELECT e.version FROM event_rows AS e WHERE $orders_by_version AND e.event_id = candidate.event_id)
+               (SELECT e.version FROM event_rows AS e WHERE orders_by_version() AND e.event_id = candidate.event_id)
                    AS of_candidate
     ) AS version
     WHERE w.event_work_id = ANY ($items) AND candidate.event_id IS NOT NULL
-      AND CASE WHEN $orders_by_version THEN version.of_item < version.of_cursor ELSE w.event_id < c.last_event_id END
+      AND CASE WHEN orders_by_version() THEN version.of_item < version.of_cursor ELSE w.event_id < c.last_event_id END
     ORDER BY c.stream_id, c.perspective_name, version.of_candidate, candidate.event_id
 )
 UPDATE wh_perspective_cursors AS c

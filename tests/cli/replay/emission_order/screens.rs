@@ -1,0 +1,115 @@
+//! The order in which screens list a stream.
+
+use serde_json::{Value, json};
+
+use super::{StoreCalls, create_stream, emit, kill};
+use crate::support::command::Whizbang;
+use crate::support::data::{DeadLetter, WorkTable};
+use crate::support::database::TestDatabase;
+use crate::support::message::Message;
+use crate::support::row::Row;
+use crate::support::worker::Worker;
+
+fn read(db: &TestDatabase, line: &str) -> Value {
+    let command = Whizbang::new(db).args(line.split(' ')).args(["-o", "json"]);
+    command.run().json()
+}
+
+/// Pages through `stream show` one row at a time, and returns the numbers of the messages.
+fn list(db: &TestDatabase, messages: &[Message], mut cursor: Option<String>) -> Vec<i32> {
+    let mut numbers = Vec::new();
+    loop {
+        let after = cursor.map_or_else(String::new, |cursor| format!(" --after {cursor}"));
+        let page = read(
+            db,
+            &format!("stream show {} --limit 1{after}", messages[0].stream),
+        );
+        let id = &page["data"][0]["message_id"];
+        numbers.push(
+            messages
+                .iter()
+                .find(|it| json!(it.id) == *id)
+                .unwrap()
+                .number,
+        );
+
+        cursor = page["page"]["next"].as_str().map(str::to_owned);
+        if cursor.is_none() {
+            return numbers;
+        }
+    }
+}
+
+#[suite::test(era(EPlus))]
+async fn the_first_message_of_a_store_call_is_its_head(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let messages = emit(&db, "ece", StoreCalls::One).await;
+    for message in &messages {
+        worker
+            .fail(WorkTable::Outbox, message.id, "no answer")
+            .await;
+    }
+    db.execute("UPDATE wh_outbox SET scheduled_for = now() + interval '4 minutes'")
+        .await;
+
+    let one_stream = format!("stream blocked {}", messages[0].stream);
+    for line in ["stream blocked", &one_stream] {
+        let head = &read(&db, line)["data"][0]["message_id"];
+        assert_eq!(*head, json!(messages[0].id), "{line}");
+    }
+    assert_eq!(list(&db, &messages, None), [1, 2, 3]);
+
+    kill(&mut worker, &messages).await;
+    assert_eq!(list(&db, &messages, None), [1, 2, 3]);
+}
+
+#[suite::test(era(EPlus))]
+async fn projection_items_are_listed_by_version(db: TestDatabase) {
+    let events = create_stream("eee");
+    for event in &events {
+        db.insert(event.stored_event()).await;
+        let item = match event.number {
+            2 => Row::perspective_event().id(event.id),
+            _ => DeadLetter::perspective().source(event.id),
+        };
+        db.insert(item.stream(event.stream).event(event.id)).await;
+    }
+
+    assert_eq!(list(&db, &events, None), [1, 2, 3]);
+}
+
+#[suite::test(era(EPlus))]
+async fn a_projection_is_past_the_events_with_lower_versions(db: TestDatabase) {
+    let events = create_stream("eee");
+    for event in &events {
+        db.insert(event.stored_event()).await;
+    }
+    db.insert(Row::cursor(events[0].stream, Some(events[1].id)))
+        .await;
+
+    let is_passed = |event: &Message| {
+        let shown = read(&db, &format!("message show {}", event.id));
+        shown.to_string().contains("has moved past")
+    };
+    assert_eq!(
+        Vec::from_iter(events.iter().map(is_passed)),
+        [true, false, false]
+    );
+}
+
+#[suite::test(era(EPlus))]
+async fn a_released_cursor_continues_in_the_order_of_the_ids(db: TestDatabase) {
+    let messages = emit(&db, "eee", StoreCalls::One).await;
+    let micros: i64 = db
+        .scalar(
+            "SELECT (extract(epoch FROM max(created_at) - '2000-01-01Z') * 1000000)::bigint
+             FROM wh_outbox",
+        )
+        .await;
+    let Message { stream, id, .. } = messages[2];
+    let nil = uuid::Uuid::nil();
+
+    let cursor = format!("{stream}~1~~{micros}~{id}~{nil}~orders_svc");
+
+    assert_eq!(list(&db, &messages, Some(cursor)), [2, 1]);
+}
