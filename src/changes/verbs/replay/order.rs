@@ -75,9 +75,12 @@ impl StreamOrder {
             .iter_mut()
             .filter(|letter| letter.is_event.is_none())
         {
-            letter.is_event = typical_columns
-                .get(&letter.message_type)
-                .and_then(|columns| columns.is_event);
+            let typical = typical_columns.get(&letter.message_type);
+            // Only an event has its sender's commit sequence.
+            let has_sequence = letter.origin.is_some();
+            letter.is_event = typical
+                .and_then(|columns| columns.is_event)
+                .or(has_sequence.then_some(true));
         }
 
         let unstored = unstored_letters(&stream_letters, details, Some(true));

@@ -103,19 +103,30 @@ impl<'a> Placer<'a> {
         }
     }
 
-    /// Places the events that have yet to be stored. Other inbox rows have no order.
+    /// Places the received events. Commands in the inbox have no order.
     fn place_received_events(&self, mut items: Vec<&mut ReplayItem>) {
         let id = |item: &ReplayItem| item.message.choice.chosen.letter.dead_letter_id;
         items.retain(|item| !item.message.is_delegated_to_service);
         items.sort_by_key(|item| self.order.rank(id(item)));
 
-        let (events, gaps): (Vec<_>, Vec<_>) = items
-            .into_iter()
-            .filter_map(|item| {
-                let gap = self.order.later(id(item)).events?.gap?;
-                Some((item, gap))
-            })
-            .unzip();
+        let mut events = Vec::new();
+        let mut gaps = Vec::new();
+        let mut without_gap = Vec::new();
+        for item in items {
+            if let Some(gap) = self.order.later(id(item)).events.and_then(|it| it.gap) {
+                events.push(item);
+                gaps.push(gap);
+            } else if self.order.rank(id(item)).is_some() {
+                without_gap.push(item);
+            }
+        }
+
+        // A claim takes rows by arrival time and then by id, even if their events are stored.
+        let mut arrival = self.limits.now;
+        for item in without_gap.into_iter().rev() {
+            item.message.placement = StreamPlacement::Alone(arrival);
+            arrival = arrival.saturating_sub(Duration::from_micros(1));
+        }
 
         for (item, placement) in events.into_iter().zip(place_arrivals(&gaps, self.limits)) {
             item.message.placement = if self.options.at_tail && item.has_followers {

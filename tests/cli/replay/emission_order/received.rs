@@ -4,11 +4,12 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{change, create_stream, refusal_code};
-use crate::support::data::DeadLetter;
+use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::library;
 use crate::support::message::{BrokerImport, Message};
 use crate::support::row::Row;
+use crate::support::worker::Worker;
 
 const WITH_SESSION: BrokerImport = BrokerImport {
     has_session: true,
@@ -58,6 +59,41 @@ async fn imports_that_are_replayed_one_by_one_keep_their_order(db: TestDatabase)
         .scalar("SELECT array_agg(message_id ORDER BY received_at, message_id) FROM wh_inbox_state")
         .await;
     assert_eq!(queue, Vec::from_iter(events.iter().map(|event| event.id)));
+}
+
+#[suite::test(each_era(E, EPlus))]
+async fn stored_events_are_claimed_in_their_order(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let events = create_stream("eee");
+    for event in &events {
+        db.insert(event.inbox_row()).await;
+        worker.claim_received().await;
+        let error = Some("System.TimeoutException: no answer");
+        worker.dead_letter(WorkTable::Inbox, event.id, error).await;
+    }
+
+    change(&db, "replay --all").expect_status(0);
+
+    worker.batch_size = 1;
+    for event in &events {
+        assert_eq!(worker.claim(WorkTable::Inbox).await, [event.id]);
+        worker.complete(WorkTable::Inbox, event.id).await;
+    }
+}
+
+#[suite::test(era(EPlus))]
+async fn a_sequence_orders_imports_of_a_type_that_was_never_stored(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let mut events = create_stream("ee");
+    for event in &mut events {
+        event.is_sequenced = true;
+        event.import(&db, WITH_SESSION).await;
+    }
+    db.execute("UPDATE wh_dead_letters SET recovery_status = 2")
+        .await;
+
+    assert_eq!(refusal_code(&db, &events[0]), "handed-over");
+    assert_eq!(refusal_code(&db, &events[1]), "out-of-order");
 }
 
 #[suite::test(era(EPlus))]
