@@ -182,10 +182,13 @@ impl DeadLetterQueues {
         };
         if !is_requeued_first {
             let is_staggered = requeue == RequeueTime::AtRandom && nearest.failed_before(letter);
+            let replay = command!("replay --stream {}", letter.queue.stream_id);
             let remedy = if is_staggered {
                 "Pass `--stagger 0s`.".to_owned()
+            } else if letter.queue.table == WorkTable::Inbox {
+                // A replay may have to leave received messages to the service too.
+                format!("Wait until it has, and then use {replay}.")
             } else {
-                let replay = command!("replay --stream {}", letter.queue.stream_id);
                 format!("Use {replay}.")
             };
             let advice =
@@ -195,8 +198,14 @@ impl DeadLetterQueues {
 
         let first_missing = earlier.find(|other| !batch.contains_key(&other.dead_letter_id));
         Some(match first_missing {
-            Some(missing) => overtaking_objection(missing, "Requeue that one too, or give it up.")
-                .with_lapse_on(nearest.dead_letter_id),
+            Some(missing) => {
+                let advice = if missing.is_being_recovered {
+                    "Try again once the service has requeued that one."
+                } else {
+                    "Requeue that one too, or give it up."
+                };
+                overtaking_objection(missing, advice).with_lapse_on(nearest.dead_letter_id)
+            }
             None => follower_objection(nearest.dead_letter_id),
         })
     }

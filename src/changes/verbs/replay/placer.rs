@@ -106,34 +106,30 @@ impl<'a> Placer<'a> {
     /// Places the received events. Commands in the inbox have no order.
     fn place_received_events(&self, mut items: Vec<&mut ReplayItem>) {
         let id = |item: &ReplayItem| item.message.choice.chosen.letter.dead_letter_id;
-        items.retain(|item| !item.message.is_delegated_to_service);
+        let gap = |item: &ReplayItem| self.order.later(id(item)).events?.gap;
+        items.retain(|item| {
+            let has_order = gap(item).is_some() || self.order.rank(id(item)).is_some();
+            has_order && !item.message.is_delegated_to_service
+        });
         items.sort_by_key(|item| self.order.rank(id(item)));
 
-        let mut events = Vec::new();
-        let mut gaps = Vec::new();
-        let mut without_gap = Vec::new();
-        for item in items {
-            if let Some(gap) = self.order.later(id(item)).events.and_then(|it| it.gap) {
-                events.push(item);
-                gaps.push(gap);
-            } else if self.order.rank(id(item)).is_some() {
-                without_gap.push(item);
-            }
-        }
+        let gaps = Vec::from_iter(items.iter().filter_map(|item| gap(item)));
+        let mut placements = place_arrivals(&gaps, self.limits);
 
-        // A claim takes rows by arrival time and then by id, even if their events are stored.
-        let mut arrival = self.limits.now;
-        for item in without_gap.into_iter().rev() {
-            item.message.placement = StreamPlacement::Alone(arrival);
-            arrival = arrival.saturating_sub(Duration::from_micros(1));
-        }
-
-        for (item, placement) in events.into_iter().zip(place_arrivals(&gaps, self.limits)) {
-            item.message.placement = if self.options.at_tail && item.has_followers {
-                StreamPlacement::Tail(self.limits.now, TailReason::Requested)
-            } else {
-                placement
+        // A stored event has no gap, but a claim still takes it by its arrival time. So it goes
+        // just before the next event. An unstored event can't get ahead of a stored one any more.
+        let mut latest_free = self.limits.now;
+        for item in items.into_iter().rev() {
+            let in_gap = gap(item).and_then(|_| placements.pop());
+            item.message.placement = match in_gap {
+                Some(_) if self.options.at_tail && item.has_followers => {
+                    StreamPlacement::Tail(self.limits.now, TailReason::Requested)
+                }
+                Some(placement) => placement,
+                None => StreamPlacement::Alone(latest_free),
             };
+            let arrival = item.message.placement.created_at();
+            latest_free = latest_free.min(arrival.saturating_sub(Duration::from_micros(1)));
         }
     }
 }

@@ -82,6 +82,25 @@ async fn stored_events_are_claimed_in_their_order(db: TestDatabase) {
 }
 
 #[suite::test(era(EPlus))]
+async fn a_stored_event_returns_ahead_of_the_unstored_ones(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let events = create_stream("eee");
+    db.insert(events[0].inbox_row().at("-3m")).await;
+    worker.claim_received().await;
+    worker.fail(WorkTable::Inbox, events[0].id, "no").await;
+    db.insert(events[1].inbox_row().at("-2m")).await;
+    change(&db, &format!("promote {} {}", events[0].id, events[1].id)).expect_status(0);
+    db.insert(events[2].inbox_row().at("-1m")).await;
+
+    change(&db, &format!("replay --stream {}", events[0].stream)).expect_status(0);
+
+    let queue: Vec<Uuid> = db
+        .scalar("SELECT array_agg(message_id ORDER BY received_at, message_id) FROM wh_inbox_state")
+        .await;
+    assert_eq!(queue, Vec::from_iter(events.iter().map(|event| event.id)));
+}
+
+#[suite::test(era(EPlus))]
 async fn a_sequence_orders_imports_of_a_type_that_was_never_stored(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let mut events = create_stream("ee");
