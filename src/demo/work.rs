@@ -169,14 +169,17 @@ async fn skip_ahead(workers: &mut [Worker]) -> Result<bool> {
     }
 }
 
-/// Connects one worker for each registered instance.
+/// Connects one worker for each registered instance, which counts as its restart.
 async fn connect_workers(database: &DemoDatabase) -> Result<Vec<Worker>> {
     let mut connection = connect(database).await?;
-    let instance_ids: Vec<Uuid> =
-        sqlx::query_scalar("SELECT instance_id FROM wh_service_instances ORDER BY 1")
-            .fetch_all(&mut connection)
-            .await
-            .map_err(worker_error)?;
+    let restart = "WITH restarted AS (
+                       UPDATE wh_service_instances SET started_at = now() RETURNING instance_id
+                   )
+                   SELECT instance_id FROM restarted ORDER BY 1";
+    let instance_ids: Vec<Uuid> = sqlx::query_scalar(restart)
+        .fetch_all(&mut connection)
+        .await
+        .map_err(worker_error)?;
 
     let mut workers = Vec::new();
     for instance in instance_ids {

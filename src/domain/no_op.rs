@@ -28,8 +28,8 @@ pub enum NoOp {
     OnHold,
     /// Held until an operator decides, and not merely promoted or reserved for an operation.
     HeldByOperator,
-    /// Held in the way that the service holds a dead letter.
-    HeldByService,
+    /// An operator has held it until the next deploy.
+    HeldUntilDeploy,
     NotHeld,
     Parked,
     NotParked,
@@ -84,7 +84,7 @@ impl NoOp {
             Self::GivenUpByOperator => "already given up",
             Self::GivenUpByService => "already given up by the service",
             Self::Requeued => "already requeued",
-            Self::HeldByOperator | Self::HeldByService => "already on hold",
+            Self::HeldByOperator | Self::HeldUntilDeploy => "already on hold",
             Self::OnHold => "on hold",
             Self::NotHeld => "not held",
             Self::Parked => "already parked",

@@ -22,6 +22,8 @@ pub const MAX_INCARNATIONS: &str = "--max-incarnations";
 pub const ALLOW_OUT_OF_ORDER: &str = "--allow-out-of-order";
 /// The flag that allows a replay if nothing shows whether newer messages have run.
 pub const ALLOW_UNKNOWN_ORDER: &str = "--allow-unknown-order";
+/// The flag that allows a run in which a part of the message or of its handling is lost.
+pub const ALLOW_LOSSY: &str = "--allow-lossy";
 /// The flag that allows a second run of a message that must run at most once.
 pub const BREAK_AT_MOST_ONCE: &str = "--break-at-most-once";
 
@@ -95,7 +97,8 @@ pub struct RerunEvidence {
     pub would_mix_stream: bool,
     /// The message was dead-lettered to wait for its stream to be restored from the archive.
     pub awaits_restore: bool,
-    /// Its error shows that an instance had begun to run its receptors (facts §18.10).
+    /// Its error shows that an instance had begun to run its receptors, and that instance may still
+    /// be running (facts §18.10).
     pub may_skip_receptors: bool,
     /// The reason of the message's dead letter, if it has one.
     pub failure_reason: Option<FailureReason>,
@@ -204,6 +207,16 @@ pub fn out_of_order_objection(
         LaterRan::Unknown if route == RerunRoute::Replay => Some(unknown_order_objection()),
         LaterRan::Unknown | LaterRan::No | LaterRan::Unordered => None,
     }
+}
+
+/// Objects to requeuing a dead letter that [`may_skip_receptors`](RerunEvidence::may_skip_receptors).
+pub fn restart_objection(dead_letter_id: Uuid) -> Objection {
+    let message = format!(
+        "An instance that may have tried it is still running, and would complete it without \
+         running its receptors. It has to be on hold until the service has been restarted. If it isn't yet, run {}.",
+        command!("dlq hold {dead_letter_id}")
+    );
+    Objection::unless(ALLOW_LOSSY, ObjectionCode::ReceptorsSkipped, message)
 }
 
 pub fn restart_warning() -> Warning {

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::backoff::{RetryCounter, tries_left};
+use super::backoff::{MAX_DELAY, RetryCounter, tries_left};
 use super::claim_window::SET_ASIDE_MARK;
+use super::error_text::is_lasting_rejection;
 use super::failure_reason::FailureReason;
 use super::status::MessageStatus;
 use super::stream_hold::ASIDE_HOLD_INSTANCE;
@@ -68,6 +69,16 @@ pub struct WorkRow {
 }
 
 impl WorkRow {
+    /// Whether its error shows that the broker rejects what the service publishes.
+    pub fn is_rejected_by_broker(&self) -> bool {
+        self.table == WorkTable::Outbox && self.error.as_deref().is_some_and(is_lasting_rejection)
+    }
+
+    /// Whether it was rejected, and isn't parked, so that the service keeps publishing its stream.
+    pub fn is_losing_messages(&self, now: Instant) -> bool {
+        self.is_rejected_by_broker() && self.scheduled_for <= Some(now.saturating_add(MAX_DELAY))
+    }
+
     /// The message type, or the name of the projection.
     pub fn subject_name(&self) -> Option<&str> {
         self.message_type

@@ -15,8 +15,9 @@ use crate::output::format::{Column, Field, NestedRows};
 use crate::store::service::partial_reads::TablePart;
 
 /// The order in which to deal with equally severe checks.
-const CHECKS_BY_URGENCY: [&str; 31] = [
+const CHECKS_BY_URGENCY: [&str; 32] = [
     "standby",
+    "rejected-publishes",
     "instances",
     "stopped-queue",
     "runner",
@@ -257,7 +258,12 @@ pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {
 /// Describes what the service will retry automatically. Returns `None` if there is nothing, or if
 /// the service is not claiming work.
 pub fn describe_automatic_retries(vitals: &ServiceVitals) -> Option<String> {
-    if vitals.circumstances.as_ref()?.standstill_reason().is_some() {
+    // Don't present retries as harmless while they can lose messages.
+    let are_retries_harmful = vitals.check_results.iter().any(|result| {
+        ["rejected-publishes", "lossy-recovery"].contains(&result.name)
+            && matches!(result.state, CheckState::Warning | CheckState::Critical)
+    });
+    if are_retries_harmful || vitals.circumstances.as_ref()?.standstill_reason().is_some() {
         return None;
     }
 

@@ -30,6 +30,8 @@ pub struct CheckOptions {
     pub requested_by_name: bool,
     /// Whether the results are for a human-readable report, rather than for a monitoring system.
     pub is_human_readable: bool,
+    /// Whether this is a run of `check`, which alerts on more than `metrics` exports.
+    pub is_check_command: bool,
     /// Whether the output is a screen or a document, and not the released fields.
     pub shows_prose: bool,
     /// Whether the results may be posted.
@@ -68,6 +70,7 @@ impl CheckOptions {
             new_within: None,
             requested_by_name: false,
             is_human_readable: false,
+            is_check_command: false,
             shows_prose: context.console.layout().shows_prose(),
             is_posted: false,
             is_demo: context.settings.is_demo(),

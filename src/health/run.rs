@@ -19,6 +19,8 @@ use crate::store::{ReadTx, Store};
 /// One run of the checks on one service.
 pub struct CheckRound {
     pub service: String,
+    /// The other services whose dead letters are in the same table.
+    pub shares_dead_letters_with: Vec<String>,
     /// The server's time when the round began.
     pub now: Instant,
     pub cache: ServiceCache,
@@ -81,6 +83,7 @@ impl CheckRound {
     ) -> Self {
         let mut round = Self {
             service: tx.capabilities().service.clone(),
+            shares_dead_letters_with: tx.capabilities().shares_dead_letters_with.clone(),
             now: tx.now(),
             cache: ServiceCache::new(options.clone()),
             results: Vec::new(),

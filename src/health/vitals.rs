@@ -36,6 +36,8 @@ pub struct ServiceVitals {
     pub streams: Option<BlockedLanes>,
     /// The dead-letter totals, or `None` if they are unreadable or the service keeps none.
     pub dead_letters: Option<DeadLetterVitals>,
+    /// The other services whose dead letters those totals include.
+    pub shares_dead_letters_with: Vec<String>,
     pub invariant_gaps: InvariantGaps,
     pub busy_cause: Option<BusyCause>,
     /// How many stuck sagas wait for a message on hold.
@@ -116,6 +118,7 @@ impl ServiceVitals {
         let is_demo = cache.options.is_demo;
         let mut vitals = Self {
             service: round.service,
+            shares_dead_letters_with: round.shares_dead_letters_with,
             now: round.now,
             check_results: round.results,
             postponed_sagas: round.cache.postponed_sagas(),

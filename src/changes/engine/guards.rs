@@ -184,11 +184,24 @@ async fn check_evidence<V: Verb>(
                 _ => item.objections.iter().take_while(is_about_state).count(),
             };
             let objections = rerun::objections(evidence, message.route);
-            // An edited copy has a new id, which no instance has tried.
-            if evidence.may_skip_receptors && verb.action() != ChangeAction::Edit {
-                item.warnings.insert(0, rerun::restart_warning());
-            }
+            let id = message.source.id();
+            let may_skip_receptors = evidence.may_skip_receptors;
             item.objections.splice(position..position, objections);
+
+            if may_skip_receptors {
+                match verb.action() {
+                    ChangeAction::Replay
+                    | ChangeAction::RetryByService
+                    | ChangeAction::Unhold
+                    | ChangeAction::Sweep
+                    | ChangeAction::ReleaseCohort => {
+                        item.objections.push(rerun::restart_objection(id));
+                    }
+                    // An edited copy has a new id, and a hold ends with a deploy.
+                    ChangeAction::Edit | ChangeAction::Hold => {}
+                    _ => item.warnings.insert(0, rerun::restart_warning()),
+                }
+            }
         }
     }
     Ok(())

@@ -124,7 +124,10 @@ fn dead_letter_verb(
             handover,
             author,
         }),
-        ChangeAction::GiveUp => Box::new(GiveUpVerb { author }),
+        ChangeAction::GiveUp => Box::new(GiveUpVerb {
+            guard: OwnerGuard::from_recorded(parameters),
+            author,
+        }),
         ChangeAction::RetryByService => Box::new(retry_by_service::RetryByServiceVerb {
             will_retry_any: Cell::default(),
             at: parse_options::<RetryOptions>(parameters)?.into_future_time()?,
@@ -147,7 +150,6 @@ fn dead_letter_verb(
         ChangeAction::ReleaseCohort => Box::new(release_cohort::ReleaseCohortVerb {
             options: parse_options(parameters)?,
             handover,
-            loss: release_cohort::LossGuard::from_recorded(parameters),
             author,
         }),
         ChangeAction::Purge => Box::new(PurgeVerb {

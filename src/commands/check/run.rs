@@ -233,6 +233,7 @@ impl CheckArgs {
     ) -> Result<Vec<CheckResult>> {
         let options = CheckOptions {
             new_within: self.new_within,
+            is_check_command: true,
             is_posted: self.notify.is_some(),
             requested_by_name: checks.len() < CHECKS.len(),
             ends_acknowledgements: !self.is_acknowledgement(),

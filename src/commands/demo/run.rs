@@ -47,7 +47,8 @@ enum DemoCommand {
     ///
     /// Simulates a recovered broker, so messages that failed with a broker error now succeed.
     /// Invalid messages fail again. Without `--for`, the waits between retries are skipped. The
-    /// worker finishes the messages it has claimed before it exits.
+    /// worker finishes the messages it has claimed before it exits. Each run counts as a restart
+    /// of the service.
     Work {
         /// How long to run; by default, until no more messages can be processed
         #[arg(long = "for", value_name = "DURATION", value_parser = parse_duration)]

@@ -5,6 +5,7 @@ use clap::Args;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::give_up::GiveUpVerb;
+use crate::changes::verbs::dead_letters::purge::OwnerGuard;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -17,16 +18,19 @@ pub struct DlqGiveUpArgs {
     #[command(flatten)]
     selection: SelectionArgs<DeadLetterFilterArgs>,
     #[command(flatten)]
+    guard: OwnerGuard,
+    #[command(flatten)]
     change: ChangeArgs,
 }
 
 impl DlqGiveUpArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let author = NoteAuthor::with_reason(context)?;
-        let conclusion = self
-            .selection
-            .run(context, &GiveUpVerb { author }, &self.change)
-            .await?;
+        let verb = GiveUpVerb {
+            guard: self.guard,
+            author,
+        };
+        let conclusion = self.selection.run(context, &verb, &self.change).await?;
 
         if conclusion.operation_id.is_some() {
             context.suggest(

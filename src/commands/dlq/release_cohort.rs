@@ -9,9 +9,7 @@ use serde_json::json;
 use crate::base::time_input::parse_duration;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
-use crate::changes::verbs::dead_letters::release_cohort::{
-    CohortOptions, LossGuard, ReleaseCohortVerb,
-};
+use crate::changes::verbs::dead_letters::release_cohort::{CohortOptions, ReleaseCohortVerb};
 use crate::changes::verbs::guards::handover::HandoverGuard;
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
@@ -36,8 +34,6 @@ pub struct DlqReleaseCohortArgs {
     bulk: BulkArgs,
     #[command(flatten)]
     handover: HandoverGuard,
-    #[command(flatten)]
-    loss: LossGuard,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -84,7 +80,6 @@ impl DlqReleaseCohortArgs {
                 stagger_seconds,
             },
             handover: self.handover,
-            loss: self.loss,
             author,
         };
         let items = SelectedItems::new(MemberSelection::Ids(held_ids), selection);

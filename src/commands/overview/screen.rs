@@ -4,7 +4,7 @@
 use uuid::Uuid;
 
 use super::figures::{describe_live_instances, table_label};
-use crate::base::sentences::{as_sentence, capitalize};
+use crate::base::sentences::{as_sentence, capitalize, list_in_prose};
 use crate::base::text::counted;
 use crate::domain::check::CheckState;
 use crate::domain::tables::WorkTable;
@@ -30,6 +30,7 @@ pub(super) fn draw_full(service: &ServiceVitals, database: &str, layout: &Layout
     let mut remarks = describe_postponed(service, layout);
     remarks.extend(attention::describe_automatic_retries(service).map(|text| as_sentence(&text)));
     remarks.extend(attention::describe_slow_retries(service));
+    remarks.extend(describe_shared_table(service));
     remarks.extend(describe_inapplicable_checks(service));
     if !service.partial_tables.is_empty() {
         remarks.push("Counts may be too low. Use --thorough to count everything.".to_owned());
@@ -175,6 +176,17 @@ fn unknown_entries(service: &ServiceVitals) -> Vec<Entry> {
         entries.push(Entry::marked(Mark::Unknown, capitalize(gap)).command(&check));
     }
     entries
+}
+
+fn describe_shared_table(service: &ServiceVitals) -> Option<String> {
+    let others = &service.shares_dead_letters_with;
+    let has_dead_letters = service.dead_letters.as_ref()?.newest_at().is_some();
+    (has_dead_letters && !others.is_empty()).then(|| {
+        format!(
+            "The dead-letter table is shared with {}, whose dead letters are counted here too.",
+            list_in_prose(others)
+        )
+    })
 }
 
 fn describe_inapplicable_checks(service: &ServiceVitals) -> Vec<String> {

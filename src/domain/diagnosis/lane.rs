@@ -98,6 +98,8 @@ pub struct LaneDiagnosis {
     pub can_be_overtaken: bool,
     /// Whether the subject's next claim dead-letters it, with the default limit of attempts.
     pub is_out_of_attempts: bool,
+    /// Whether the broker rejects the subject, so that its next attempt could delete it as sent.
+    pub is_losing_messages: bool,
     /// Whether parking the head is worth suggesting, as the way to keep its stream in order.
     pub suggests_park: bool,
     /// The subject's state in a few words.
@@ -153,8 +155,9 @@ impl LaneDiagnosis {
     /// Chooses the remedies that suit the error of the subject.
     pub fn advise_for(&mut self, class: Option<ErrorClass>) {
         let needs_fix = class.is_some_and(|class| class.cause == ErrorCause::NeedsAFix);
-        self.suggests_park =
-            self.can_be_overtaken && needs_fix || self.is_paused() && self.is_out_of_attempts;
+        self.suggests_park = self.can_be_overtaken && needs_fix
+            || self.is_paused() && self.is_out_of_attempts
+            || self.is_losing_messages;
         if !self.is_paused() {
             self.rank_remedies(class.map(|class| class.verdict));
         }
@@ -163,7 +166,7 @@ impl LaneDiagnosis {
     /// Moves the best remedy for the subject's cause and verdict to the front.
     pub(super) fn rank_remedies(&mut self, verdict: Option<Verdict>) {
         if let Some((_, cause)) = &self.subject {
-            sort_by_usefulness(&mut self.remedies, cause, verdict);
+            sort_by_usefulness(&mut self.remedies, self.is_losing_messages, cause, verdict);
         }
     }
 }
@@ -259,13 +262,15 @@ pub fn diagnose(
         .awaits_broker(lane.table)
         .then_some(BROKER_IS_UNREACHABLE);
 
+    let subject_facts = subject.as_ref().map(|(facts, _)| facts);
     let mut diagnosis = LaneDiagnosis {
         lane,
         status,
         condition: LaneCondition::of(status, subject.as_ref()),
-        is_out_of_attempts: subject
-            .as_ref()
-            .is_some_and(|(facts, _)| wording::has_no_attempts_left(facts, circumstances)),
+        is_losing_messages: subject_facts
+            .is_some_and(|facts| facts.row.is_losing_messages(circumstances.now())),
+        is_out_of_attempts: subject_facts
+            .is_some_and(|facts| wording::has_no_attempts_left(facts, circumstances)),
         subject,
         is_blocked: head.is_some(),
         can_be_overtaken,

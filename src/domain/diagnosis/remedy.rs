@@ -99,10 +99,15 @@ pub(super) fn suggest_remedies(
 /// Sorts the best remedy first, and those without effect last.
 pub(super) fn sort_by_usefulness(
     remedies: &mut [LaneRemedy],
+    is_losing_messages: bool,
     cause: &WaitCause,
     verdict: Option<Verdict>,
 ) {
-    let best = best_remedy(cause, verdict);
+    let best = if is_losing_messages {
+        "park"
+    } else {
+        best_remedy(cause, verdict)
+    };
     let rank = |remedy: &LaneRemedy| {
         let helps = remedy.command.is_some() || remedy.name == "wait";
         // Parking blocks a stream rather than freeing it.
@@ -552,7 +557,9 @@ impl RemedyInputs<'_> {
             _ if self.is_leased_to_live_instance() => "take it from its instance",
             _ if self.lane.standstill.is_some() => "run it as soon as the service works again",
             _ if is_untried(self.facts) => "run it now",
-            _ if self.keeps_failing() => "retry it once the problem is fixed",
+            _ if self.keeps_failing() || self.facts.row.is_rejected_by_broker() => {
+                "retry it once the problem is fixed"
+            }
             _ => "run it again now",
         }
     }
@@ -641,6 +648,7 @@ impl RemedyInputs<'_> {
             command: Some(self.format_command("park", &[])),
             purpose: match row.table {
                 WorkTable::Perspective => "postpone its retry",
+                _ if row.is_rejected_by_broker() => "keep it and its followers from being lost",
                 _ if self.facts.lost_park.is_some() => "park it again",
                 _ if self.lane.can_be_overtaken => "keep the order until there is a fix",
                 _ => "keep it from running for now",
@@ -650,6 +658,12 @@ impl RemedyInputs<'_> {
     }
 
     fn promote(&self) -> LaneRemedy {
+        if self.facts.row.is_rejected_by_broker() {
+            return self.ineffective_remedy(
+                "promote",
+                "later messages of its stream would then be published, and could be lost",
+            );
+        }
         if self.facts.wait.is_paused() {
             return self.ineffective_remedy(
                 "promote",

@@ -13,6 +13,10 @@ pub(super) mod status;
 mod tests;
 mod worker_text;
 
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+
 pub(super) use self::chain::ExceptionChain;
 pub(super) use self::exception::DotNetException;
 pub use self::frames::StackFrame;
@@ -71,6 +75,34 @@ pub fn error_label(text: &str) -> Option<String> {
 /// Whether RabbitMQ has rejected a publish. It reports that on a later message (facts §18.9).
 pub fn is_about_earlier_message(text: &str) -> bool {
     text.contains("classId=60, methodId=40")
+}
+
+/// A regular expression for the errors that [`is_lasting_rejection`] accepts.
+pub const LASTING_REJECTION: &str = "code=40[34],.*classId=60, methodId=40";
+
+/// Whether RabbitMQ has rejected a publish because of a missing exchange or permission. It then
+/// rejects the next ones too, and the service deletes about every other one as sent.
+pub fn is_lasting_rejection(text: &str) -> bool {
+    static PATTERN: LazyLock<Option<Regex>> =
+        LazyLock::new(|| Regex::new(&format!("(?s){LASTING_REJECTION}")).ok());
+    is_about_earlier_message(text) && PATTERN.as_ref().is_some_and(|it| it.is_match(text))
+}
+
+/// What such an error in the outbox means.
+pub const ONGOING_LOSS: &str = "The service loses messages until the exchange or the permission is \
+    fixed, or the service is stopped.";
+
+/// The same, for a list that may not show the error.
+pub fn describe_rejection() -> String {
+    format!("RabbitMQ rejects publishes. {ONGOING_LOSS}")
+}
+
+/// What [`park_rejected`] is for.
+pub const PARK_PURPOSE: &str = "keep them and their followers from being lost";
+
+/// The arguments that park the messages with such an error.
+pub fn park_rejected() -> String {
+    format!("park --table outbox --error-matches '{LASTING_REJECTION}'")
 }
 
 /// Warns about the loss that an error shows, if it [`is_about_earlier_message`].

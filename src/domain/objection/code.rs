@@ -157,6 +157,8 @@ pub enum ObjectionCode {
     Pruned,
     #[strum(message = "Their messages were requeued before, and have probably run.")]
     RanSince,
+    #[strum(message = "Their receptors would be skipped, so hold them until the service restarts.")]
+    ReceptorsSkipped,
     #[strum(message = "They have already been recovered.")]
     Recovered,
     #[strum(message = "The service started to requeue them, but did not finish.")]

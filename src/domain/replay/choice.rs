@@ -19,6 +19,8 @@ pub struct DeadLetterCandidate {
     pub owner: DeadLetterOwner,
     /// The evidence for `owner`.
     pub owner_evidence: String,
+    /// The services that may own it, but that this role can't read.
+    pub unreadable_services: Vec<String>,
     /// Schemas that have the same dead letter, unrecovered.
     pub schemas_with_copy: Vec<String>,
     /// The service no longer recovers this dead letter, because the message has a newer one.

@@ -14,8 +14,8 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::objection::{Objection, ObjectionCode, SuggestedFlag};
 use crate::domain::recovery_policy::policy_for;
 use crate::domain::rerun::{
-    self, AGAIN, ALLOW_OUT_OF_ORDER, MAX_INCARNATIONS, NEVER_STORED_REASONS, RerunRoute,
-    at_most_once_objection,
+    self, AGAIN, ALLOW_LOSSY, ALLOW_OUT_OF_ORDER, MAX_INCARNATIONS, NEVER_STORED_REASONS,
+    RerunRoute, at_most_once_objection,
 };
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
@@ -402,6 +402,12 @@ fn owner_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection>
         .find_map(|candidate| ownership_objection(candidate, rules.has_several_services))
 }
 
+const GRANT_FOR_OWNER: &str = "To let whizbang identify the owner, grant this role USAGE on that \
+    schema, and SELECT on its wh_service_instances, wh_message_deduplication and wh_event_store.";
+const ABOUT_UNREADABLE_OWNERS: &str = "They may belong to a service that this role can't read. \
+    Grant the role USAGE on that schema, and SELECT on its wh_service_instances, \
+    wh_message_deduplication and wh_event_store.";
+
 /// Objects to running or settling a dead letter that belongs to another service, or may if there
 /// are several.
 pub fn ownership_objection(
@@ -423,11 +429,12 @@ pub fn ownership_objection(
                 "Dead letter {id} may belong to another service. {}",
                 as_sentence(&candidate.owner_evidence)
             );
-            Some(Objection::unless(
-                ASSUME_OWN,
-                ObjectionCode::OwnerUnknown,
-                message,
-            ))
+            let mut objection = Objection::unless(ASSUME_OWN, ObjectionCode::OwnerUnknown, message);
+            if !candidate.unreadable_services.is_empty() {
+                objection.about_one.push(GRANT_FOR_OWNER);
+                objection.about_many = ABOUT_UNREADABLE_OWNERS;
+            }
+            Some(objection)
         }
         DeadLetterOwner::Unknown => None,
     }
@@ -531,7 +538,7 @@ fn lost_column_objection(column: &str) -> Objection {
             "one of its original column values can't be restored",
         ),
     };
-    Objection::unless("--allow-lossy", code, message)
+    Objection::unless(ALLOW_LOSSY, code, message)
 }
 
 /// Objects if the message can only go behind later messages that are still waiting. `--at-tail`

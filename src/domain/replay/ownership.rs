@@ -17,6 +17,9 @@ pub struct OwnershipEvidence {
     pub traces_here: Vec<&'static str>,
     /// Other services that have traces of the message.
     pub services_with_traces: Vec<String>,
+    /// Services that share the table and may have received the same message, but that this role
+    /// can't read.
+    pub unreadable_services: Vec<String>,
     /// Schemas that have the same dead letter, unrecovered.
     pub schemas_with_copy: Vec<String>,
 }
@@ -75,6 +78,13 @@ impl OwnershipEvidence {
             self.traces_here.as_slice(),
             self.services_with_traces.as_slice(),
         ) {
+            (_, []) if !self.unreadable_services.is_empty() => (
+                DeadLetterOwner::Unknown,
+                format!(
+                    "this role can't read service {}, which shares the dead-letter table",
+                    self.unreadable_services.join(", ")
+                ),
+            ),
             ([], []) => (
                 DeadLetterOwner::Unknown,
                 "no instance, operation or trace identifies its owner".to_owned(),
@@ -130,6 +140,22 @@ mod tests {
             ..OwnershipEvidence::default()
         };
         assert_eq!(owner(&foreign), DeadLetterOwner::Foreign);
+    }
+
+    #[test]
+    fn traces_prove_nothing_while_another_service_is_unreadable() {
+        let evidence = OwnershipEvidence {
+            traces_here: vec!["event store"],
+            unreadable_services: vec!["billing".to_owned()],
+            ..OwnershipEvidence::default()
+        };
+        assert_eq!(owner(&evidence), DeadLetterOwner::Unknown);
+
+        let moved_here = OwnershipEvidence {
+            is_moved_by_own_instance: true,
+            ..evidence
+        };
+        assert_eq!(owner(&moved_here), DeadLetterOwner::Own);
     }
 
     #[test]

@@ -19,6 +19,7 @@ mod paused_types;
 mod pending_approvals;
 mod poison;
 mod recovery;
+mod rejected_publishes;
 mod runner;
 pub(super) mod standby;
 mod stopped_queue;
@@ -48,6 +49,7 @@ pub const CHECKS: &[HealthCheck] = &[
     recovery::DAMAGED,
     recovery::SENT,
     recovery::DETACHED,
+    rejected_publishes::CHECK,
     oldest::CHECK,
     poison::CHECK,
     blocked_streams::CHECK,
@@ -94,9 +96,8 @@ impl HealthCheck {
             "dead-letters" | "lossy-recovery" | "damaged-deliveries" | "detached-letters" => {
                 Some(TablePart::DeadLetters)
             }
-            "oldest" | "poison" | "blocked-streams" | "backlog" | "damaged-messages" => {
-                Some(TablePart::Outbox)
-            }
+            "oldest" | "poison" | "blocked-streams" | "backlog" | "damaged-messages"
+            | "rejected-publishes" => Some(TablePart::Outbox),
             _ => None,
         }
     }

@@ -1,7 +1,6 @@
 //! Checks for harm that the service's own recovery has done, or is about to do (facts §16).
 //!
-//! `check` and `metrics` leave these out by default, because a monitoring job that exists must not
-//! begin to alert after an upgrade of whizbang.
+//! `metrics` leaves all of these out, and a plain `check` leaves out `detached-letters`.
 
 use super::{CheckOptions, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
@@ -17,10 +16,9 @@ pub(super) const AT_RISK: HealthCheck = HealthCheck {
         "lossy-recovery",
         "0",
         "100",
-        "Outbox dead letters that a service before Whizbang 0.2626 will damage by retrying \
-             them. It runs only if you name it.",
+        "Outbox dead letters that a service before Whizbang 0.2626 will damage by retrying them.",
     )],
-    prefetch: prefetch_totals,
+    prefetch: |tx, options| prefetch_totals(tx, options, looks_for_damage(options)),
     run: |tx, cache| Box::pin(count_at_risk(tx, cache)),
 };
 
@@ -30,11 +28,10 @@ pub(super) const DAMAGED: HealthCheck = HealthCheck {
         "damaged-messages",
         "",
         "0",
-        "Outbox rows that such a retry has damaged, and that haven't been sent yet. It runs \
-             only if you name it.",
+        "Outbox rows that such a retry has damaged, and that haven't been sent yet.",
     )],
     prefetch: |tx, options| {
-        if is_enabled(options) {
+        if looks_for_damage(options) {
             overview::count_queries(tx, options.min_attempts).into()
         } else {
             Vec::new()
@@ -49,11 +46,14 @@ pub(super) const SENT: HealthCheck = HealthCheck {
         "damaged-deliveries",
         "0",
         "100",
-        "Damaged messages that were sent, while their dead letters exist. It runs only if \
-             you name it.",
+        "Damaged messages that were sent, while their dead letters exist.",
     )],
     prefetch: |tx, options| {
-        Vec::from_iter(damage::count_sent_query(tx).filter(|_| is_enabled(options)))
+        if looks_for_damage(options) {
+            Vec::from_iter(damage::count_sent_query(tx))
+        } else {
+            Vec::new()
+        }
     },
     run: |tx, cache| Box::pin(count_sent(tx, cache)),
 };
@@ -67,22 +67,26 @@ pub(super) const DETACHED: HealthCheck = HealthCheck {
         "Dead letters that the service has requeued, but will never close. It runs only if \
              you name it.",
     )],
-    prefetch: prefetch_totals,
+    prefetch: |tx, options| prefetch_totals(tx, options, includes_optional_checks(options)),
     run: |tx, cache| Box::pin(count_detached(tx, cache)),
 };
 
-fn prefetch_totals(tx: &ReadTx<'_>, options: &CheckOptions) -> Vec<Statement> {
+fn prefetch_totals(tx: &ReadTx<'_>, options: &CheckOptions, is_enabled: bool) -> Vec<Statement> {
     let query = || totals::count_query(tx, options.new_within, options.dead_letters_by_hour);
-    Vec::from_iter(is_enabled(options).then(query))
+    Vec::from_iter(is_enabled.then(query))
 }
 
-fn is_enabled(options: &CheckOptions) -> bool {
+fn looks_for_damage(options: &CheckOptions) -> bool {
+    options.is_check_command || includes_optional_checks(options)
+}
+
+fn includes_optional_checks(options: &CheckOptions) -> bool {
     options.requested_by_name || options.is_human_readable
 }
 
 async fn count_at_risk(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let was_requested = cache.options.requested_by_name;
-    if !is_enabled(&cache.options) {
+    if !looks_for_damage(&cache.options) {
         return Ok(CheckReading::omitted());
     }
 
@@ -105,7 +109,7 @@ async fn count_at_risk(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
 
 async fn count_damaged(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let was_requested = cache.options.requested_by_name;
-    if !is_enabled(&cache.options) {
+    if !looks_for_damage(&cache.options) {
         return Ok(CheckReading::omitted());
     }
 
@@ -129,7 +133,7 @@ async fn count_damaged(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
 
 async fn count_sent(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let was_requested = cache.options.requested_by_name;
-    if !is_enabled(&cache.options) {
+    if !looks_for_damage(&cache.options) {
         return Ok(CheckReading::omitted());
     }
 
@@ -149,8 +153,9 @@ async fn count_sent(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Che
         "message was sent damaged by the service's retry",
         "messages were sent damaged by the service's retry",
     );
-    let remedy = "Receivers drop or dead-letter such messages. Export their dead letters, which \
-                  are deleted after 7 days, and resend them from their source.";
+    let remedy = "Receivers drop or dead-letter such messages. Send them again with `replay ID \
+                  --resend` before their dead letters are deleted. If they were recovered in \
+                  another way, run `check --ack damaged-deliveries --until +7d --reason '..'`.";
 
     let command = "dlq list --status sent-damaged";
     Ok(reading(count, was_requested, message, command, remedy))
@@ -158,7 +163,7 @@ async fn count_sent(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Che
 
 async fn count_detached(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let was_requested = cache.options.requested_by_name;
-    if !is_enabled(&cache.options) {
+    if !includes_optional_checks(&cache.options) {
         return Ok(CheckReading::omitted());
     }
 

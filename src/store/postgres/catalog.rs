@@ -20,6 +20,8 @@ pub struct Capabilities {
     pub unknown_objects: Vec<String>,
     /// Era B: the dead letters are in `public`, shared by all services of the database.
     pub dead_letters_in_public: bool,
+    /// The other services that keep their dead letters in the same table.
+    pub shares_dead_letters_with: Vec<String>,
     /// `public` still has copies of dead letters from the time when all services kept them there
     /// (facts §0).
     pub dead_letters_left_in_public: bool,

@@ -12,6 +12,8 @@ pub const REQUESTED_MESSAGES: &str = include_str!("fragments/asked.sql");
 pub const TO_REPLAY: &str = include_str!("fragments/replayed.sql");
 /// Defines `line`: the dead and the waiting messages of some outbox streams, in their order.
 pub const OUTBOX_LINE: &str = include_str!("fragments/outbox_line.sql");
+/// Defines `recent_generations`: those that may be running.
+pub const RECENT_GENERATIONS: &str = include_str!("fragments/recent_generations.sql");
 /// Pairs new dead letters with the work rows that they were promoted from.
 pub const PROMOTED: &str = include_str!("fragments/promoted.sql");
 

@@ -204,6 +204,19 @@ fn choose_service(relations: Vec<CatalogRelation>, wanted: WantedService<'_>) ->
     if let Some(service) = chosen {
         add_service_tables(&mut capabilities, &relations, service);
         add_relation_details(&mut capabilities, &relations, service);
+
+        let with_dead_letters = schemas_with(DEAD_LETTERS);
+        let uses_public_table = |schema: &str| {
+            with_dead_letters.contains("public")
+                && (schema == "public" || !with_dead_letters.contains(schema))
+        };
+        if uses_public_table(service) {
+            let others = services.iter().filter(|other| *other != service);
+            capabilities.shares_dead_letters_with = others
+                .filter(|other| uses_public_table(other))
+                .map(|&other| other.to_owned())
+                .collect();
+        }
     }
     capabilities
 }

@@ -121,7 +121,9 @@ async fn each_check_counts_its_rows_and_suggests_a_working_command(db: TestDatab
     let lines = answer.details.iter().chain([&answer.status_line]);
     for line in lines.filter(|line| !line.contains(" OK: ")) {
         let command = suggested_command(line);
-        let shown = Whizbang::new(&db).args(command.split(' ').skip(1)).run();
+        let dry_run = command.contains("--reason").then_some("--dry-run");
+        let arguments = command.split(' ').skip(1).chain(dry_run);
+        let shown = Whizbang::new(&db).args(arguments).run();
         assert_eq!(shown.status, 0, "{command}: {shown:#?}");
     }
 

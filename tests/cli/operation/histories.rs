@@ -334,15 +334,11 @@ async fn a_type_that_no_projection_uses_is_not_in_doubt(db: TestDatabase) {
 }
 
 #[suite::test(era(EPlus))]
-async fn each_way_to_run_a_message_says_when_a_restart_is_needed(db: TestDatabase) {
+async fn each_way_to_run_a_queued_message_says_when_a_restart_is_needed(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
     for (error, needs_restart) in [("Lifecycle stage PreInbox failed: no", true), ("no", false)] {
         let row = db.insert(Row::inbox().error(error).parked()).await;
-        let letter = db.insert(DeadLetter::inbox().status(2).error(error)).await;
-        for line in [
-            format!("retry {row}"),
-            format!("replay {letter} --allow-lossy --allow-out-of-order"),
-            format!("dlq retry-by-service {letter}"),
-        ] {
+        for line in [format!("retry {row}"), format!("unpark {row}")] {
             let preview = Whizbang::new(&db)
                 .args(line.split(' '))
                 .args(["--dry-run"])

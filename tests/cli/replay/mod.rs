@@ -15,8 +15,10 @@ mod objections;
 mod ownership;
 mod placement;
 mod races;
+mod receptors;
 mod resend;
 mod restored_columns;
+mod shared_table;
 mod targets;
 
 use serde_json::Value;

@@ -6,7 +6,7 @@ use uuid::Uuid;
 use super::contract::ENVELOPE_TYPE;
 use super::{
     OUT_OF_ORDER, differing_columns, expect_done, expect_done_item, expect_refused,
-    expect_refused_item, fetch_inbox_row, fetch_row, first_item, promote, replay_command,
+    expect_refused_item, fetch_inbox_row, fetch_row, first_item, promote,
 };
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, MESSAGE_TYPE, WorkTable};
@@ -550,18 +550,4 @@ async fn the_audit_log_remembers_only_a_kind_that_a_real_row_has_shown(db: TestD
     empty_inbox().await;
     let id = db.insert(letter("Shop.Assumed")).await;
     expect_refused(&db, id, &[OUT_OF_ORDER], "kind-lost");
-}
-
-#[suite::test(any_era)]
-async fn a_receptor_that_was_begun_needs_a_restart(db: TestDatabase) {
-    for (error, needs_restart) in [("Lifecycle stage PreInbox failed", true), ("other", false)] {
-        let id = db.insert(DeadLetter::inbox().error(error)).await;
-        let flags = [OUT_OF_ORDER, "--allow-lossy", "--dry-run"];
-        db.insert(Row::inbox()).await;
-
-        let preview = replay_command(&db, &[id], &flags).run().expect_status(0);
-
-        let warns = preview.stdout.contains("Restart the service");
-        assert_eq!(warns, needs_restart, "{error}");
-    }
 }

@@ -41,7 +41,9 @@ async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
         .run()
         .assert_stdout_contains("receivers can't");
     let plain = read(&db, "check -o json").run().stdout;
-    assert!(!plain.contains("lossy") && !plain.contains("damaged"));
+    assert!(plain.contains("lossy-recovery") && plain.contains("damaged-messages"));
+    let metrics = read(&db, "metrics").run().stdout;
+    assert!(!metrics.contains("lossy") && !metrics.contains("damaged"));
 
     for name in ["lossy-recovery", "damaged-messages"] {
         let (count, remedy) = run_check(&db, name);
@@ -84,6 +86,14 @@ async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
     assert_eq!(count, json!(1));
     let listed = read(&db, &format!("{list} -o ids")).run().stdout;
     assert_eq!(listed.trim(), damaged.to_string());
+    let plain = read(&db, "check -o json").run();
+    plain.assert_stdout_contains("damaged-deliveries");
+    assert_ne!(plain.status, 0);
+
+    let overview = read(&db, "overview").run().stdout;
+    let acknowledge = overview.split('`').find(|it| it.contains("--ack")).unwrap();
+    read(&db, acknowledge).run().expect_status(0);
+    read(&db, "check damaged-deliveries").run().expect_status(0);
 
     let operation = handover["summary"]["operation_id"].as_str().unwrap();
     let watched = read(&db, &format!("operation watch {operation}")).run();

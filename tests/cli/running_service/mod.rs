@@ -15,6 +15,8 @@ mod lost_parks;
 mod outage;
 mod overtaking;
 mod previews;
+mod rejected_publishes;
+mod restarts;
 mod scan;
 mod set_aside;
 mod stopped_queue;

@@ -1,6 +1,7 @@
 //! The rules of `dlq give-up`, which marks dead letters as never to be retried.
 
 use super::NoteAuthor;
+use super::purge::OwnerGuard;
 use super::rule::DeadLetterRule;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::{handover, other_incarnations};
@@ -17,6 +18,7 @@ use crate::store::service::writes::dispositions::OperatorDecision;
 use crate::store::{AuditedTx, ReadTx};
 
 pub struct GiveUpVerb {
+    pub guard: OwnerGuard,
     pub author: NoteAuthor,
 }
 
@@ -31,6 +33,10 @@ impl DeadLetterRule for GiveUpVerb {
 
     fn hands_over(&self) -> bool {
         false
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        self.guard.override_flags()
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
@@ -49,7 +55,15 @@ impl DeadLetterRule for GiveUpVerb {
         mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         self.author.warn_about_postponed(tx, &mut planned);
-        handover::warn_about_ownership(tx, &mut planned).await?;
+        if tx.capabilities().shares_dead_letters_with.is_empty() {
+            // Another service's dead letter is only a copy here, and it still has its own.
+            handover::warn_about_ownership(tx, &mut planned).await?;
+        } else {
+            let objections = handover::ownership_objections(tx, &planned).await?;
+            for (item, objection) in planned.iter_mut().zip(objections) {
+                item.objections.extend(objection);
+            }
+        }
         other_incarnations::warn(tx, &mut planned).await?;
 
         for item in &mut planned {

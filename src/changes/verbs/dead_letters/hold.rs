@@ -13,7 +13,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
-use crate::domain::postponement::ChangeEffect;
+use crate::domain::postponement::{ChangeEffect, PostponementKind};
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -57,9 +57,24 @@ impl HoldVerb {
         }
     }
 
-    /// Whether the dead letter is already held in the requested way.
-    fn is_held(&self, letter: &DeadLetter) -> bool {
-        letter.recovery_status == RecoveryStatus::HELD && letter.disposition == self.disposition()
+    /// Whether an operator has already held the dead letter in the requested way.
+    fn is_held(&self, resolved: &ResolvedLetter) -> bool {
+        let ResolvedLetter {
+            letter,
+            postponement,
+            ..
+        } = resolved;
+        let kind = postponement.as_ref().map(|hold| hold.kind);
+        if self.options.until_deploy {
+            // The service's own hold has the same status and disposition.
+            return kind == Some(PostponementKind::HeldUntilDeploy);
+        }
+
+        // A reservation ends with its operation, and a promotion doesn't keep a dead letter out of
+        // a replay by filter, so a hold adds something to either.
+        letter.recovery_status == RecoveryStatus::HELD
+            && letter.disposition == Disposition::HOLD_INDEFINITELY
+            && !kind.is_some_and(PostponementKind::awaits_replay)
     }
 }
 
@@ -87,7 +102,7 @@ impl DeadLetterRule for HoldVerb {
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         let open = selected.without_no_ops(NoOp::closed_states(self.guard.override_disposition));
         if self.options.until_deploy {
-            open.without_no_ops([NoOp::Edited, NoOp::HeldByService])
+            open.without_no_ops([NoOp::Edited, NoOp::HeldUntilDeploy])
                 .sparing_postponed(ChangeEffect::Override)
         } else {
             open.without_no_ops([NoOp::HeldByOperator])
@@ -117,11 +132,7 @@ impl DeadLetterRule for HoldVerb {
             let letter = &resolved.letter;
             item.objections
                 .extend(dead_letters::object_if_given_up(letter));
-            // A reservation ends with its operation, and a promotion doesn't keep a dead letter
-            // out of a replay by filter, so a hold adds something to either.
-            let hold = resolved.postponement.as_ref();
-            let is_weak_hold = hold.is_some_and(|hold| hold.kind.awaits_replay());
-            if self.is_held(letter) && !is_weak_hold {
+            if self.is_held(resolved) {
                 let message = match letter.replaced_by {
                     Some(successor) => format!("dead letter {successor} has replaced it"),
                     None => "it is already held".to_owned(),

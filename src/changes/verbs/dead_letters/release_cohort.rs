@@ -15,9 +15,9 @@ use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::recovery_policy::PolicyStep;
 use crate::domain::replay::earlier::RequeueTime;
+use crate::domain::rerun::ALLOW_LOSSY;
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
-use crate::flags::recorded::overrides;
 use crate::invocation::suggest::command;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::wakeups;
@@ -30,20 +30,9 @@ pub struct CohortOptions {
     pub stagger_seconds: i32,
 }
 
-overrides! {
-    // For a service whose recovery damages outbox messages.
-    #[command(next_help_heading = "Guards")]
-    pub struct LossGuard {
-        /// Include outbox messages that an older service would send in a form that receivers can't
-        /// read
-        allow_lossy = "allow-lossy",
-    }
-}
-
 pub struct ReleaseCohortVerb {
     pub options: CohortOptions,
     pub handover: HandoverGuard,
-    pub loss: LossGuard,
     pub author: NoteAuthor,
 }
 
@@ -59,7 +48,7 @@ impl DeadLetterRule for ReleaseCohortVerb {
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        [self.handover.override_flags(), self.loss.override_flags()].concat()
+        self.handover.override_flags()
     }
 
     fn parameters(&self) -> Value {
@@ -104,7 +93,7 @@ impl DeadLetterRule for ReleaseCohortVerb {
                     command!("replay {}", letter.dead_letter_id)
                 );
                 item.objections.push(Objection::unless(
-                    "--allow-lossy",
+                    ALLOW_LOSSY,
                     ObjectionCode::LossyRecovery,
                     message,
                 ));

@@ -49,6 +49,8 @@ overrides! {
         /// Include messages that would run before an earlier dead letter of their stream, or after
         /// newer messages
         allow_out_of_order = "allow-out-of-order",
+        /// Include messages that the service's retry would damage, or whose receptors it would skip
+        allow_lossy = "allow-lossy",
         /// Include messages of sagas that have ended or were compensated
         include_closed_sagas = "include-closed-sagas",
     }
@@ -320,18 +322,26 @@ pub async fn warn_about_ownership(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<ResolvedLetter>],
 ) -> Result<()> {
+    let objections = ownership_objections(tx, planned).await?;
+    for (item, objection) in planned.iter_mut().zip(objections) {
+        item.warnings.extend(objection.map(|it| it.to_warning()));
+    }
+    Ok(())
+}
+
+/// The objection, if any, that each item gets because it may belong to another service.
+pub async fn ownership_objections(
+    tx: &mut ReadTx<'_>,
+    planned: &[PlannedItem<ResolvedLetter>],
+) -> Result<Vec<Option<Objection>>> {
     let has_several_services = tx.capabilities().services.len() > 1;
     let owners = fetch_owners(tx, planned).await?;
 
-    for item in planned {
-        if let Some(resolved) = &item.facts
-            && let Some(candidate) = owners.get(&resolved.letter.dead_letter_id)
-            && let Some(objection) = ownership_objection(candidate, has_several_services)
-        {
-            item.warnings.push(objection.to_warning());
-        }
-    }
-    Ok(())
+    let objection = |item: &PlannedItem<ResolvedLetter>| {
+        let candidate = owners.get(&item.facts.as_ref()?.letter.dead_letter_id)?;
+        ownership_objection(candidate, has_several_services)
+    };
+    Ok(planned.iter().map(objection).collect())
 }
 
 fn dead_letters_in<F: AsRef<ResolvedLetter>>(

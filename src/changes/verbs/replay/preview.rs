@@ -42,6 +42,8 @@ pub struct ReplayPreview {
     pub is_back_in_queue: bool,
     /// Whether the message was requeued before, and has left its queue without failing.
     pub has_probably_run: bool,
+    /// Whether it belongs to another service.
+    pub is_foreign: bool,
     /// Whether a retry by the service would fail for the same reason that a replay is refused.
     pub is_futile: bool,
     /// Whether a replay would only ask the service for a recovery that is already due.
@@ -81,6 +83,7 @@ impl ReplayPreview {
             is_back_in_queue: item.has_objection(ObjectionCode::AlreadyBack),
             has_probably_run: item.has_objection(ObjectionCode::RanSince)
                 || item.has_objection(ObjectionCode::AlreadyHandled),
+            is_foreign: item.has_objection(ObjectionCode::Foreign),
             is_futile: item.has_objection(ObjectionCode::BodyMissing)
                 || item.has_objection(ObjectionCode::StreamMixed),
             needs_restart: item

@@ -187,6 +187,18 @@ pub fn object_if_coalescing(row: &WorkRow) -> Option<Objection> {
     Some(Objection::new(ObjectionCode::Coalescing, message))
 }
 
+/// Warns that letting a row run can lose it, if the broker has been rejecting publishes.
+pub fn rejection_warning(row: &WorkRow) -> Option<Warning> {
+    row.is_rejected_by_broker().then(|| {
+        Warning::new(
+            "Unless the exchange or the permission has been fixed, RabbitMQ rejects it, and the \
+             service may delete it as sent.",
+            "Unless the exchange or the permission has been fixed, RabbitMQ rejects them, and the \
+             service may delete them as sent.",
+        )
+    })
+}
+
 /// Describes the group in which the row waits to be coalesced, if any.
 pub fn coalescing_note(row: &WorkRow) -> Option<Warning> {
     let group = row.coalesce_group.as_ref()?;

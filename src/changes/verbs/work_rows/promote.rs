@@ -177,6 +177,13 @@ impl PromoteRule {
             ));
         }
 
+        if row.is_rejected_by_broker() && row.can_have_followers() && !self.options.with_followers {
+            item.warnings.push(Warning::general(
+                "While RabbitMQ rejects publishes, the followers can be deleted as sent. Use \
+                 `park` or `--with-followers` until the exchange or the permission is fixed.",
+            ));
+        }
+
         if left_to_service {
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));

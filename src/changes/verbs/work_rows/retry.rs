@@ -117,6 +117,7 @@ impl WorkRowRule for RetryRule {
                 item.warnings.extend(warnings);
             }
 
+            item.warnings.extend(work_rows::rejection_warning(row));
             item.warnings
                 .extend(batch.queues.overtaking_warning(row, tx));
             item.warnings

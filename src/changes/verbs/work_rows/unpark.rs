@@ -166,6 +166,7 @@ impl WorkRowRule for UnparkRule {
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             item.objections.extend(work_rows::object_if_coalescing(row));
+            item.warnings.extend(work_rows::rejection_warning(row));
             item.warnings
                 .extend(batch.queues.overtaking_warning(row, tx));
             item.warnings

@@ -52,9 +52,9 @@ impl ReplayAdvice {
             _ if runs_once => {
                 with_obstacle("Check first whether it took effect, because it must run only once.")
             }
-            (Some(replay), _) if replay.needs_restart && details.favors_replay() => with_obstacle(
-                "Restart the service before you replay it, or its receptors may be skipped.",
-            ),
+            (Some(replay), _) if replay.needs_restart && details.favors_replay() => {
+                with_obstacle("Restart the service before you replay it.")
+            }
             (None, _) if details.favors_replay() => only("A replay could not be checked."),
             (Some(replay), _) if details.favors_replay() => {
                 match advise_on_replay(replay, details.state) {

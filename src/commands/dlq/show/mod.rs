@@ -333,6 +333,12 @@ pub struct DeadLetterDetails {
 }
 
 impl DeadLetterDetails {
+    /// Whether the service will retry it by itself, on an instance that would skip its receptors.
+    fn may_lose_receptors(&self) -> bool {
+        matches!(self.state, DeadLetterState::WillBeRetried(_))
+            && self.replay.as_ref().is_some_and(|it| it.needs_restart)
+    }
+
     fn new(
         incarnation: Incarnation,
         letters: &mut ServiceDeadLetters,

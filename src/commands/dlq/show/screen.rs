@@ -105,6 +105,8 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
 
     let damage = if details.was_damaged_by_retry {
         Some(WAS_DAMAGED)
+    } else if details.may_lose_receptors() {
+        Some("Unless the service is restarted first, that retry may skip its receptors.")
     } else {
         details.is_damaged_by_retry.then_some(
             "This version of the service would send it in a form that receivers can't read. \

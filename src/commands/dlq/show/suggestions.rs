@@ -30,7 +30,8 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         steps.push((command!("dlq hold {id}"), "hold it until the fix"));
     }
     let is_left_to_operator = needs_decision || details.state.is_postponed();
-    if is_left_to_operator && details.cause == Some(ErrorCause::Rejected) {
+    let is_foreign = details.replay.as_ref().is_some_and(|it| it.is_foreign);
+    if is_left_to_operator && !is_foreign && details.cause == Some(ErrorCause::Rejected) {
         let give_up = command!("dlq give-up {id}");
         steps.push((give_up, "give it up if the rejection is final"));
     }
@@ -98,6 +99,8 @@ fn add_step_for_state(
     if details.letter().is_detached || has_probably_run {
         let give_up = command!("dlq give-up {id}");
         steps.insert(0, (give_up, "close it, so that it can't run again"));
+    } else if details.may_lose_receptors() {
+        steps.insert(0, (command!("dlq hold {id}"), "hold it until a restart"));
     } else if details.is_back_in_queue() {
         let show = command!("message show {}", details.letter().source_id);
         steps.push((show, "look at its message"));

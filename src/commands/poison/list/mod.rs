@@ -17,6 +17,7 @@ use crate::base::sentences::as_sentence;
 use crate::changes::check_exclusions_of_list;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, time_until_dead_lettered};
 use crate::domain::diagnosis::{BrokerOutage, UNSUPPORTED_SERVICE, diagnose_row};
+use crate::domain::error_text::{PARK_PURPOSE, describe_rejection, park_rejected};
 use crate::domain::filter::WorkFilter;
 use crate::domain::sort_order::{CandidateOrder, TimeOrder, TimePosition};
 use crate::domain::tables::WorkTable;
@@ -111,6 +112,7 @@ impl PoisonListArgs {
             shown: PoisonTotals::default(),
             broker_outage: None,
             has_paused: false,
+            has_rejected: false,
             is_unsupported: false,
         };
 
@@ -136,6 +138,7 @@ pub async fn fetch_candidates(
         shown: PoisonTotals::default(),
         broker_outage: None,
         has_paused: false,
+        has_rejected: false,
         is_unsupported: false,
     };
     listing::fetch_first(store, &mut list, limit).await
@@ -154,6 +157,8 @@ struct PoisonListing {
     broker_outage: Option<BrokerOutage>,
     /// Whether some messages are paused, so that promoting all of them would do harm.
     has_paused: bool,
+    /// Whether the broker rejects publishes, so that a promotion could lose the followers.
+    has_rejected: bool,
     /// Whether the service has no dead letters, and so no attempt limit.
     is_unsupported: bool,
 }
@@ -325,6 +330,7 @@ impl listing::PagedList for PoisonListing {
         self.has_paused |= !paused.is_empty();
         self.is_unsupported |= !has_dead_letters;
         let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
+        self.has_rejected |= readable.iter().any(|row| row.is_losing_messages(tx.now()));
         let needs_verdicts = columns.needs(ColumnLookup::Verdict)
             || !messages.classes.is_empty()
             || self.by_signature;
@@ -417,6 +423,9 @@ impl listing::PagedList for PoisonListing {
                 outage.explain()
             ));
         }
+        if self.has_rejected {
+            notes.push(describe_rejection());
+        }
         if self.is_unsupported {
             notes.push(as_sentence(UNSUPPORTED_SERVICE));
         }
@@ -431,6 +440,7 @@ impl listing::PagedList for PoisonListing {
         }
 
         let last_step = match &self.promote_flags {
+            _ if self.has_rejected => (PARK_PURPOSE, command!("{}", park_rejected())),
             _ if self.is_unsupported => ("see what it blocks", command!("stream blocked {id}")),
             Some(promote_flags) => (
                 "dead-letter all that match",

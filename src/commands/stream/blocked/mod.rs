@@ -7,7 +7,7 @@ pub mod queue;
 mod screen;
 mod table;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clap::Args;
@@ -27,6 +27,7 @@ use crate::domain::diagnosis::{
     BrokerOutage, LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, WaitLabel,
     diagnose_row,
 };
+use crate::domain::error_text::{PARK_PURPOSE, describe_rejection, park_rejected};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::Judgement;
 use crate::domain::tables::{WorkTable, short_table_name};
@@ -184,6 +185,8 @@ struct BlockedStreams {
     /// Whether `--where` matched more than [`MAX_MATCHES`] messages.
     is_truncated: bool,
     by_service: BTreeMap<String, ServiceSurvey>,
+    /// The services whose broker rejects publishes.
+    rejected_services: BTreeSet<String>,
     /// The first stuck lane that was shown, or else the first lane.
     worst_shown: Option<ShownLane>,
 }
@@ -220,6 +223,11 @@ impl BlockedStreams {
 
     /// Warns about the services that can't send, although none of their streams need be blocked.
     fn report_outages(&self, context: &mut Context<'_>) {
+        for name in &self.rejected_services {
+            self.warn_about(name, &as_clause(&describe_rejection()), context.console);
+            let park = command!("{}", park_rejected()).for_service(name.as_str());
+            context.suggest(&park, PARK_PURPOSE);
+        }
         for (name, service) in &self.by_service {
             if let Some(warning) = &service.stuck_instance {
                 self.warn_about(name, &as_clause(warning), context.console);
@@ -454,6 +462,9 @@ impl listing::PagedList for BlockedStreams {
             .filter_map(|row| row.head.as_read())
             .map(|head| &head.row)
             .collect();
+        if heads.iter().any(|head| head.is_losing_messages(tx.now())) {
+            self.rejected_services.insert(service.clone());
+        }
         let needs_verdicts =
             shown.needs(ColumnLookup::Verdict) || self.verdict_filter.has_client_side_conditions();
         let mut judged = judge_rows(tx, &self.verdict_filter, needs_verdicts, &heads)
@@ -531,6 +542,7 @@ impl listing::PagedList for BlockedStreams {
             }
             // The totals would promise that nothing needs attention.
             let has_warning = service.broker_outage.is_some()
+                || self.rejected_services.contains(name)
                 || service.stuck_instance.is_some()
                 || !service.crowded_queues.is_empty()
                 || !service.paused_types.is_empty();

@@ -8,7 +8,7 @@ use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{
     LaneCondition, LaneDiagnosis, ParkedBy, RowFacts, WaitCause, WaitLabel,
 };
-use crate::domain::error_text::describe_earlier_loss;
+use crate::domain::error_text::{ONGOING_LOSS, describe_earlier_loss};
 use crate::domain::judgement::ErrorCause;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -106,6 +106,9 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     }
     let loss = facts.row.error.as_deref().and_then(describe_earlier_loss);
     screen.lines(loss);
+    if facts.row.is_losing_messages(layout.now) {
+        screen.line(ONGOING_LOSS);
+    }
     let error_cause = error_cause.and_then(|it| it.if_informative(facts.row.error.as_deref()));
     let lasting_failure = facts.wait.lasting_failure(layout.now);
     let is_transient = error_cause == Some(ErrorCause::Transient);

@@ -130,6 +130,13 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     let (mut evidence, other_schemas) = gather_local_evidence(tx, &letters, &mut result).await?;
     gather_foreign_evidence(tx, &other_schemas, &letters, &result.events, &mut evidence).await?;
 
+    let sharing_services = &tx.capabilities().shares_dead_letters_with;
+    let unreadable_services: Vec<String> = other_schemas
+        .into_iter()
+        .filter(|other| !other.traces && sharing_services.contains(&other.schema))
+        .map(|other| other.schema)
+        .collect();
+
     let service = tx.capabilities().service.clone();
     let has_trigger = tx.capabilities().recovery_rules().follows_message;
     let newest = newest_by_work_row(&letters);
@@ -144,7 +151,13 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
                 .is_some_and(|(_, id)| *id != letter.dead_letter_id);
         let is_superseded = has_newer || letter.replaced_by.is_some();
 
-        let evidence = evidence.remove(&letter.dead_letter_id).unwrap_or_default();
+        let mut evidence = evidence.remove(&letter.dead_letter_id).unwrap_or_default();
+        // Only one service sends a message, but many can receive it.
+        if replay_table(&letter) != Some(WorkTable::Outbox) {
+            evidence
+                .unreadable_services
+                .clone_from(&unreadable_services);
+        }
         let (owner, reason) = evidence.judge(&service);
         result
             .messages
@@ -153,6 +166,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
             letter: letter.into(),
             owner,
             owner_evidence: reason,
+            unreadable_services: evidence.unreadable_services,
             schemas_with_copy: evidence.schemas_with_copy,
             is_superseded,
         });

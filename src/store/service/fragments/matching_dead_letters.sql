@@ -30,8 +30,7 @@
                 THEN 'on-hold'
             WHEN 'held-by-operator' = ANY ($no_op_states) AND is_held_indefinitely(d)
                  AND (postponed.kind IN ('reserved', 'promoted')) IS NOT TRUE THEN 'held-by-operator'
-            WHEN 'held-by-service' = ANY ($no_op_states) AND has_status(d, 'held') AND has_disposition(d, 'none')
-                THEN 'held-by-service'
+            WHEN 'held-until-deploy' = ANY ($no_op_states) AND is_held_until_deploy(d) THEN 'held-until-deploy'
             WHEN 'not-held' = ANY ($no_op_states) AND awaits_service(d) THEN 'not-held'
         END
         OFFSET 0

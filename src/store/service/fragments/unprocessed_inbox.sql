@@ -2,7 +2,8 @@
 WITH unprocessed AS NOT MATERIALIZED (
     SELECT w.message_id, w.stream_id,
            w.instance_id, w.lease_expiry, w.scheduled_for, w.status, w.attempts AS tries, w.received_at AS created_at,
-           NULL::text AS coalesce_group, false AS is_damaged, is_idle_event(w) AS is_idle, w.error
+           NULL::text AS coalesce_group, false AS is_damaged, is_idle_event(w) AS is_idle, w.error,
+           false AS is_rejected
     FROM inbox_states AS w
     WHERE w.processed_at IS NULL
 )

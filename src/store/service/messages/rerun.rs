@@ -16,6 +16,7 @@ use crate::error::Result;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::health::instances;
 
 queries! {
     // The messages for EVIDENCE: dead letters.
@@ -23,7 +24,8 @@ queries! {
         WITH message AS (
             SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id,
                    d.sent_type AS message_type, d.perspective_name, d.metadata, d.envelope,
-                   d.failure_reason, d.attempts_when_dlq, d.last_recovery_at, d.error_text
+                   d.failure_reason, d.attempts_when_dlq, d.last_recovery_at, d.error_text,
+                   d.dead_lettered_at
             FROM unnest($ids::uuid[]) AS asked (id)
             CROSS JOIN LATERAL sent_letter_by_id(asked.id) AS d
         )", EVIDENCE],
@@ -161,10 +163,19 @@ async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<Evidence
         .fetch_all("check whether the messages may run again", query)
         .await?;
 
-    Ok(rows
-        .into_iter()
-        .map(|row| (row.id, row.into_evidence(knows_archive, refuses_mixing)))
-        .collect())
+    let mut running_since = None;
+    if rows.iter().any(|row| row.began_receptors) {
+        let live = instances::list(tx).await?.into_iter().filter(|it| it.live);
+        running_since = live.map(|instance| instance.started_at).min();
+    }
+
+    let into_entry = |row: RerunEvidenceRow| {
+        (
+            row.id,
+            row.into_evidence(knows_archive, refuses_mixing, running_since),
+        )
+    };
+    Ok(rows.into_iter().map(into_entry).collect())
 }
 
 #[derive(FromRow)]
@@ -182,7 +193,8 @@ struct RerunEvidenceRow {
     has_lost_events: bool,
     predates_stream: bool,
     was_claimed: bool,
-    may_skip_receptors: bool,
+    began_receptors: bool,
+    dead_lettered_at: Option<Instant>,
     restore_state: Option<String>,
     restore_error: Option<String>,
     completed: Option<bool>,
@@ -194,7 +206,19 @@ struct RerunEvidenceRow {
 }
 
 impl RerunEvidenceRow {
-    fn into_evidence(self, knows_archive: bool, refuses_mixing: bool) -> RerunEvidence {
+    /// Whether an instance that has been running since this time may have begun its receptors.
+    fn may_be_remembered(&self, running_since: Option<Instant>) -> bool {
+        let last_tried_at = self.dead_lettered_at.unwrap_or(Instant::Infinity);
+        self.began_receptors && running_since.is_some_and(|since| since < last_tried_at)
+    }
+
+    fn into_evidence(
+        self,
+        knows_archive: bool,
+        refuses_mixing: bool,
+        running_since: Option<Instant>,
+    ) -> RerunEvidence {
+        let may_skip_receptors = self.may_be_remembered(running_since);
         let restore = match self.restore_state.as_deref() {
             Some("Pending" | "Restoring") => Some(StreamRestore::Running),
             Some("Failed") => Some(StreamRestore::Failed {
@@ -207,7 +231,7 @@ impl RerunEvidenceRow {
             table: SourceTable::from_wh_name(&self.source_table).map(SourceTable::replay_table),
             is_event: self.is_event,
             is_stored: self.is_stored,
-            may_skip_receptors: self.may_skip_receptors,
+            may_skip_receptors,
             may_be_cut_off: self.was_claimed && self.predates_stream,
             stream: StreamLifecycle {
                 purge: self

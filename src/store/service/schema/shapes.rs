@@ -235,7 +235,17 @@ const NO_OPERATIONS: &str = "
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
 /// its table, and the columns that statements read.
-const OPTIONAL_SHAPES: [(&str, &str, &str); 9] = [
+const OPTIONAL_SHAPES: [(&str, &str, &str); 11] = [
+    (
+        "schema_versions",
+        "wh_schema_versions",
+        "NULL::int AS id, NULL::text AS library_version",
+    ),
+    (
+        "probe_campaigns",
+        "wh_dlq_probe_campaigns",
+        "NULL::text AS generation, NULL::timestamptz AS started_at",
+    ),
     (
         "emission_claims",
         "wh_unique_emission_claims",

@@ -66,6 +66,8 @@ pub struct WorkCounts {
     pub silent_poison: i64,
     /// Outbox rows to which the service's recovery gave an unreadable envelope type (facts §3.6).
     pub damaged: i64,
+    /// Outbox rows that aren't parked, and whose error shows that the broker rejects publishes.
+    pub rejected: i64,
     /// Rows that may need an operator but that no index finds: their lease has no expiry, or their
     /// grouping is overdue.
     pub hidden: i64,

@@ -21,12 +21,13 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::fragments::RECENT_GENERATIONS;
 
 queries! {
     HOLD = [include_str!("dispositions/hold.sql")], needs: ["wh_dead_letters"];
     GIVE_UP = [include_str!("dispositions/give_up.sql")], needs: ["wh_dead_letters"];
     SCHEDULE = [include_str!("dispositions/schedule.sql")], needs: ["wh_dead_letters"];
-    DISPOSITIONS_DECIDED = [include_str!("dispositions/decided.sql"), rows::UPDATE],
+    DISPOSITIONS_DECIDED = [RECENT_GENERATIONS, include_str!("dispositions/decided.sql"), rows::UPDATE],
         tables: ["wh_dead_letters"];
     NOTED = [include_str!("dispositions/noted.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
     SWEEPABLE = [include_str!("dispositions/sweepable.sql")], needs: ["wh_dead_letters"];

@@ -24,7 +24,7 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::instant::to_image_value;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement, statement_if};
-use crate::store::service::fragments::TO_REPLAY;
+use crate::store::service::fragments::{RECENT_GENERATIONS, TO_REPLAY};
 
 queries! {
     PARTITIONS = [include_str!("recovery/partitions.sql")],
@@ -74,8 +74,6 @@ queries! {
         WHERE d.dead_letter_id = ANY ($dead_letters)"],
         needs: ["wh_dead_letters"];
 }
-
-const RECENT_GENERATIONS: &str = include_str!("recovery/recent_generations.sql");
 
 #[derive(FromRow)]
 struct RecoveryResultRow {

@@ -173,19 +173,7 @@ impl Case for Dead {
                 "replay FILTER --include-postponed",
                 &[OwnHold, OthersHold, HeldWithSql, Imported, Compensated],
             ),
-            (
-                "dlq hold FILTER --until-deploy",
-                &[
-                    HeldByService,
-                    OthersHold,
-                    OthersHoldUntilDeploy,
-                    OthersPromotion,
-                    OthersRetryTime,
-                    HeldWithSql,
-                    Imported,
-                    Compensated,
-                ],
-            ),
+            ("dlq hold FILTER --until-deploy", DEAD_FOR_OTHERS),
             // These leave out only what needs no change.
             (
                 "dlq hold FILTER",

@@ -74,6 +74,7 @@ async fn shared_dead_letters_of_several_services_have_no_known_owner(db: TestDat
 
     add_billing_service(&db).await;
     run(&db, &["unhold", &id]).expect_status(2);
-    let shared = run(&db, &["give-up", &id, "--schema", "orders_svc"]).expect_status(0);
-    screens.add(&shared);
+    let give_up = ["give-up", &id, "--schema", "orders_svc"];
+    screens.add(&run(&db, &give_up).expect_status(6));
+    run(&db, &[&give_up[..], &["--assume-own"]].concat()).expect_status(0);
 }

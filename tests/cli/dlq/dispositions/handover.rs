@@ -219,19 +219,11 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
 
         assert_eq!(before, db.checksum_wh_tables().await);
 
-        // Giving up another service's dead letter needs no flag, but the report names its owner.
-        let output = run(
-            &db,
-            &["give-up", &id, "--schema", "orders_svc", "-o", "json"],
-        )
-        .expect_status(0);
-        assert!(
-            output.json()["data"][0]["warnings"]
-                .to_string()
-                .contains("billing_svc"),
-            "{}",
-            output.stdout
-        );
+        // Only in a shared table is it the other service's only copy. Elsewhere, a warning suffices.
+        let status = if db.era() == Era::B { 6 } else { 0 };
+        let give_up = ["give-up", &id, "--schema", "orders_svc", "-o", "json"];
+        let output = run(&db, &give_up).expect_status(status);
+        output.assert_stdout_contains("billing_svc");
     }
 }
 

@@ -229,6 +229,7 @@ fn label_of_check(check: &'static str) -> &'static str {
         "paused-types" => "Paused types",
         "pending-approvals" => "Approvals",
         "poison" => "Failing messages",
+        "rejected-publishes" => "Rejected publishes",
         "rewinds" => "Rewinds",
         "roles" => "Instance roles",
         "runner" => "Runner",

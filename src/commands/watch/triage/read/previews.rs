@@ -14,6 +14,7 @@ use crate::changes::engine::preview::Preview;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::give_up::GiveUpVerb;
 use crate::changes::verbs::dead_letters::hold::HoldVerb;
+use crate::changes::verbs::dead_letters::purge::OwnerGuard;
 use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb};
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
@@ -104,6 +105,7 @@ pub async fn for_dead_letters(
     let replay = ReplayVerb::new(ReplayOptions::plain(will_prompt), &context.settings)?;
     let hold = HoldVerb::indefinite(NoteAuthor::with_reason(context)?);
     let give_up = GiveUpVerb {
+        guard: OwnerGuard::default(),
         author: NoteAuthor::with_reason(context)?,
     };
 

@@ -7,7 +7,8 @@ SELECT
     event.event_id IS NOT NULL AS is_stored,
     coalesce(m.source_table = 'wh_inbox' AND m.attempts_when_dlq > 0, false) AS was_claimed,
     -- The service and a promotion both put a sentence of their own before the row's error.
-    CASE WHEN is_received(m) THEN strpos(error_start(m.error_text) COLLATE "C", 'Lifecycle stage') > 0 END IS TRUE AS may_skip_receptors,
+    CASE WHEN is_received(m) THEN strpos(error_start(m.error_text) COLLATE "C", 'Lifecycle stage') > 0 END IS TRUE AS began_receptors,
+    m.dead_lettered_at,
 
     -- The body. The type of an offloaded message may already be that of the original one (facts §15.4).
     (is_projection_item(m) AND lacks_body(event.event_id)) IS TRUE AS body_gone,

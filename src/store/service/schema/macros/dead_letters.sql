@@ -124,11 +124,12 @@ letter_order_columns($letter) :=
     ARRAY[hashtext($letter.message_type COLLATE "C"), $letter.failure_reason, $letter.recovery_status,
           $letter.recovery_attempts] AS kind;
 
--- Its `retried_on_generations`, with its own generation and those in the table $generations added.
+-- Its `retried_on_generations`, with its own generation and those in the table $generations added. They go first,
+-- because the last element shows which generation has swept it.
 retried_on_also($letter, $generations) :=
-    $letter.retried_on_generations || ARRAY(
+    ARRAY(
         SELECT wanted.generation
         FROM (SELECT generation FROM $generations UNION SELECT $letter.generation) AS wanted
         WHERE array_position($letter.retried_on_generations, wanted.generation) IS NULL
         ORDER BY wanted.generation
-    );
+    ) || $letter.retried_on_generations;

@@ -170,3 +170,10 @@ stand_alone_mark() :=
     WHERE v.library_version LIKE 'stand-alone%' AND NOT EXISTS (SELECT FROM wh_schema_migrations)
     ORDER BY v.id DESC
     LIMIT 1;
+
+-- Whether its error shows that RabbitMQ rejects publishes, and it isn't parked (facts §18.9). The plain search spares
+-- most errors the regular expression.
+is_rejected_by_broker($row) :=
+    CASE WHEN strpos($row.error COLLATE "C", 'classId=60') > 0 AND has_long_wait($row) IS NOT TRUE
+         THEN $row.error COLLATE "default" ~ lasting_rejection()
+    END IS TRUE;

@@ -11,6 +11,7 @@ SELECT count(*) AS total,
        count(*) FILTER (WHERE w.tries >= $poison_tries) AS poison,
        count(*) FILTER (WHERE w.tries >= $poison_tries AND w.error IS NULL AND is_due(w)) AS silent_poison,
        count(*) FILTER (WHERE w.is_damaged) AS damaged,
+       count(*) FILTER (WHERE w.is_rejected) AS rejected,
        count(*) FILTER (
            WHERE is_leased_forever(w)
               OR w.coalesce_group IS NOT NULL AND is_overdue_for_grouping(w)

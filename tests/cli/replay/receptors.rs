@@ -1,0 +1,78 @@
+//! An instance skips the receptors that it has already begun for a message (facts §18.10).
+
+use uuid::Uuid;
+
+use super::{OUT_OF_ORDER, expect_refused_item, promote, replay};
+use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+
+const RECEPTOR_ERROR: &str = "Lifecycle stage PreInbox failed: System.TimeoutException: no answer";
+
+/// A dead letter whose row can be restored without loss.
+async fn restorable(db: &TestDatabase, error: &str) -> Uuid {
+    promote(db, db.insert(Row::inbox().failed(error)).await)
+}
+
+#[suite::test(each_era(C, EPlus))]
+async fn a_begun_receptor_is_refused_until_every_instance_has_restarted(db: TestDatabase) {
+    db.insert(Row::gone_instance()).await;
+    let old = db.insert(Row::live_instance()).await;
+    let letter = restorable(&db, RECEPTOR_ERROR).await;
+    db.insert(Row::live_instance().column("started_at", "now"))
+        .await;
+
+    let item = expect_refused_item(&db, letter, &[OUT_OF_ORDER], "receptors-skipped");
+    assert!(item.to_string().contains("dlq hold"), "{item}");
+
+    db.execute(&format!(
+        "DELETE FROM wh_service_instances WHERE instance_id = '{old}'"
+    ))
+    .await;
+    let replay = replay(&db, letter, &[OUT_OF_ORDER]).expect_status(0);
+    assert!(!(replay.stdout + &replay.stderr).contains("estart"));
+}
+
+#[suite::test(any_era)]
+async fn other_errors_need_no_restart_and_the_flag_overrides_it(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+
+    let other = restorable(&db, "System.TimeoutException: no answer").await;
+    replay(&db, other, &[OUT_OF_ORDER]).expect_status(0);
+
+    let begun = restorable(&db, RECEPTOR_ERROR).await;
+    replay(&db, begun, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(0);
+}
+
+#[suite::test(era(C))]
+async fn both_reasons_for_allow_lossy_are_named(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let letter = db.insert(DeadLetter::inbox().error(RECEPTOR_ERROR)).await;
+
+    let refusal = replay(&db, letter, &[OUT_OF_ORDER]).expect_status(6);
+
+    refusal.assert_stdout_contains("flags-lost");
+    refusal.assert_stdout_contains("An instance that may have tried it is still running");
+}
+
+#[suite::test(era(EPlus))]
+async fn the_service_is_not_left_to_skip_them_either(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let letter = db.insert(DeadLetter::inbox().error(RECEPTOR_ERROR)).await;
+    let run = |line: String| Whizbang::new(&db).args(line.split(' ')).run();
+
+    let shown = run(format!("dlq show {letter}"));
+    shown.assert_stdout_contains("may skip its receptors");
+    assert!(shown.next_steps()[0].contains("dlq hold"), "{shown:#?}");
+
+    run(format!("dlq hold {letter} --reason r --yes")).expect_status(0);
+    for verb in ["retry-by-service", "unhold"] {
+        let line = format!("dlq {verb} {letter} --dry-run -o json");
+        assert_eq!(
+            run(line.clone()).json()["data"][0]["code"],
+            "receptors-skipped"
+        );
+        assert!(run(line + " --allow-lossy").json()["data"][0]["code"].is_null());
+    }
+}

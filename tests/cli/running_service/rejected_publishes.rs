@@ -1,0 +1,100 @@
+//! While RabbitMQ rejects publishes, the service deletes messages as sent (facts §18.9).
+
+use uuid::Uuid;
+
+use super::{change, run};
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+
+const OK: i32 = 0;
+const CRITICAL: i32 = 2;
+
+/// An outbox row whose first attempt found that the broker had closed the channel.
+fn rejected(code: u16, class_and_method: &str) -> Row {
+    let error = format!(
+        "Already closed: The AMQP operation was interrupted: AMQP close-reason, initiated by \
+         Peer, code={code}, text='refused for exchange orders', {class_and_method}"
+    );
+    Row::outbox().failed(&error).attempts(1).scheduled_in("1m")
+}
+
+const PUBLISH: &str = "classId=60, methodId=40";
+
+#[suite::test(any_era(C, E, EPlus))]
+async fn a_rejected_publish_is_critical_until_its_message_is_parked(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let stream = Uuid::now_v7();
+    let id = db.insert(rejected(404, PUBLISH).stream(stream)).await;
+    db.insert(rejected(403, PUBLISH)).await;
+
+    run(&db, "check").expect_status(CRITICAL);
+    let overview = run(&db, "overview");
+    overview.assert_stdout_contains("RabbitMQ has rejected publishes");
+    assert!(!overview.stdout.contains("retried automatically"));
+    let blocked = run(&db, &format!("stream blocked {stream}"));
+    assert!(blocked.next_steps()[0].contains("park"), "{blocked:#?}");
+    assert!(!blocked.stdout.contains("whizbang promote"));
+    let retry = run(&db, &format!("retry {id} --dry-run"));
+    assert!((retry.stdout + &retry.stderr).contains("delete it as sent"));
+
+    let report = run(&db, "check rejected-publishes -o json").json();
+    let suggestion = report["data"][0]["command"].as_str().unwrap();
+    let pattern = suggestion.split('\'').nth(1).unwrap();
+    let park = change(&db, "park --table outbox").args(["--error-matches", pattern]);
+    assert_eq!(park.run().expect_status(0).json()["summary"]["done"], 2);
+    run(&db, "check rejected-publishes").expect_status(OK);
+}
+
+#[suite::test(any_era)]
+async fn other_errors_of_the_broker_prove_no_ongoing_loss(db: TestDatabase) {
+    db.insert(rejected(406, PUBLISH)).await;
+    db.insert(rejected(404, "classId=40, methodId=10")).await;
+    db.insert(rejected(404, PUBLISH).processed("-1m")).await;
+
+    run(&db, "check rejected-publishes").expect_status(OK);
+}
+
+#[suite::test(any_era(C, E, EPlus))]
+async fn no_list_reassures_or_releases_the_followers(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let stream = Uuid::now_v7();
+    let head = rejected(404, PUBLISH).attempts(10).stream(stream);
+    let head = db.insert(head.at("-2m")).await;
+    db.insert(Row::outbox().stream(stream).at("-1m")).await;
+
+    for list in ["poison list", "stream blocked"] {
+        let list = run(&db, list);
+        let screen = list.stdout + &list.stderr;
+        assert!(screen.contains("loses messages"), "{screen}");
+        assert!(screen.contains("whizbang park --table outbox"), "{screen}");
+        assert!(!screen.contains("whizbang promote") && !screen.contains("automatically"));
+    }
+
+    for (flags, warns) in [("", true), (" --with-followers", false)] {
+        let preview = run(&db, &format!("promote {head} --dry-run{flags}"));
+        let screen = preview.stdout + &preview.stderr;
+        assert_eq!(screen.contains("deleted as sent"), warns, "{screen}");
+    }
+}
+
+#[suite::test(any_era(C, EPlus))]
+async fn a_parked_message_loses_nothing(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    for until in ["infinity", "2h"] {
+        let stream = Uuid::now_v7();
+        let head = rejected(404, PUBLISH).scheduled_in(until).stream(stream);
+        db.insert(head.attempts(10).at("-2m")).await;
+        db.insert(Row::outbox().stream(stream).at("-1m")).await;
+
+        for line in [
+            "overview",
+            "stream blocked",
+            &format!("stream blocked {stream}"),
+        ] {
+            let screen = run(&db, line);
+            let screen = screen.stdout + &screen.stderr;
+            assert!(!screen.contains("loses messages"), "{screen}");
+            assert!(!screen.contains("whizbang park"), "{screen}");
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! The sweep with which every instance starts must not undo an operator's decision (facts §3.1).
+
+use uuid::Uuid;
+
+use super::change;
+use crate::support::data::{DeadLetter, GENERATION};
+use crate::support::database::TestDatabase;
+use crate::support::housekeeping::{deploy, sweep};
+
+const NEXT_GENERATION: &str = "whizbang/0.901.0";
+
+/// Whether the service will retry the dead letter within an hour.
+async fn is_due_soon(db: &TestDatabase, letter: Uuid) -> bool {
+    db.scalar(&format!(
+        "SELECT EXISTS (SELECT FROM fetch_dead_letters_due(now() + interval '1 hour', 10)
+                        WHERE dead_letter_id = '{letter}')"
+    ))
+    .await
+}
+
+#[suite::test(each_era(C, EPlus))]
+async fn a_retry_time_lasts_until_the_next_generation(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::perspective()).await;
+    let line = format!("dlq retry-by-service {letter} --at 2100-01-01T00:00:00Z");
+    change(&db, &line).run().expect_status(0);
+
+    sweep(&db, GENERATION).await;
+    assert!(!is_due_soon(&db, letter).await);
+
+    sweep(&db, NEXT_GENERATION).await;
+    assert!(is_due_soon(&db, letter).await);
+}
+
+#[suite::test(each_era(B, C, EPlus))]
+async fn a_hold_until_the_next_deploy_outlasts_a_restart(db: TestDatabase) {
+    let letter = || DeadLetter::outbox().column("error_fingerprint", "60eb09a6");
+    let pending = db.insert(letter()).await;
+    let needs_decision = db.insert(letter().status(2)).await;
+    let hold = || {
+        let line = format!("dlq hold {pending} {needs_decision} --until-deploy");
+        change(&db, &line).run().json()["summary"]["done"].clone()
+    };
+    assert_eq!(hold(), 2);
+    assert_eq!(hold(), 0);
+
+    sweep(&db, GENERATION).await;
+    assert!(!is_due_soon(&db, pending).await);
+    assert!(!is_due_soon(&db, needs_decision).await);
+
+    deploy(&db, NEXT_GENERATION).await;
+    assert!(is_due_soon(&db, pending).await);
+}
+
+#[suite::test(any_era(C, EPlus))]
+async fn the_schema_names_a_generation_that_has_no_dead_letter_yet(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::perspective()).await;
+    db.execute("INSERT INTO wh_schema_versions (library_version) VALUES ('0.901.0')")
+        .await;
+    let line = format!("dlq retry-by-service {letter} --at 2100-01-01T00:00:00Z");
+    change(&db, &line).run().expect_status(0);
+
+    sweep(&db, NEXT_GENERATION).await;
+
+    assert!(!is_due_soon(&db, letter).await);
+}
