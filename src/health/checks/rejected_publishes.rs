@@ -39,11 +39,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         });
     }
 
-    let messages = counted(count, "queued message has", "queued messages have");
-    let headline = "RabbitMQ has rejected publishes, which loses messages";
-    let message = format!("{headline} ({messages} that error)");
+    let messages = counted(count, "queued message", "queued messages");
+    let headline = "RabbitMQ has rejected publishes, so messages have been lost";
+    let message = format!("{headline} ({messages} with that error)");
     let remedy = format!(
-        "{ONGOING_LOSS} {messages} the error. Parking protects only those and their followers."
+        "{ONGOING_LOSS} Parking protects only the {messages} with that error, and any followers."
     );
     Ok(CheckReading::new(values, message, park_rejected())
         .with_advice(headline, None)
