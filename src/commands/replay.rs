@@ -108,7 +108,7 @@ impl ReplayArgs {
     }
 }
 
-/// Says that skipping these dead letters doesn't keep them in order, and how to hold them.
+/// Says that skipping these dead letters doesn't protect them, and how to hold them.
 fn warn_about_retries(
     context: &mut Context<'_>,
     letters: &BTreeMap<Uuid, SourceTable>,
@@ -139,8 +139,8 @@ fn warn_about_retries(
         letters.len()
     );
     let text = format!(
-        "The service will retry {count} of the skipped dead letters by itself, possibly out of \
-         order. {advice}"
+        "The service will retry {count} of the skipped dead letters by itself, with the same \
+         risk. {advice}"
     );
     context.warn_unless_in_job(&text);
 }

@@ -97,11 +97,61 @@ pub struct RerunEvidence {
     pub would_mix_stream: bool,
     /// The message was dead-lettered to wait for its stream to be restored from the archive.
     pub awaits_restore: bool,
-    /// Its error shows that an instance had begun to run its receptors, and that instance may still
-    /// be running (facts §18.10).
-    pub may_skip_receptors: bool,
+    pub likely_loss: Option<LikelyLoss>,
     /// The reason of the message's dead letter, if it has one.
     pub failure_reason: Option<FailureReason>,
+}
+
+/// What the service would probably lose if the message ran now, but not after a remedy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LikelyLoss {
+    /// Its error shows that an instance had begun to run its receptors, and that instance may still
+    /// be running (facts §18.10).
+    Receptors,
+    /// It returns to the outbox, and the error of this message shows that RabbitMQ may still reject
+    /// publishes (facts §18.9).
+    Publish { rejected: Uuid },
+}
+
+impl LikelyLoss {
+    pub fn objection(self, dead_letter_id: Uuid) -> Objection {
+        let hold = command!("dlq hold {dead_letter_id}");
+        let (code, message) = match self {
+            Self::Receptors => (
+                ObjectionCode::ReceptorsSkipped,
+                format!(
+                    "An instance that may have tried it is still running, and would complete it \
+                     without running its receptors. It has to be on hold until the service has \
+                     been restarted. If it isn't yet, run {hold}."
+                ),
+            ),
+            Self::Publish { rejected } => (
+                ObjectionCode::PublishesRejected,
+                format!(
+                    "The error of message {rejected} shows that RabbitMQ has rejected publishes. \
+                     Until the exchange or the permission is fixed, the service can delete this \
+                     one without delivering it. If it has been fixed, use {ALLOW_LOSSY}."
+                ),
+            ),
+        };
+        Objection::unless(ALLOW_LOSSY, code, message)
+    }
+
+    /// For the changes that have no flag to accept the loss.
+    pub fn warning(self) -> Warning {
+        match self {
+            Self::Receptors => Warning::new(
+                "Restart the service first. Otherwise, an instance that has already tried this \
+                 message will complete it without running its receptors.",
+                "Restart the service first, or it may skip their receptors.",
+            ),
+            Self::Publish { .. } => Warning::new(
+                "RabbitMQ has rejected publishes, so the service could delete this message \
+                 without delivering it.",
+                "RabbitMQ has rejected publishes, so they could be lost.",
+            ),
+        }
+    }
 }
 
 /// The lifecycle of a stream (facts §1.17).
@@ -207,24 +257,6 @@ pub fn out_of_order_objection(
         LaterRan::Unknown if route == RerunRoute::Replay => Some(unknown_order_objection()),
         LaterRan::Unknown | LaterRan::No | LaterRan::Unordered => None,
     }
-}
-
-/// Objects to requeuing a dead letter that [`may_skip_receptors`](RerunEvidence::may_skip_receptors).
-pub fn restart_objection(dead_letter_id: Uuid) -> Objection {
-    let message = format!(
-        "An instance that may have tried it is still running, and would complete it without \
-         running its receptors. It has to be on hold until the service has been restarted. If it isn't yet, run {}.",
-        command!("dlq hold {dead_letter_id}")
-    );
-    Objection::unless(ALLOW_LOSSY, ObjectionCode::ReceptorsSkipped, message)
-}
-
-pub fn restart_warning() -> Warning {
-    Warning::new(
-        "Restart the service first. Otherwise, an instance that has already tried this message \
-         will complete it without running its receptors.",
-        "Restart the service first, or it may skip their receptors.",
-    )
 }
 
 pub fn unknown_order_objection() -> Objection {

@@ -15,7 +15,7 @@ use crate::output::format::{Column, Field, NestedRows};
 use crate::store::service::partial_reads::TablePart;
 
 /// The order in which to deal with equally severe checks.
-const CHECKS_BY_URGENCY: [&str; 32] = [
+const CHECKS_BY_URGENCY: [&str; 34] = [
     "standby",
     "rejected-publishes",
     "instances",
@@ -25,6 +25,8 @@ const CHECKS_BY_URGENCY: [&str; 32] = [
     "roles",
     "damaged-messages",
     "lossy-recovery",
+    "rejected-retries",
+    "skipped-receptors",
     "event-bodies",
     "paused-types",
     "blocked-streams",
@@ -53,6 +55,15 @@ const CHECKS_BY_URGENCY: [&str; 32] = [
 /// The checks that usually fail because of another problem. They follow the equally severe
 /// problems that may have caused them.
 const SYMPTOM_CHECKS: [&str; 2] = ["oldest", "backlog"];
+
+/// The checks that find messages which the service's own retry would harm. Each suggests a park or
+/// a hold.
+pub const HARMFUL_RETRY_CHECKS: [&str; 4] = [
+    "rejected-publishes",
+    "rejected-retries",
+    "lossy-recovery",
+    "skipped-receptors",
+];
 
 /// A problem that needs an operator, with the command to start with.
 pub struct AttentionItem<'f> {
@@ -255,15 +266,18 @@ pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {
     })
 }
 
+/// Whether retries can lose messages, so that no screen may present them as harmless.
+fn are_retries_harmful(vitals: &ServiceVitals) -> bool {
+    vitals.check_results.iter().any(|result| {
+        HARMFUL_RETRY_CHECKS.contains(&result.name)
+            && matches!(result.state, CheckState::Warning | CheckState::Critical)
+    })
+}
+
 /// Describes what the service will retry automatically. Returns `None` if there is nothing, or if
 /// the service is not claiming work.
 pub fn describe_automatic_retries(vitals: &ServiceVitals) -> Option<String> {
-    // Don't present retries as harmless while they can lose messages.
-    let are_retries_harmful = vitals.check_results.iter().any(|result| {
-        ["rejected-publishes", "lossy-recovery"].contains(&result.name)
-            && matches!(result.state, CheckState::Warning | CheckState::Critical)
-    });
-    if are_retries_harmful || vitals.circumstances.as_ref()?.standstill_reason().is_some() {
+    if are_retries_harmful(vitals) || vitals.circumstances.as_ref()?.standstill_reason().is_some() {
         return None;
     }
 
@@ -301,7 +315,7 @@ pub fn describe_automatic_retries(vitals: &ServiceVitals) -> Option<String> {
 pub fn describe_slow_retries(vitals: &ServiceVitals) -> Option<String> {
     let count = vitals.dead_letters.as_ref()?.retried_automatically();
     let is_running = vitals.circumstances.as_ref()?.standstill_reason().is_none();
-    if count == 0 || !is_running {
+    if count == 0 || !is_running || are_retries_harmful(vitals) {
         return None;
     }
 

@@ -10,7 +10,7 @@ use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::{ChangeAction, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::replay::late_types::LateTypes;
-use crate::domain::rerun::{self, MessageSource, RerunEvidence, RerunRoute};
+use crate::domain::rerun::{self, LikelyLoss, MessageSource, RerunEvidence, RerunRoute};
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::closed::{INCLUDE_CLOSED_SAGAS, MessageIdentity, MessageStop};
 use crate::domain::tables::WorkTable;
@@ -185,22 +185,24 @@ async fn check_evidence<V: Verb>(
             };
             let objections = rerun::objections(evidence, message.route);
             let id = message.source.id();
-            let may_skip_receptors = evidence.may_skip_receptors;
+            let likely_loss = evidence.likely_loss;
             item.objections.splice(position..position, objections);
 
-            if may_skip_receptors {
-                match verb.action() {
+            match (likely_loss, verb.action()) {
+                // An edited copy has a new id, and a hold ends with a deploy.
+                (None, _)
+                | (Some(LikelyLoss::Receptors), ChangeAction::Edit)
+                | (_, ChangeAction::Hold) => {}
+                (
+                    Some(loss),
                     ChangeAction::Replay
+                    | ChangeAction::Edit
                     | ChangeAction::RetryByService
                     | ChangeAction::Unhold
                     | ChangeAction::Sweep
-                    | ChangeAction::ReleaseCohort => {
-                        item.objections.push(rerun::restart_objection(id));
-                    }
-                    // An edited copy has a new id, and a hold ends with a deploy.
-                    ChangeAction::Edit | ChangeAction::Hold => {}
-                    _ => item.warnings.insert(0, rerun::restart_warning()),
-                }
+                    | ChangeAction::ReleaseCohort,
+                ) => item.objections.push(loss.objection(id)),
+                (Some(loss), _) => item.warnings.insert(0, loss.warning()),
             }
         }
     }

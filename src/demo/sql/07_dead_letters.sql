@@ -78,6 +78,10 @@ UPDATE wh_dead_letters
 SET message_type = replace(message_type, '1.42.0.0', '1.41.3.0'), envelope = replace(envelope::text, '1.42.0.0', '1.41.3.0')::jsonb
 WHERE generation <> pg_temp.generation();
 
+-- The recent bugs were hit before any receptor ran, so the service can safely retry them.
+UPDATE wh_dead_letters AS l SET error_text = replace(l.error_text, 'Lifecycle stage PostInbox failed: ', '')
+FROM death AS d WHERE l.dead_letter_id = d.dead_letter_id AND d.n <= 172 AND d.cause = 'bug';
+
 -- The service has yet to retry the recent ones, if their reason allows it. The others wait for a person.
 UPDATE wh_dead_letters AS l SET recovery_attempts = 1
 FROM death AS d WHERE l.dead_letter_id = d.dead_letter_id AND d.n > 172 AND l.failure_reason = 5;

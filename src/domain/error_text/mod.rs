@@ -72,6 +72,9 @@ pub fn error_label(text: &str) -> Option<String> {
     brief::label(ErrorText::parse(text).chains.first()?)
 }
 
+/// How the error of a receptor begins.
+pub const RECEPTOR_FAILURE: &str = "Lifecycle stage";
+
 /// Whether RabbitMQ has rejected a publish. It reports that on a later message (facts §18.9).
 pub fn is_about_earlier_message(text: &str) -> bool {
     text.contains("classId=60, methodId=40")

@@ -155,6 +155,8 @@ pub enum ObjectionCode {
     Processed,
     #[strum(message = "Their saved rows are no longer in the audit log.")]
     Pruned,
+    #[strum(message = "RabbitMQ has rejected publishes, so they could be lost.")]
+    PublishesRejected,
     #[strum(message = "Their messages were requeued before, and have probably run.")]
     RanSince,
     #[strum(message = "Their receptors would be skipped, so hold them until the service restarts.")]

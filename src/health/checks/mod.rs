@@ -44,6 +44,8 @@ use crate::store::{ReadTx, Statement};
 /// Every check, in the order in which they are run and shown.
 pub const CHECKS: &[HealthCheck] = &[
     standby::CHECK,
+    recovery::RECEPTORS,
+    recovery::REJECTED,
     dead_letters::CHECK,
     recovery::AT_RISK,
     recovery::DAMAGED,
@@ -93,9 +95,8 @@ impl HealthCheck {
     /// check's numbers are then lower bounds.
     pub fn table_part(&self) -> Option<TablePart> {
         match self.name {
-            "dead-letters" | "lossy-recovery" | "damaged-deliveries" | "detached-letters" => {
-                Some(TablePart::DeadLetters)
-            }
+            "dead-letters" | "lossy-recovery" | "skipped-receptors" | "rejected-retries"
+            | "damaged-deliveries" | "detached-letters" => Some(TablePart::DeadLetters),
             "oldest" | "poison" | "blocked-streams" | "backlog" | "damaged-messages"
             | "rejected-publishes" => Some(TablePart::Outbox),
             _ => None,

@@ -4,11 +4,16 @@
 
 use super::{CheckOptions, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
+use crate::domain::error_text::RECEPTOR_FAILURE;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::service::dead_letters::{damage, totals};
+use crate::store::service::health::instances;
+use crate::store::service::messages::rejections;
 use crate::store::service::work_rows::overview;
 use crate::store::{ReadTx, Statement};
+
+const HOLD_OUTBOX_RETRIES: &str = "dlq hold --table outbox --status will-be-retried";
 
 pub(super) const AT_RISK: HealthCheck = HealthCheck {
     name: "lossy-recovery",
@@ -20,6 +25,36 @@ pub(super) const AT_RISK: HealthCheck = HealthCheck {
     )],
     prefetch: |tx, options| prefetch_totals(tx, options, looks_for_damage(options)),
     run: |tx, cache| Box::pin(count_at_risk(tx, cache)),
+};
+
+pub(super) const RECEPTORS: HealthCheck = HealthCheck {
+    name: "skipped-receptors",
+    measures: &[MeasureDefinition::count(
+        "skipped-receptors",
+        "0",
+        "100",
+        "Inbox dead letters that the service will retry without running their receptors, unless \
+         it is restarted first.",
+    )],
+    prefetch: |tx, options| prefetch_totals(tx, options, looks_for_damage(options)),
+    run: |tx, cache| Box::pin(count_skipped_receptors(tx, cache)),
+};
+
+pub(super) const REJECTED: HealthCheck = HealthCheck {
+    name: "rejected-retries",
+    measures: &[MeasureDefinition::count(
+        "rejected-retries",
+        "0",
+        "100",
+        "Outbox dead letters that the service will retry, although RabbitMQ has rejected \
+         publishes and may still do so.",
+    )],
+    prefetch: |tx, options| {
+        let mut queries = prefetch_totals(tx, options, looks_for_damage(options));
+        queries.extend(looks_for_damage(options).then(|| rejections::query(tx)));
+        queries
+    },
+    run: |tx, cache| Box::pin(count_rejected_retries(tx, cache)),
 };
 
 pub(super) const DAMAGED: HealthCheck = HealthCheck {
@@ -103,8 +138,82 @@ async fn count_at_risk(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
     let remedy = "This version sends outbox messages in a form that receivers can't read. Hold \
                   them, and replay them when the cause is gone. Check that the replay's preview \
                   includes no other held messages.";
-    let command = "dlq hold --table outbox --status pending";
-    Ok(reading(count, was_requested, message, command, remedy))
+    Ok(reading(
+        count,
+        was_requested,
+        message,
+        HOLD_OUTBOX_RETRIES,
+        remedy,
+    ))
+}
+
+async fn count_skipped_receptors(
+    tx: &mut ReadTx<'_>,
+    cache: &mut ServiceCache,
+) -> Result<CheckReading> {
+    let was_requested = cache.options.requested_by_name;
+    if !looks_for_damage(&cache.options) {
+        return Ok(CheckReading::omitted());
+    }
+
+    let may_have_any = match cache.dead_letters(tx).await {
+        // The `dead-letters` check already reports this error.
+        Err(_) if !was_requested => return Ok(CheckReading::omitted()),
+        totals => totals?.retries_begun_receptors(),
+    };
+    let mut count = 0;
+    let mut command = String::new();
+    if may_have_any && let Some(since) = instances::fetch_running_since(tx).await? {
+        count = damage::count_skipped_receptors(tx, since).await?;
+        command = format!(
+            "dlq hold --table inbox --status will-be-retried --since {} \
+             --error-matches '^{RECEPTOR_FAILURE}'",
+            since.rfc3339_seconds()
+        );
+    }
+
+    let message = counted(
+        count,
+        "dead letter may be retried without its receptors",
+        "dead letters may be retried without their receptors",
+    );
+    let remedy = "An instance skips the receptors that it has tried before. Hold the dead letters, \
+                  restart the service, and then replay them.";
+    Ok(reading(count, was_requested, message, &command, remedy))
+}
+
+async fn count_rejected_retries(
+    tx: &mut ReadTx<'_>,
+    cache: &mut ServiceCache,
+) -> Result<CheckReading> {
+    let was_requested = cache.options.requested_by_name;
+    if !looks_for_damage(&cache.options) {
+        return Ok(CheckReading::omitted());
+    }
+
+    let mut count = match cache.dead_letters(tx).await {
+        // The `dead-letters` check already reports this error.
+        Err(_) if !was_requested => return Ok(CheckReading::omitted()),
+        totals => totals?.outbox_retry_count(),
+    };
+    if count > 0 && rejections::find_unresolved(tx).await?.is_none() {
+        count = 0;
+    }
+
+    let message = counted(
+        count,
+        "dead letter could be lost in the service's retry",
+        "dead letters could be lost in the service's retry",
+    );
+    let remedy = "RabbitMQ has rejected publishes. Unless the exchange or the permission has been \
+                  fixed, hold the dead letters, and replay them after the fix.";
+    Ok(reading(
+        count,
+        was_requested,
+        message,
+        HOLD_OUTBOX_RETRIES,
+        remedy,
+    ))
 }
 
 async fn count_damaged(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {

@@ -75,29 +75,15 @@ fn a_script_can_replay_the_first_dead_letters_of_the_list() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
 
-    let mut awaiting_restart = Vec::new();
     let first = demo.run_on_profile(&["dlq", "list", "--limit", "5", "-o", "ids"]);
     for id in first.expect_status(0).stdout.lines() {
-        let replay = demo.run_on_profile(&["replay", id, "--reason", "test", "--yes"]);
-        if replay.stdout.contains("without running its receptors") {
-            demo.run_on_profile(&["dlq", "hold", id, "--reason", "test", "--yes"])
-                .expect_status(0);
-            awaiting_restart.push(id.to_owned());
-        } else {
-            replay.expect_status(0);
-        }
+        demo.run_on_profile(&["replay", id, "--reason", "test", "--yes"])
+            .expect_status(0);
     }
-    assert!((1..5).contains(&awaiting_restart.len()));
 
     // Whether the others are in order is unknown, although whizbang created the demo's tables.
     let outage = demo.run_on_profile(&["replay", "--group", "60eb09a6", "--dry-run"]);
     outage.assert_stdout_contains("--allow-unknown-order");
-
-    demo.run(&["demo", "work"]).expect_status(0);
-    for id in &awaiting_restart {
-        let preview = demo.run_on_profile(&["replay", id, "--dry-run"]);
-        assert!(!preview.expect_status(0).stdout.contains("receptors"));
-    }
 }
 
 #[suite::test]

@@ -6,7 +6,7 @@ use super::{OUT_OF_ORDER, expect_refused_item, promote, replay};
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::row::Row;
+use crate::support::row::{Row, time};
 
 const RECEPTOR_ERROR: &str = "Lifecycle stage PreInbox failed: System.TimeoutException: no answer";
 
@@ -75,4 +75,32 @@ async fn the_service_is_not_left_to_skip_them_either(db: TestDatabase) {
         );
         assert!(run(line + " --allow-lossy").json()["data"][0]["code"].is_null());
     }
+}
+
+#[suite::test(each_era(C, EPlus))]
+async fn a_retry_that_would_skip_them_is_reported_until_it_is_held(db: TestDatabase) {
+    let run = |line: &str| Whizbang::new(&db).args(line.split(' ')).run();
+    let begun = || DeadLetter::inbox().error(RECEPTOR_ERROR);
+    let letter = db.insert(begun().at("-1m")).await;
+    run("check skipped-receptors").expect_status(0);
+
+    db.insert(Row::live_instance().column("started_at", time("-1h")))
+        .await;
+    db.insert(begun().at("-2h")).await;
+    let mention = DeadLetter::inbox().error("ContractException: no Lifecycle stage 7");
+    db.insert(mention.at("-1m")).await;
+
+    let overview = run("overview");
+    overview.assert_stdout_contains("1 dead letter may be retried without its receptors");
+    assert!(!overview.stdout.contains("retried automatically"));
+    let skipped = run(&format!("replay {letter} {OUT_OF_ORDER} --dry-run"));
+    assert!(skipped.stderr.contains("will retry 1 of"), "{skipped:#?}");
+
+    let report = run("check skipped-receptors -o json").json();
+    let suggestion = report["data"][0]["command"].as_str().unwrap();
+    let words = shlex::split(&suggestion.replace("'..'", "r")).unwrap();
+    let hold = Whizbang::new(&db).args(&words[1..]);
+    let hold = hold.args(["--yes", "-o", "json"]).run();
+    assert_eq!(hold.json()["summary"]["done"], 1);
+    run("check skipped-receptors").expect_status(0);
 }

@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use super::{change, run};
+use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
@@ -97,4 +98,51 @@ async fn a_parked_message_loses_nothing(db: TestDatabase) {
             assert!(!screen.contains("whizbang park"), "{screen}");
         }
     }
+}
+
+#[suite::test(any_era(C, E, EPlus))]
+async fn a_replay_is_refused_until_the_rejection_is_old(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let failed = db.insert(rejected(404, PUBLISH)).await;
+    let outbox = db.insert(DeadLetter::outbox()).await;
+    let inbox = db.insert(DeadLetter::inbox()).await;
+    let code = |letter: Uuid, flags: &str| {
+        let line = format!("replay {letter} --allow-out-of-order --dry-run -o json{flags}");
+        run(&db, &line).json()["data"][0]["code"].clone()
+    };
+
+    assert_eq!(code(outbox, ""), "publishes-rejected");
+    assert_ne!(code(inbox, ""), "publishes-rejected");
+    assert!(code(outbox, " --allow-lossy").is_null());
+
+    for verb in ["park", "unpark"] {
+        change(&db, &format!("{verb} {failed}"))
+            .run()
+            .expect_status(0);
+        assert_eq!(code(outbox, ""), "publishes-rejected", "{verb}");
+    }
+
+    let promote = change(&db, &format!("promote {failed}"));
+    promote.run().expect_status(0);
+    assert_eq!(code(outbox, ""), "publishes-rejected");
+
+    db.execute("UPDATE wh_dead_letters SET dead_lettered_at = now() - interval '1 hour'")
+        .await;
+    assert!(code(outbox, "").is_null());
+}
+
+#[suite::test(any_era(E, EPlus))]
+async fn the_retries_of_dead_letters_are_reported_even_after_a_park(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    db.insert(DeadLetter::outbox()).await;
+    run(&db, "check rejected-retries").expect_status(OK);
+
+    db.insert(rejected(404, PUBLISH).parked()).await;
+    let overview = run(&db, "overview");
+    overview.assert_stdout_contains("1 dead letter could be lost");
+    assert!(!overview.stdout.contains("retried automatically"));
+
+    let hold = change(&db, "dlq hold --table outbox --status will-be-retried");
+    hold.run().expect_status(0);
+    run(&db, "check rejected-retries").expect_status(OK);
 }

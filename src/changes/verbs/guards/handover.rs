@@ -49,7 +49,7 @@ overrides! {
         /// Include messages that would run before an earlier dead letter of their stream, or after
         /// newer messages
         allow_out_of_order = "allow-out-of-order",
-        /// Include messages that the service's retry would damage, or whose receptors it would skip
+        /// Include messages that the service's retry could damage or lose, or whose receptors it would skip
         allow_lossy = "allow-lossy",
         /// Include messages of sagas that have ended or were compensated
         include_closed_sagas = "include-closed-sagas",

@@ -29,8 +29,8 @@ overrides! {
         resend = "resend",
         /// Include scheduled messages that must run only once
         break_at_most_once = "break-at-most-once",
-        /// Include messages whose tenant, kind or event flags can't be restored, or whose receptors
-        /// would be skipped
+        /// Include messages whose tenant, kind or event flags can't be restored, whose receptors
+        /// would be skipped, or that the broker could lose
         allow_lossy = "allow-lossy",
         /// Include messages if nothing shows whether newer ones of their stream have already run
         allow_unknown_order = "allow-unknown-order",

@@ -14,7 +14,7 @@ use crate::changes::{ConfiguredGuards, ItemBatch, Verb};
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::SuggestedFlags;
 use crate::domain::objection::{Objection, ObjectionCode};
-use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
+use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, LikelyLoss, MAX_INCARNATIONS};
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -25,8 +25,7 @@ const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The previewed result of replaying a dead letter without override flags.
 #[derive(Clone, Debug)]
 pub struct ReplayPreview {
-    /// Whether a running instance might skip its receptors.
-    pub needs_restart: bool,
+    pub likely_loss: Option<LikelyLoss>,
     pub is_replayable: bool,
     /// The effect, or the reasons for the refusal, as whole sentences.
     pub explanation: String,
@@ -86,10 +85,7 @@ impl ReplayPreview {
             is_foreign: item.has_objection(ObjectionCode::Foreign),
             is_futile: item.has_objection(ObjectionCode::BodyMissing)
                 || item.has_objection(ObjectionCode::StreamMixed),
-            needs_restart: item
-                .facts
-                .as_ref()
-                .is_some_and(|it| it.message.evidence.may_skip_receptors),
+            likely_loss: (item.facts.as_ref()).and_then(|it| it.message.evidence.likely_loss),
             is_redundant: is_handover && is_due,
             was_edited: item.has_objection(ObjectionCode::Edited),
         }

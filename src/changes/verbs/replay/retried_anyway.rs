@@ -1,5 +1,5 @@
-//! Keeps track of the dead letters that a replay skips because of their order, although the service
-//! will retry them by itself.
+//! Keeps track of the dead letters that a replay skips because of their order or a likely loss,
+//! although the service will retry them by itself.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::plan::ReplayItem;
 use crate::domain::change::PlannedItem;
-use crate::domain::objection::Objection;
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::SourceTable;
 
@@ -26,8 +26,14 @@ impl RetriedAnyway {
             let Some(replay) = &item.facts else { continue };
             let letter = &replay.message.choice.chosen.letter;
 
-            let is_about_order = |objection: &Objection| objection.flag == Some(ALLOW_OUT_OF_ORDER);
-            if item.remaining_objections(overrides).any(is_about_order)
+            let applies_to_retry = |objection: &Objection| {
+                objection.flag == Some(ALLOW_OUT_OF_ORDER)
+                    || matches!(
+                        objection.code,
+                        ObjectionCode::ReceptorsSkipped | ObjectionCode::PublishesRejected
+                    )
+            };
+            if item.remaining_objections(overrides).any(applies_to_retry)
                 && letter.automatic_retry_at().is_some()
                 && !letter.is_handed_over()
                 && let Some(table) = SourceTable::from_wh_name(&letter.source_table)

@@ -6,7 +6,7 @@ use crate::changes::verbs::replay::ReplayPreview;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::Postponer;
-use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
+use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, LikelyLoss, MAX_INCARNATIONS};
 use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
 
 pub(super) struct ReplayAdvice {
@@ -52,9 +52,16 @@ impl ReplayAdvice {
             _ if runs_once => {
                 with_obstacle("Check first whether it took effect, because it must run only once.")
             }
-            (Some(replay), _) if replay.needs_restart && details.favors_replay() => {
-                with_obstacle("Restart the service before you replay it.")
-            }
+            (
+                Some(ReplayPreview {
+                    likely_loss: Some(loss),
+                    ..
+                }),
+                _,
+            ) if details.favors_replay() => with_obstacle(match loss {
+                LikelyLoss::Receptors => "Restart the service before you replay it.",
+                LikelyLoss::Publish { .. } => "Don't replay it yet.",
+            }),
             (None, _) if details.favors_replay() => only("A replay could not be checked."),
             (Some(replay), _) if details.favors_replay() => {
                 match advise_on_replay(replay, details.state) {

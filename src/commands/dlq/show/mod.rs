@@ -24,6 +24,7 @@ use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
 use crate::domain::filter::MessageFilter;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::rerun::LikelyLoss;
 use crate::domain::signature::signature;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
@@ -333,10 +334,13 @@ pub struct DeadLetterDetails {
 }
 
 impl DeadLetterDetails {
-    /// Whether the service will retry it by itself, on an instance that would skip its receptors.
-    fn may_lose_receptors(&self) -> bool {
-        matches!(self.state, DeadLetterState::WillBeRetried(_))
-            && self.replay.as_ref().is_some_and(|it| it.needs_restart)
+    /// What would probably be lost in the service's own retry, if there will be one.
+    fn loss_in_retry(&self) -> Option<LikelyLoss> {
+        let will_be_retried = matches!(self.state, DeadLetterState::WillBeRetried(_));
+        self.replay
+            .as_ref()?
+            .likely_loss
+            .filter(|_| will_be_retried)
     }
 
     fn new(

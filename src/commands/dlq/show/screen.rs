@@ -16,6 +16,7 @@ use crate::domain::outcome::Doubt;
 use crate::domain::recovery_policy::{
     AT_NEXT_SCAN, BUSY_SERVICE_NOTE, PolicyStep, RecoveryEndState, next_step,
 };
+use crate::domain::rerun::LikelyLoss;
 use crate::domain::signature::{ErrorGroupKey, signature};
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
 use crate::reporting::columns::{ERROR, dead_letter_state_cell, queue_name};
@@ -105,8 +106,15 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
 
     let damage = if details.was_damaged_by_retry {
         Some(WAS_DAMAGED)
-    } else if details.may_lose_receptors() {
-        Some("Unless the service is restarted first, that retry may skip its receptors.")
+    } else if let Some(loss) = details.loss_in_retry() {
+        Some(match loss {
+            LikelyLoss::Receptors => {
+                "Unless the service is restarted first, that retry may skip its receptors."
+            }
+            LikelyLoss::Publish { .. } => {
+                "RabbitMQ has rejected publishes. Unless that is fixed first, the retry may lose it."
+            }
+        })
     } else {
         details.is_damaged_by_retry.then_some(
             "This version of the service would send it in a form that receivers can't read. \

@@ -6,7 +6,7 @@ use crate::domain::dead_letter::NextRecovery;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::PostponementKind;
-use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
+use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, LikelyLoss, MAX_INCARNATIONS};
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::NextStep;
 use crate::store::service::dead_letters::successors::SuccessorFate;
@@ -99,8 +99,12 @@ fn add_step_for_state(
     if details.letter().is_detached || has_probably_run {
         let give_up = command!("dlq give-up {id}");
         steps.insert(0, (give_up, "close it, so that it can't run again"));
-    } else if details.may_lose_receptors() {
-        steps.insert(0, (command!("dlq hold {id}"), "hold it until a restart"));
+    } else if let Some(loss) = details.loss_in_retry() {
+        let purpose = match loss {
+            LikelyLoss::Receptors => "hold it until a restart",
+            LikelyLoss::Publish { .. } => "hold it until the broker is fixed",
+        };
+        steps.insert(0, (command!("dlq hold {id}"), purpose));
     } else if details.is_back_in_queue() {
         let show = command!("message show {}", details.letter().source_id);
         steps.push((show, "look at its message"));

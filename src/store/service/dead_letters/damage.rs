@@ -1,9 +1,11 @@
-//! Finds the outbox messages that the recovery of an older service has damaged (facts §16.5).
+//! Finds the outbox messages that the recovery of an older service has damaged (facts §16.5), and
+//! the inbox messages whose receptors a recovery would skip (facts §18.10).
 
 use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
+use crate::base::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
@@ -19,6 +21,13 @@ queries! {
         SELECT count(*)
         FROM dead_letters_part AS d
         JOIN damaged_deliveries AS sent ON sent.dead_letter_id = d.dead_letter_id"],
+        needs: ["wh_dead_letters"];
+
+    COUNT_SKIPPED = ["
+        SELECT count(*)
+        FROM dead_letters_part AS d
+        WHERE d.dead_lettered_at > $running_since AND state_of(d) = 'will-be-retried'
+          AND has_begun_receptors(d)"],
         needs: ["wh_dead_letters"];
 }
 
@@ -52,4 +61,14 @@ pub async fn count_sent(tx: &mut ReadTx<'_>) -> Result<Option<i64>> {
 
     let (count,) = tx.fetch_one("count the damaged messages", query).await?;
     Ok(Some(count))
+}
+
+/// Counts the dead letters that the service will retry, although an instance that has been running
+/// since this time would skip their receptors.
+pub async fn count_skipped_receptors(tx: &mut ReadTx<'_>, running_since: Instant) -> Result<i64> {
+    let query = statement(COUNT_SKIPPED)
+        .param("running_since", running_since)
+        .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::DeadLetters));
+    let (count,) = tx.fetch_one("look for failed receptors", query).await?;
+    Ok(count)
 }

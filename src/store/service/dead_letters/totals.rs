@@ -13,6 +13,7 @@ use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::status::RecoveryStatus;
+use crate::domain::tables::SourceTable;
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
@@ -39,6 +40,8 @@ struct TotalsBucket {
     count: i64,
     /// How many of them an ordinary deploy wouldn't retry.
     outlasts_deploy: i64,
+    /// Whether any of them is pending, and has failed in a receptor.
+    has_begun_receptors: bool,
     oldest: Instant,
     newest: Instant,
 }
@@ -161,6 +164,20 @@ impl DeadLetterVitals {
         self.sum(|bucket| bucket.will_be_retried() && self.rules.damages(&bucket.source_table))
     }
 
+    /// Counts the dead letters that the service will recover into its outbox.
+    pub fn outbox_retry_count(&self) -> i64 {
+        self.sum(|bucket| {
+            let table = SourceTable::from_wh_name(&bucket.source_table);
+            bucket.will_be_retried() && table == Some(SourceTable::Outbox)
+        })
+    }
+
+    /// Whether the service will recover any dead letter that has failed in a receptor.
+    pub fn retries_begun_receptors(&self) -> bool {
+        let mut buckets = self.buckets.iter();
+        buckets.any(|bucket| bucket.will_be_retried() && bucket.has_begun_receptors)
+    }
+
     pub fn needs_decision_count(&self) -> i64 {
         self.sum(|bucket| bucket.state == DeadLetterState::NeedsDecision)
     }
@@ -254,6 +271,7 @@ impl FromRow<'_, PgRow> for TotalsBucket {
             hours_ago: hours_ago.and_then(|ago| usize::try_from(ago).ok()),
             count: row.try_get("count")?,
             outlasts_deploy: row.try_get("outlasts_deploy")?,
+            has_begun_receptors: row.try_get("has_begun_receptors")?,
             oldest: row.try_get("oldest")?,
             newest: row.try_get("newest")?,
         })

@@ -6,6 +6,7 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use crate::base::instant::Instant;
 use crate::domain::diagnosis::InstanceFacts;
 use crate::error::Result;
 use crate::store::postgres::failure::LIVENESS_FUNCTION;
@@ -49,6 +50,12 @@ pub fn list_query(tx: &ReadTx<'_>) -> Statement {
     } else {
         statement(ALIVE_BY_SIGNS)
     }
+}
+
+/// Fetches the earliest time at which one of the live instances started.
+pub async fn fetch_running_since(tx: &mut ReadTx<'_>) -> Result<Option<Instant>> {
+    let live = list(tx).await?.into_iter().filter(|instance| instance.live);
+    Ok(live.map(|instance| instance.started_at).min())
 }
 
 /// Fetches the ids of the instances that are alive.

@@ -5,6 +5,7 @@ pub mod contents;
 pub mod journey;
 pub mod other_ids;
 mod other_tables;
+pub mod rejections;
 pub mod rerun;
 pub mod search;
 pub mod short_ids;

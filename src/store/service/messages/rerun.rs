@@ -6,10 +6,12 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use super::rejections;
 use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::rerun::{
-    MessageSource, RerunEvidence, StreamLifecycle, StreamPurge, StreamRestore, SupersedingEvent,
+    LikelyLoss, MessageSource, RerunEvidence, StreamLifecycle, StreamPurge, StreamRestore,
+    SupersedingEvent,
 };
 use crate::domain::tables::SourceTable;
 use crate::error::Result;
@@ -165,14 +167,18 @@ async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<Evidence
 
     let mut running_since = None;
     if rows.iter().any(|row| row.began_receptors) {
-        let live = instances::list(tx).await?.into_iter().filter(|it| it.live);
-        running_since = live.map(|instance| instance.started_at).min();
+        running_since = instances::fetch_running_since(tx).await?;
+    }
+    let mut rejected = None;
+    if rows.iter().any(RerunEvidenceRow::is_outbox_letter) {
+        rejected = rejections::find_unresolved(tx).await?;
     }
 
     let into_entry = |row: RerunEvidenceRow| {
+        let loss = row.likely_loss(running_since, rejected);
         (
             row.id,
-            row.into_evidence(knows_archive, refuses_mixing, running_since),
+            row.into_evidence(knows_archive, refuses_mixing, loss),
         )
     };
     Ok(rows.into_iter().map(into_entry).collect())
@@ -206,19 +212,31 @@ struct RerunEvidenceRow {
 }
 
 impl RerunEvidenceRow {
-    /// Whether an instance that has been running since this time may have begun its receptors.
-    fn may_be_remembered(&self, running_since: Option<Instant>) -> bool {
+    fn is_outbox_letter(&self) -> bool {
+        self.dead_lettered_at.is_some()
+            && SourceTable::from_wh_name(&self.source_table) == Some(SourceTable::Outbox)
+    }
+
+    fn likely_loss(
+        &self,
+        running_since: Option<Instant>,
+        rejected: Option<Uuid>,
+    ) -> Option<LikelyLoss> {
         let last_tried_at = self.dead_lettered_at.unwrap_or(Instant::Infinity);
-        self.began_receptors && running_since.is_some_and(|since| since < last_tried_at)
+        if self.began_receptors && running_since.is_some_and(|since| since < last_tried_at) {
+            return Some(LikelyLoss::Receptors);
+        }
+
+        let rejected = rejected.filter(|_| self.is_outbox_letter())?;
+        Some(LikelyLoss::Publish { rejected })
     }
 
     fn into_evidence(
         self,
         knows_archive: bool,
         refuses_mixing: bool,
-        running_since: Option<Instant>,
+        likely_loss: Option<LikelyLoss>,
     ) -> RerunEvidence {
-        let may_skip_receptors = self.may_be_remembered(running_since);
         let restore = match self.restore_state.as_deref() {
             Some("Pending" | "Restoring") => Some(StreamRestore::Running),
             Some("Failed") => Some(StreamRestore::Failed {
@@ -231,7 +249,7 @@ impl RerunEvidenceRow {
             table: SourceTable::from_wh_name(&self.source_table).map(SourceTable::replay_table),
             is_event: self.is_event,
             is_stored: self.is_stored,
-            may_skip_receptors,
+            likely_loss,
             may_be_cut_off: self.was_claimed && self.predates_stream,
             stream: StreamLifecycle {
                 purge: self

@@ -121,6 +121,11 @@ impl ActionKey {
             {
                 return Err("These are held on purpose. Select a group to change it.".to_owned());
             }
+            Self::Pause if selection.problem.id.is_solved_by_pause() => {
+                let command = selection.problem.command.clone();
+                let is_park = selection.problem.id == ProblemId::REJECTED_PUBLISHES;
+                command.map(|it| KeyCommand::new(if is_park { "park" } else { "hold" }, it))
+            }
             Self::Report => report(selection),
             Self::Run if selection.problem.id == ProblemId::QUEUE_DELAY => {
                 run_demo_worker(selection)

@@ -132,6 +132,9 @@ impl SelectionFacts {
             (_, Some(Item::Message(message))) => {
                 let lane = self.lane_led_by(message.row.message_id);
                 match lane.and_then(|lane| lane.remedies.first()) {
+                    _ if message.row.is_rejected_by_broker() && !message.row.is_parked() => {
+                        &[Pause]
+                    }
                     // Whoever parked it has to agree first.
                     _ if lane.and_then(deliberate_park).is_some() => &[],
                     _ if lane.and_then(at_most_once_row).is_some() => &[],

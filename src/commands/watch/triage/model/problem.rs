@@ -27,7 +27,7 @@ pub struct Problem {
     pub headline: String,
     /// Sentences on its cause and remedy.
     pub explanation: Vec<String>,
-    /// The read-only command that shows more.
+    /// The command that shows more, or that its check suggests.
     pub command: Option<SuggestedCommand>,
     pub source: ItemSource,
 }
@@ -50,7 +50,13 @@ impl ProblemId {
     pub const INVARIANT_FINDINGS: Self = Self::Check("invariants");
     pub const LIBRARY_SAGAS: Self = Self::Check("library-sagas");
     pub const QUEUE_DELAY: Self = Self::Check("oldest");
+    pub const REJECTED_PUBLISHES: Self = Self::Check("rejected-publishes");
     pub const RUNNER: Self = Self::Check("runner");
+
+    /// Whether the check's own command is a park or a hold.
+    pub fn is_solved_by_pause(self) -> bool {
+        matches!(self, Self::Check(name) if attention::HARMFUL_RETRY_CHECKS.contains(&name))
+    }
 
     pub fn is_hold(self) -> bool {
         matches!(self, Self::OnHold | Self::HeldUntilDeploy)
@@ -230,10 +236,12 @@ fn label_of_check(check: &'static str) -> &'static str {
         "pending-approvals" => "Approvals",
         "poison" => "Failing messages",
         "rejected-publishes" => "Rejected publishes",
+        "rejected-retries" => "Unsafe retries",
         "rewinds" => "Rewinds",
         "roles" => "Instance roles",
         "runner" => "Runner",
         "schedules" => "Schedules",
+        "skipped-receptors" => "Skipped receptors",
         "standby" => "Standby server",
         "stopped-queue" => "Blocked queue",
         "stuck-sagas" => "Stuck sagas",
@@ -470,14 +478,8 @@ fn automatic_retries(vitals: &ServiceVitals) -> Option<Problem> {
     let dead_letters = dead_letters.map(|totals| totals.retried_automatically());
     let count = streams.into_iter().chain(dead_letters).sum();
 
-    let totals = vitals.dead_letters.as_ref();
-    let explanation = if totals.is_some_and(|totals| totals.damaged_by_retry() > 0) {
-        "Don't wait for the outbox dead letters, because the service's retry damages them."
-            .to_owned()
-    } else {
-        attention::describe_slow_retries(vitals)
-            .unwrap_or_else(|| "No action is needed yet.".to_owned())
-    };
+    let explanation = attention::describe_slow_retries(vitals)
+        .unwrap_or_else(|| "No action is needed yet.".to_owned());
 
     Some(Problem {
         figure: ProblemFigure::count(count, !vitals.partial_tables.is_empty()),

@@ -6,8 +6,7 @@ SELECT
     m.dead_letter_id AS id, m.source_table, m.stream_id, m.failure_reason, known.is_event,
     event.event_id IS NOT NULL AS is_stored,
     coalesce(m.source_table = 'wh_inbox' AND m.attempts_when_dlq > 0, false) AS was_claimed,
-    -- The service and a promotion both put a sentence of their own before the row's error.
-    CASE WHEN is_received(m) THEN strpos(error_start(m.error_text) COLLATE "C", 'Lifecycle stage') > 0 END IS TRUE AS began_receptors,
+    has_begun_receptors(m) AS began_receptors,
     m.dead_lettered_at,
 
     -- The body. The type of an offloaded message may already be that of the original one (facts §15.4).

@@ -38,6 +38,10 @@ dead_letter_payload($letter) :=
 -- Whether the message was received, so that it returns to the inbox.
 is_received($letter) := $letter.source_table IN ('wh_inbox', 'broker');
 
+-- Whether its error shows that an instance has begun to run its receptors (facts §18.10).
+has_begun_receptors($letter) :=
+    CASE WHEN $letter.source_table = 'wh_inbox' THEN starts_with($letter.error_text COLLATE "C", receptor_failure()) END IS TRUE;
+
 -- The stream that the message was sent with. An import from a broker may have it only in its envelope.
 sent_stream_of($letter) :=
     CASE WHEN $letter.stream_id IS NULL AND is_received($letter)

@@ -171,9 +171,10 @@ stand_alone_mark() :=
     ORDER BY v.id DESC
     LIMIT 1;
 
--- Whether its error shows that RabbitMQ rejects publishes, and it isn't parked (facts §18.9). The plain search spares
--- most errors the regular expression.
-is_rejected_by_broker($row) :=
-    CASE WHEN strpos($row.error COLLATE "C", 'classId=60') > 0 AND has_long_wait($row) IS NOT TRUE
-         THEN $row.error COLLATE "default" ~ lasting_rejection()
-    END IS TRUE;
+-- Whether an error shows that RabbitMQ rejects publishes (facts §18.9). The plain search spares most errors the regular
+-- expression.
+shows_lasting_rejection($error) :=
+    CASE WHEN strpos($error COLLATE "C", 'classId=60') > 0 THEN $error COLLATE "default" ~ lasting_rejection() END IS TRUE;
+
+-- Whether it has such an error, and isn't parked.
+is_rejected_by_broker($row) := shows_lasting_rejection($row.error) AND NOT has_long_wait($row);
