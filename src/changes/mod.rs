@@ -83,6 +83,9 @@ pub trait Verb {
         None
     }
 
+    /// Warns about an item that a filter may have selected by accident.
+    fn warn_about_match(&self, _item: &mut PlannedItem<Self::Facts>) {}
+
     /// Adds the notes that depend on which other items change too. Called once, after all
     /// objections are known.
     fn add_batch_notes(

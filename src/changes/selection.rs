@@ -7,6 +7,7 @@ use crate::changes::consent::others;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::{self, SelectedItems, Verb};
 use crate::domain::conclusion::Conclusion;
+use crate::domain::failure_reason::FailureReason;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::{Error, Result};
@@ -293,6 +294,10 @@ impl SelectionArgs<DeadLetterFilterArgs> {
 }
 
 impl SelectionArgs<WorkFilterArgs> {
+    pub fn take_failure_reason(&mut self) -> Option<FailureReason> {
+        self.filter.messages.take_failure_reason()
+    }
+
     /// Runs the verb on those of a circuit breaker's rows that pass the filter.
     pub async fn run_on_breaker_rows<V: Verb>(
         mut self,

@@ -1,7 +1,7 @@
 //! `whizbang promote`: moves work rows to the dead letters, which unblocks their streams without
 //! losing the messages.
 
-use clap::Args;
+use clap::{ArgAction, Args};
 
 use crate::base::text::contains_control;
 use crate::changes::selection::SelectionArgs;
@@ -16,25 +16,21 @@ use crate::domain::failure_reason::FailureReason;
 use crate::error::{Error, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFilterArgs;
-use crate::flags::named_value::NamedValueParser;
 use crate::flags::reason::ChangeArgs;
 use crate::input::audit_text::AuditText;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-// The filter is renamed, because here `--failure-reason` sets the reason of the new dead letters.
-#[command(mut_arg("failure_reasons", |arg| arg.long("failed-with")))]
+// Elsewhere, `--failure-reason` is an older name of the filter `--failed-with`.
+#[command(mut_arg("failure_reasons", |arg| arg
+    .help("Failure reason to record [default: the message's own reason, or max-attempts-exceeded]")
+    .help_heading(None)
+    .hide(false)
+    .action(ArgAction::Set)
+    .value_delimiter(None)
+))]
 pub struct PromoteArgs {
-    // Must come before the flattened flags, whose help heading carries over to later fields.
-    /// Failure reason to record [default: the message's own reason, or max-attempts-exceeded]
-    #[arg(
-        long,
-        value_name = "REASON",
-        value_parser = NamedValueParser::<FailureReason>::new(FailureReason::names()),
-        hide_possible_values = true
-    )]
-    failure_reason: Option<FailureReason>,
     /// Generation to record [default: that of the newest dead letter, or else the library's
     /// version, or else `unknown`]
     #[arg(long, value_name = "TEXT")]
@@ -71,12 +67,15 @@ pub struct PromoteArgs {
 }
 
 impl PromoteArgs {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let options = self.to_options()?;
+    pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let failure_reason = self.selection.take_failure_reason();
+        let options = self.to_options(failure_reason)?;
 
-        if self.failure_reason.is_some() && self.selection.ids.is_empty() {
+        // A preview for people has its own warning.
+        let has_preview = !self.change.yes && context.console.layout().shows_screen();
+        if failure_reason.is_some() && self.selection.ids.is_empty() && !has_preview {
             context.console.warn(
-                "`--failure-reason` sets the reason on the new dead letters; to filter rows by \
+                "`--failure-reason` overwrites the reason of the selected messages; to select by \
                  reason, use `--failed-with`",
             );
         }
@@ -127,7 +126,7 @@ impl PromoteArgs {
         Ok(conclusion)
     }
 
-    fn to_options(&self) -> Result<PromoteOptions> {
+    fn to_options(&self, failure_reason: Option<FailureReason>) -> Result<PromoteOptions> {
         let generation = self.generation.as_deref().map(str::trim);
         AuditText::Generation.check_length(generation.unwrap_or_default())?;
         if generation.is_some_and(|text| text.is_empty() || contains_control(text)) {
@@ -148,7 +147,7 @@ impl PromoteArgs {
             PromotedFate::Hold
         };
         Ok(PromoteOptions {
-            failure_reason: self.failure_reason,
+            failure_reason,
             generation: generation.map(str::to_owned),
             max_attempts: self.max_attempts,
             fate,

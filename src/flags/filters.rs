@@ -33,7 +33,20 @@ use crate::settings::Settings;
 pub struct MessageFilterArgs {
     /// Last failure reason, by name or number; separate several with commas
     #[arg(
+        long,
+        value_name = "REASON",
+        value_delimiter = ',',
+        value_parser = NamedValueParser::<FailureReason>::new(FailureReason::names()),
+        hide_possible_values = true
+    )]
+    failed_with: Vec<FailureReason>,
+
+    // This is not an alias, because `promote` gives it another meaning, and a runner accepts a
+    // request only in the spelling that it parses to.
+    /// Like --failed-with
+    #[arg(
         long = "failure-reason",
+        hide = true,
         value_name = "REASON",
         value_delimiter = ',',
         value_parser = NamedValueParser::<FailureReason>::new(FailureReason::names()),
@@ -112,6 +125,9 @@ pub fn with_tenant(mut conditions: Vec<WhereClause>, tenant: Option<String>) -> 
     conditions
 }
 
+/// The name under which the audit log records `--failed-with`.
+const RECORDED_REASON_FLAG: &str = "failure-reason";
+
 /// The given conditions, keyed by flag name, for the audit log.
 type Conditions = Map<String, Value>;
 
@@ -131,9 +147,22 @@ fn add_value<T: Into<Value>>(conditions: &mut Conditions, flag: &str, value: Opt
 }
 
 impl MessageFilterArgs {
+    fn selected_reasons(&self) -> Vec<FailureReason> {
+        [&self.failed_with[..], &self.failure_reasons].concat()
+    }
+
+    /// Removes `--failure-reason` from the filter, for a command in which it isn't one.
+    pub fn take_failure_reason(&mut self) -> Option<FailureReason> {
+        self.failure_reasons.drain(..).next()
+    }
+
     fn conditions_by_flag(&self) -> Conditions {
         let mut conditions = Conditions::new();
-        add_values(&mut conditions, "failure-reason", &self.failure_reasons);
+        add_values(
+            &mut conditions,
+            RECORDED_REASON_FLAG,
+            &self.selected_reasons(),
+        );
         add_values(&mut conditions, "type", &self.message_types);
         add_values(&mut conditions, "destination", &self.destinations);
         add_values(&mut conditions, "perspective", &self.perspectives);
@@ -282,6 +311,7 @@ impl MessageFilterArgs {
             )));
         }
 
+        let failure_reasons = self.selected_reasons();
         let whole_keys = self.signatures.into_iter().map(GroupSelector::Whole);
         let classes = ClassFilter::from(self.classes);
         let exclusions = (self.except_types.into_iter().map(Exclusion::Type))
@@ -289,7 +319,7 @@ impl MessageFilterArgs {
             .chain(self.except_tenants.into_iter().map(Exclusion::Tenant));
 
         Ok(MessageFilter {
-            failure_reasons: self.failure_reasons,
+            failure_reasons,
             message_types: self
                 .message_types
                 .iter()
@@ -345,7 +375,7 @@ fn format_flags(tables: Vec<&str>, conditions: &Conditions, except: &[&str]) -> 
     let is_wanted = |flag: &str| {
         !except
             .iter()
-            .any(|other| other.strip_prefix("--") == Some(flag))
+            .any(|other| other.strip_prefix("--") == Some(current_name(flag)))
     };
 
     let mut text = String::new();
@@ -362,8 +392,17 @@ fn format_flags(tables: Vec<&str>, conditions: &Conditions, except: &[&str]) -> 
     text
 }
 
+/// The name of the flag that gives a recorded condition.
+fn current_name(recorded: &str) -> &str {
+    match recorded {
+        RECORDED_REASON_FLAG => "failed-with",
+        other => other,
+    }
+}
+
 /// Formats one recorded condition as flags, each with a leading space.
 pub fn format_condition(flag: &str, value: &Value) -> String {
+    let flag = current_name(flag);
     match value {
         Value::Array(bounds) if flag == "attempts" => match &bounds[..] {
             [min, max] if min == max => format!(" --attempts {min}"),

@@ -251,6 +251,22 @@ mod tests {
     }
 
     #[test]
+    fn pasted_json_and_tables_give_only_their_id_field() {
+        let json = format!("{{\n \"id\": \"{A}\", \n \"payload\": {{\"CausedBy\": \"{B}\"}}\n}}");
+        let table = format!("dead_letter_id,\"note\" \n{A},\"see {B}\"  ");
+
+        for list in [json, table] {
+            for text in [
+                format!("```\n{list}\n```\n"),
+                format!("please replay these:\n```json \n{list}\n```"),
+            ] {
+                let expected = (vec![A.parse().unwrap()], Vec::new());
+                assert_eq!(read(text.as_bytes()).unwrap(), expected, "{text}");
+            }
+        }
+    }
+
+    #[test]
     fn too_many_malformed_entries_are_refused() {
         let (_, malformed_lines) = read("x\n".repeat(MAX_MALFORMED_IDS).as_bytes()).unwrap();
         assert_eq!(malformed_lines.len(), MAX_MALFORMED_IDS);

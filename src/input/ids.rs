@@ -3,7 +3,7 @@
 //! Every line with content yields an entry, so nothing is dropped silently.
 
 use std::cell::Cell;
-use std::io::{self, BufRead, Read};
+use std::io::{self, BufRead, BufReader, Read};
 use std::rc::Rc;
 
 use serde::Deserializer;
@@ -14,6 +14,7 @@ use super::comments::{
     block_comment_error, find_block_opener, is_comment, starts_with_number_sign,
 };
 use super::limits::{MAX_MESSAGE_BYTES, describe_exceeded_limit};
+use super::pasted::PastedText;
 use super::records::{RecordReader, error_at, read_error};
 use super::report_rows::{ReportLine, has_word, mentions_id};
 use super::table::{MAX_TITLE_LINES, TableHeader, is_same_name};
@@ -60,6 +61,7 @@ fn read_any_format(
     on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
     let source = utf8_reader(source).map_err(|error| read_error(name, error))?;
+    let source = BufReader::new(PastedText::new(source));
     let mut records = RecordReader::new(name, source, MAX_MESSAGE_BYTES)?;
 
     // The first line that is neither a comment nor a title decides the format. What follows shows
@@ -70,7 +72,8 @@ fn read_any_format(
             .text()
             .map_err(|reason| records.error(None, &reason))?;
 
-        if is_json(line) && possible_titles.0.is_empty() {
+        if is_json(line) {
+            possible_titles.emit(is_phrase, on_entry);
             return read_json(records, id_fields, on_entry);
         }
         // This comes first, because a header may start with `#` too.

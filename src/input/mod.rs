@@ -10,6 +10,7 @@ pub mod comments;
 pub mod id_list;
 pub mod ids;
 pub mod limits;
+mod pasted;
 pub mod records;
 mod report_rows;
 pub mod table;

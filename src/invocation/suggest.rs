@@ -93,8 +93,8 @@ impl ConnectionFlags {
     }
 
     /// Formats the connection's flags, each with a leading space. If the connection selects several
-    /// services, `service` narrows it to one.
-    fn format_flags(&self, service: Option<&str>) -> String {
+    /// services, `service` narrows it to one. Only a read can cover them all.
+    fn format_flags(&self, service: Option<&str>, is_read: bool) -> String {
         let mut flags = Vec::new();
         if let Some(url) = &self.url {
             flags.push(format!(" --database-url {}", quote(url)));
@@ -111,13 +111,17 @@ impl ConnectionFlags {
         // Era B lists dead letters under `public`, which need not be one of the named services.
         let narrows_to = |service: &str| match service {
             "" => false,
-            "public" => self.all_schemas || self.schemas.iter().any(|name| name == service),
+            "public" if self.all_schemas => !is_read,
+            "public" => self.schemas.iter().any(|name| name == service),
             _ => self.all_schemas || !self.schemas.is_empty(),
         };
         let schemas = match service {
             Some(service) if narrows_to(service) => vec![service],
             _ => self.schemas.iter().map(String::as_str).collect(),
         };
+        if self.all_schemas && schemas.is_empty() && is_read {
+            flags.push(" --all-schemas".to_owned());
+        }
         for schema in schemas {
             flags.push(format!(" --schema {}", quote(schema)));
         }
@@ -199,14 +203,16 @@ impl SuggestedCommand {
     /// reason.
     pub fn line(&self) -> String {
         let invocation = self.outline();
-        let connection = self.connection(invocation.as_ref().map(Invocation::effect));
+        let effect = invocation.as_ref().map(Invocation::effect);
+        let connection = self.connection(effect);
+        let is_read = matches!(effect, Some(CommandEffect::Reads | CommandEffect::Answers));
 
         // The reason goes last, where it is easy to edit.
         let mut line = CommandLine::default();
         line.push(&self.words);
         line.insert_before(
             Flag::Reason.name(),
-            &connection.format_flags(self.service.as_deref()),
+            &connection.format_flags(self.service.as_deref(), is_read),
         );
 
         if invocation.is_some_and(needs_placeholder) && !PROMPTS_FOR_REASON.load(Ordering::Relaxed)
@@ -294,7 +300,7 @@ mod tests {
             ..ConnectionFlags::default()
         };
         assert_eq!(
-            one_schema.format_flags(None),
+            one_schema.format_flags(None, false),
             " --profile 'a b' --schema svc"
         );
 
@@ -304,11 +310,24 @@ mod tests {
             ..ConnectionFlags::default()
         };
         assert_eq!(
-            all_schemas.format_flags(Some("billing")),
+            all_schemas.format_flags(Some("billing"), false),
             " --database-url '..' --schema billing"
         );
-        assert_eq!(all_schemas.format_flags(None), " --database-url '..'");
-        assert_eq!(all_schemas.format_flags(Some("")), " --database-url '..'");
-        assert_eq!(ConnectionFlags::default().format_flags(Some("billing")), "");
+        assert_eq!(
+            all_schemas.format_flags(None, true),
+            " --database-url '..' --all-schemas"
+        );
+        assert_eq!(
+            all_schemas.format_flags(None, false),
+            " --database-url '..'"
+        );
+        assert_eq!(
+            all_schemas.format_flags(Some(""), false),
+            " --database-url '..'"
+        );
+        assert_eq!(
+            ConnectionFlags::default().format_flags(Some("billing"), false),
+            ""
+        );
     }
 }

@@ -47,12 +47,13 @@ impl TypedCommand {
         }
     }
 
-    /// The command that the line begins with, and each [`Flag`] that it has.
+    /// The command that the line names, and each [`Flag`] that it has.
     ///
     /// The result tells what the command does, but it can't be run: only the parser can tell the
     /// values of other options from operands, so both are left out.
     pub fn outline(&self) -> Option<Invocation> {
-        let words = self.arguments.iter().map(|argument| argument.word.as_str());
+        let from_name = self.arguments[self.name_position()..].iter();
+        let words = from_name.map(|argument| argument.word.as_str());
         let mut invocation = Invocation::new(CommandId::from_words(words)?);
         for argument in &self.arguments {
             if let (Some(flag), attached_value) = split_flag(&argument.word) {
@@ -84,12 +85,16 @@ impl TypedCommand {
 
     /// Moves the flags that were typed before the command's name behind the other flags.
     pub fn begin_with_name(&mut self) {
+        let start = self.name_position();
+        self.arguments.rotate_left(start);
+    }
+
+    fn name_position(&self) -> usize {
         let begins_name = |argument: &TypedArgument| {
             catalog::all_commands()
                 .any(|command| command.id.path().split(' ').next() == Some(&argument.word))
         };
-        let start = self.arguments.iter().position(begins_name);
-        self.arguments.rotate_left(start.unwrap_or(0));
+        self.arguments.iter().position(begins_name).unwrap_or(0)
     }
 
     pub fn into_words(self) -> Vec<String> {

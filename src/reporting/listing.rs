@@ -174,6 +174,17 @@ pub trait PagedList {
         Vec::new()
     }
 
+    /// A last command to suggest, given the first row shown. It may change all rows of the list only
+    /// if the page had them all, and they are of one service.
+    fn closing_step(
+        &self,
+        _first: &Self::Key,
+        _service: &str,
+        _is_whole_list: bool,
+    ) -> Option<NextStep> {
+        None
+    }
+
     /// A sentence for people that sums up the rows shown. It is printed above them, and only if
     /// those are all the rows that match.
     fn headline(&self) -> Option<String> {
@@ -311,6 +322,8 @@ async fn print_page<L: PagedList>(
     let mut warnings = Vec::new();
     let mut steps = Vec::new();
     let mut are_steps_final = false;
+    let mut first = None;
+    let mut has_one_service = true;
     'chunks: loop {
         let is_last_chunk = rows.len() as u64 <= pager.chunk_size;
         pager.adapt_chunk_size(list, &rows);
@@ -331,6 +344,8 @@ async fn print_page<L: PagedList>(
                 are_steps_final = list.needs_attention(&row);
             }
 
+            let (_, first_service) = first.get_or_insert_with(|| (key.clone(), service.clone()));
+            has_one_service &= *first_service == service;
             list.on_row_shown(&row);
             count += 1;
             if count > printed_limit {
@@ -364,6 +379,8 @@ async fn print_page<L: PagedList>(
 
     let whole_count = (page_args.after.is_none() && next.is_none()).then_some(count);
     let (total, headline) = sum_up(list, store, whole_count, needs_totals).await;
+    let is_whole_list = whole_count.is_some() && has_one_service && store.omissions().is_empty();
+    steps.extend(first.and_then(|(key, service)| list.closing_step(&key, &service, is_whole_list)));
     let page = PageInfo {
         limit,
         count: writer.row_count(),

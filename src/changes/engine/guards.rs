@@ -118,6 +118,11 @@ pub async fn plan<V: Verb>(
     let mut planned = verb.plan(tx, batch).await?;
     check_evidence(tx, verb, &mut planned).await?;
     if let Some(guards) = guards {
+        if guards.is_selected_by_filter {
+            for item in &mut planned {
+                verb.warn_about_match(item);
+            }
+        }
         allow_late_types(tx, &mut planned, &guards.late_types).await?;
         check_sagas(tx, verb, &mut planned, guards).await?;
         if let Some(stop) = verb.stops_messages() {

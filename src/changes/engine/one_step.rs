@@ -394,6 +394,11 @@ impl OneStepChange {
                 };
                 ItemReport::new(action, ReportStage::Preview, &result).print(context)?
             }
+            (OneStepItems::Stored(_), None) if context.console.layout().shows_screen() => {
+                let screen = PreviewScreen::dry_run(action).draw_remaining(ready);
+                context.console.show(&screen)?;
+                PreviewCounts::ready(ready).into()
+            }
             (OneStepItems::Stored(tally), _) => {
                 report::report_recorded(context, id, action.name(), *tally).await?;
                 PreviewCounts::ready(ready).into()

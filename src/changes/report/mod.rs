@@ -126,7 +126,7 @@ fn list_item_warnings(outcomes: &[ItemOutcome]) -> Vec<String> {
     // With a single item, there is no need to say which one is meant.
     if outcomes.len() == 1 {
         let warnings = changed.flat_map(|outcome| &outcome.warnings);
-        let warnings = warnings.filter(|warning| !warning.is_minor());
+        let warnings = warnings.filter(|warning| warning.is_listed());
         return warnings.map(|it| it.about_one.to_string()).collect();
     }
 

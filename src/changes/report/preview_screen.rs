@@ -125,11 +125,12 @@ impl PreviewScreen {
         let items = &preview.items;
         let subjects = &preview.description.subjects;
 
-        let mut top = if lists_items {
+        let mut top = draw_warnings(preview.foremost_warnings());
+        top.append(if lists_items {
             self.begin_list(items, subjects, &causes)
         } else {
             self.begin_summary(preview, &causes)
-        };
+        });
         if preview.offer.count > 0 && lists_items {
             top.append(order::draw_for_few(preview));
         } else if preview.offer.count > 0 {

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use crate::domain::change::{ItemOutcome, ItemResult};
-use crate::domain::objection::Warning;
+use crate::domain::objection::{Warning, WarningKind};
 use crate::domain::replay::restore::DEFAULTED_COLUMNS;
 
 /// How many kinds of warning a plan records.
@@ -88,7 +88,13 @@ impl ItemWarnings {
 
     fn for_people(&self) -> impl Iterator<Item = &WarningGroup> {
         let kinds = self.most_frequent_first().into_iter();
-        kinds.filter(|kind| !kind.first.is_minor())
+        kinds.filter(|kind| kind.first.is_listed())
+    }
+
+    pub fn foremost(&self) -> Vec<String> {
+        let kinds = self.kinds.values();
+        let foremost = kinds.filter(|kind| kind.first.kind == WarningKind::Foremost);
+        foremost.map(WarningGroup::text).collect()
     }
 
     /// The key of each kind, and how many items have it.

@@ -58,7 +58,9 @@ pub(super) fn render_filters(program: &Command) -> String {
         .partition(|flag| has(&of_queues, flag));
     let only_of_queues = Vec::from_iter(of_queues.iter().copied().filter(|it| !has(&shared, it)));
 
-    "Lists and changes take the same filters. A message must pass all that you give.\n".to_owned()
+    "Lists and changes take the same filters. A message must pass all that you give.\n\
+     `poison list` also needs 10 attempts by default, but a change doesn't.\n"
+        .to_owned()
         + &render_section("All messages", &shared)
         + &render_section("Dead letters", &of_dead_letters)
         + &render_section("Messages in a queue", &only_of_queues)

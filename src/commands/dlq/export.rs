@@ -39,7 +39,7 @@ pub struct DlqExportArgs {
     ids: Vec<String>,
     #[command(flatten)]
     filter: DeadLetterFilterArgs,
-    /// Write the export to a new file
+    /// Write the export to a new file, or with `-` to standard output
     #[arg(long, value_name = "FILE")]
     to: Option<PathBuf>,
     /// Overwrite the file if it exists
@@ -52,7 +52,8 @@ pub struct DlqExportArgs {
 impl DlqExportArgs {
     /// Writes the dead letters of one service, including recovered ones unless the filter excludes
     /// them.
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        self.to.take_if(|path| path.as_os_str() == "-");
         let format = match context.console.layout().format {
             Format::Table | Format::Ndjson => CopyFormat::Ndjson,
             Format::Csv => CopyFormat::Csv,

@@ -92,7 +92,7 @@ impl DeadLetterGroupBy {
     /// The flag that selects the rows of a group.
     const fn flag(self) -> Option<&'static str> {
         match self {
-            Self::Reason => Some("--failure-reason"),
+            Self::Reason => Some("--failed-with"),
             Self::Type => Some("--type"),
             Self::Status => Some("--status"),
             Self::Generation => Some("--generation"),

@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::remaining;
 use super::show::{fetch_open_operation, inherit_reason, repeat_warnings};
 use crate::base::ids::parse_uuid;
+use crate::changes::consent::requirements::DRY_RUN_NOTE;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::bulk::pace::{BulkPace, PaceArgs};
 use crate::changes::engine::bulk::{self, PlanOptions};
@@ -19,7 +20,7 @@ use crate::changes::verbs::replay::warn_about_left_behind;
 use crate::changes::{OneStepChange, report, verbs, warn_about_unused_flags};
 use crate::commands::saga;
 use crate::domain::change::ChangeAction;
-use crate::domain::conclusion::Conclusion;
+use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::consent::AuditPosition;
 use crate::domain::operation::OLD_PLAN_AGE;
 use crate::error::{Error, Result};
@@ -94,6 +95,12 @@ impl OperationApplyArgs {
             let style = PreviewScreen::before_prompt;
             let preview = remaining::draw(context, self.id, &operation, style).await;
             (position, preview)
+        } else if self.change.dry_run && context.console.layout().shows_screen() {
+            let style = PreviewScreen::dry_run;
+            (
+                None,
+                remaining::draw(context, self.id, &operation, style).await,
+            )
         } else {
             let confirmed = context
                 .prior_consent()
@@ -104,6 +111,11 @@ impl OperationApplyArgs {
             Some(items) if items.are_all_skipped => {
                 context.console.show(&items.screen)?;
                 let cancel = command!("operation cancel {}", self.id);
+                if self.change.dry_run {
+                    context.console.note(DRY_RUN_NOTE);
+                    context.suggest(&cancel, "close the operation");
+                    return Ok(PreviewCounts::ready(0).into());
+                }
                 return Err(Error::conflict("nothing was changed")
                     .hint(format!("to close the operation, run {cancel}")));
             }

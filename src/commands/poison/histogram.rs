@@ -2,12 +2,11 @@
 
 use clap::{Args, ValueEnum};
 
+use super::hidden;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::filter::WorkFilter;
 use crate::domain::histogram::{HistogramBuilder, HistogramGroup, HistogramOrder, age_bucket_name};
 use crate::domain::signature::SignatureCache;
-use crate::domain::sort_order::CandidateOrder;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFilterArgs;
@@ -17,10 +16,7 @@ use crate::reporting::histogram::{
     self, GroupLimitArgs, GroupListCommand, HistogramBar, HistogramKey, HistogramSubject,
 };
 use crate::session::context::Context;
-use crate::store::ReadTx;
-use crate::store::service::work_rows::poison::{
-    self, FailedRowCount, FailedRowCountBy, PoisonSelection,
-};
+use crate::store::service::work_rows::poison::{self, FailedRowCount, FailedRowCountBy};
 
 #[derive(Args, Clone, Debug)]
 pub struct PoisonHistogramArgs {
@@ -90,7 +86,7 @@ impl PoisonGroupBy {
     /// The flag that selects the rows of a group.
     const fn flag(self) -> Option<&'static str> {
         match self {
-            Self::Reason => Some("--failure-reason"),
+            Self::Reason => Some("--failed-with"),
             Self::Attempts => Some("--attempts"),
             Self::Type => Some("--type"),
             Self::Destination => Some("--destination"),
@@ -130,18 +126,8 @@ impl PoisonHistogramArgs {
     /// Counts the unprocessed rows that have the Failed bit.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let group_by = self.by;
-        let attempts_flag = if group_by == PoisonGroupBy::Attempts {
-            ""
-        } else {
-            " --min-attempts 0"
-        };
-        let flags = self.filter.format_flags(group_by.flag().as_slice());
-        let list_command = GroupListCommand {
-            command: format!("poison list{attempts_flag} --failed-only{flags}"),
-            flag: group_by.flag(),
-        };
-
-        let is_unfiltered = self.filter.format_flags(&[]).is_empty();
+        let list_command = self.list_command();
+        let flags = self.filter.format_flags(&[]);
         let filter = self.filter.into_filter(&context.settings)?;
         let limit = self.groups.limit() as usize;
         let histograms = context
@@ -171,41 +157,43 @@ impl PoisonHistogramArgs {
             histograms,
             &list_command,
         )?;
-        if is_unfiltered
-            && context.console.layout().shows_screen()
-            && context.fleet_member().is_none()
-        {
-            if has_groups {
+        if context.console.layout().shows_screen() && context.fleet_member().is_none() {
+            if let Some(note) = hidden::describe_unmarked(&mut context.store, &filter).await? {
+                context.console.note(&note);
+                context.suggest(&command!("poison list{flags}"), "list all candidates");
+            } else if has_groups && flags.is_empty() {
                 compare_with_list(context);
-            } else {
-                mention_unmarked_candidates(context).await?;
             }
         }
         Ok(status)
     }
-}
 
-/// Keeps an empty histogram from reassuring while `poison list` has messages. Those lack the Failed
-/// bit if no worker has reported their failure.
-async fn mention_unmarked_candidates(context: &mut Context<'_>) -> Result<()> {
-    let mut filter = WorkFilter::default();
-    filter.messages.attempts.min = Some(DEFAULT_MAX_ATTEMPTS);
-    let selection = PoisonSelection {
-        filter: &filter,
-        judge_up_front: false,
-        order: CandidateOrder::Attempts,
-    };
+    fn list_command(&self) -> GroupListCommand {
+        let mut replaced = vec!["--failed-only"];
+        replaced.extend(self.by.flag());
+        match self.by {
+            PoisonGroupBy::Attempts => replaced.push("--min-attempts"),
+            PoisonGroupBy::Signature => replaced.push("--signature"),
+            _ => {}
+        }
 
-    let first_page = async |tx: &mut ReadTx<'_>| poison::list(tx, selection, None, 1).await;
-    let candidates = context.store.read_each(first_page).await?;
-    if candidates.iter().any(|rows| !rows.is_empty()) {
-        context.console.note(&format!(
-            "This counts only messages that are marked as failed. Some others have \
-             {DEFAULT_MAX_ATTEMPTS} or more attempts, but aren't marked."
-        ));
-        context.suggest(&command!("poison list"), "list those");
+        // The list has a minimum of attempts by default, and the histogram has none.
+        let conditions = self.filter.conditions_by_flag();
+        let sets_attempts = self.by == PoisonGroupBy::Attempts
+            || conditions.contains_key("attempts")
+            || conditions.contains_key("min-attempts");
+        let attempts = if sets_attempts {
+            ""
+        } else {
+            " --min-attempts 0"
+        };
+
+        let flags = self.filter.format_flags(&replaced);
+        GroupListCommand {
+            command: format!("poison list{attempts} --failed-only{flags}"),
+            flag: self.by.flag(),
+        }
     }
-    Ok(())
 }
 
 /// Says why `poison list` and the overview have another number. Stating that number would take a

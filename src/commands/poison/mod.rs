@@ -1,5 +1,6 @@
 //! `whizbang poison`: subcommands that inspect repeatedly failing rows in the work tables.
 
+mod hidden;
 pub mod histogram;
 pub mod list;
 

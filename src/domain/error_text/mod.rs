@@ -101,7 +101,7 @@ pub fn describe_rejection() -> String {
 }
 
 /// What [`park_rejected`] is for.
-pub const PARK_PURPOSE: &str = "keep them and their followers from being lost";
+pub const PARK_PURPOSE: &str = "park all messages with this error, to protect them";
 
 /// The arguments that park the messages with such an error.
 pub fn park_rejected() -> String {

@@ -242,6 +242,8 @@ pub enum WarningKind {
     Ordinary,
     /// Only scripts get it.
     Minor,
+    /// It questions the whole command, so a preview begins with it, and doesn't list it.
+    Foremost,
     /// The item's order is unknown, and the configuration accepts that for its type.
     AllowedToBeLate,
     /// The item is requeued in order, but the service may sort it by its id.
@@ -267,8 +269,9 @@ impl Warning {
         }
     }
 
-    pub fn is_minor(&self) -> bool {
-        self.kind == WarningKind::Minor
+    /// Whether a screen lists it with the warnings about its item.
+    pub fn is_listed(&self) -> bool {
+        !matches!(self.kind, WarningKind::Minor | WarningKind::Foremost)
     }
 
     /// Creates a warning that reads the same for any number of items.

@@ -27,6 +27,10 @@ impl AtomicFile {
     }
 
     pub fn create_with_access(path: &Path, force: bool, access: FileAccess<'_>) -> Result<Self> {
+        if path == Path::new("-") {
+            return Err(Error::usage("`-` can't be used as the name of this file")
+                .hint("leave out the flag to write to standard output, or name a file"));
+        }
         if !force && path.symlink_metadata().is_ok() {
             return Err(already_exists_error(path));
         }

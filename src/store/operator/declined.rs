@@ -8,13 +8,13 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    // Only a replay with a prompt includes the failures of an outage. A script wasn't asked.
+    // Only a replay with a prompt includes the failures of an outage. A job wasn't asked.
     ANY_DECLINED = ["
         SELECT EXISTS (
             SELECT FROM whizbang_operator.items AS i
             JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
             WHERE i.dead_letter_id = ANY ($ids) AND i.code = $code
-              AND o.parameters -> 'includes_outage' = 'true'
+              AND (o.parent_id IS NULL OR o.parameters -> 'includes_outage' = 'true')
         )"];
 }
 

@@ -177,3 +177,22 @@ async fn a_record_cannot_control_the_terminal(db: TestDatabase) {
         );
     }
 }
+
+#[suite::test(any_era)]
+async fn only_what_a_bare_undo_would_undo_is_offered(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::outbox()).await.to_string();
+    let hold = ["dlq", "hold", &letter, "--reason", "r", "--yes"];
+    Whizbang::new(&db)
+        .by_owner()
+        .args(hold)
+        .run()
+        .expect_status(0);
+
+    for (program, is_offered) in [
+        (Whizbang::new(&db).by_owner(), true),
+        (Whizbang::new(&db), false),
+    ] {
+        let list = program.args(["audit", "list"]).run().expect_status(0);
+        assert_eq!(list.stderr.contains("undo your change"), is_offered);
+    }
+}

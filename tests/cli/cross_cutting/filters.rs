@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use regex_lite::Regex;
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -100,7 +101,7 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
     let filters: [(&[&str], std::ops::Range<usize>); 17] = [
         (&["--table", "outbox"], 8..9),
         (&["--table", "inbox", "--table", "perspective"], 16..17),
-        (&["--failure-reason", "5"], 12..13),
+        (&["--failed-with", "5"], 12..13),
         (&["--type", "Sel.*"], 18..19),
         (&["--type", "Sel.Paid", "--type", "Other.*"], 1..24),
         (&["--destination", "ord*"], 4..5),
@@ -159,6 +160,148 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
             );
         }
     }
+}
+
+fn count_matches(db: &TestDatabase, verb: &str, filter: &[&str]) -> u64 {
+    let words = [&Vec::from_iter(verb.split(' ')), filter, &["--dry-run"]].concat();
+    matched_count(&change_command(db, &words).run().expect_status(0))
+}
+
+#[suite::test(any_era)]
+async fn a_change_selects_what_a_list_shows_and_says_that_it_hides(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let instance = db.insert(Row::gone_instance()).await;
+    for nth in 0..12 {
+        let row = Row::outbox().message_type(["Sel.Placed", "Sel.Paid"][nth % 2]);
+        let row = match nth % 3 {
+            0 => row,
+            1 => row.failed(CAUSES[nth % 2]).reason(8).attempts(3),
+            _ => row
+                .failed(CAUSES[nth % 2])
+                .reason([8, 2][nth % 2])
+                .attempts(12),
+        };
+        let row = if nth % 3 == 0 {
+            row
+        } else {
+            row.scheduled_in("2m")
+        };
+        let row = row.leased_by(instance, "1m");
+        db.insert(if nth == 0 { row.stream(stream) } else { row })
+            .await;
+    }
+
+    let stream = stream.to_string();
+    let filters: [(&[&str], u64, u64); 6] = [
+        (&["--failed-with", "unknown"], 0, 0),
+        (&["--type", "Sel.Paid"], 2, 4),
+        (&["--failed-with", "throttled"], 2, 4),
+        (&["--stream", &stream], 0, 1),
+        (&["--cause", "transient", "--type", "Sel.Placed"], 2, 2),
+        (&["--type", "Sel.*", "--min-attempts", "10"], 4, 0),
+    ];
+    let hidden_count = Regex::new(r"hides (\d+) message").unwrap();
+
+    for (filter, listed, hidden) in filters {
+        let rows = list_rows(&db, ["poison", "list"], filter);
+        let screen = Whizbang::new(&db)
+            .args(["poison", "list"])
+            .args(filter)
+            .run();
+        let said = hidden_count.captures(&screen.stderr);
+        let said = said.map_or(0, |found| found[1].parse().unwrap());
+        assert_eq!((rows.len() as u64, said), (listed, hidden), "{screen:#?}");
+        assert!(!screen.stderr.contains("no such stream"));
+
+        for verb in [
+            "park",
+            "promote",
+            "retry --include-postponed",
+            "release-lease",
+        ] {
+            assert_eq!(
+                count_matches(&db, verb, filter),
+                listed + hidden,
+                "{verb} {filter:?}"
+            );
+        }
+    }
+}
+
+#[suite::test(any_era)]
+async fn every_change_of_dead_letters_selects_what_a_list_shows(db: TestDatabase) {
+    for nth in 0..6 {
+        let letter = DeadLetter::inbox().error(CAUSES[nth % 2]).at("-3days");
+        db.insert(letter.reason([8, 2, 2][nth % 3]).status(2)).await;
+    }
+
+    let filters = [
+        (["--failed-with", "throttled"], 2),
+        (["--error-contains", "disk"], 3),
+    ];
+    for (filter, count) in filters {
+        assert_eq!(list_rows(&db, ["dlq", "list"], &filter).len() as u64, count);
+        for verb in [
+            "replay",
+            "dlq hold",
+            "dlq unhold",
+            "dlq give-up",
+            "dlq retry-by-service",
+            "dlq note seen",
+        ] {
+            assert_eq!(
+                count_matches(&db, verb, &filter),
+                count,
+                "{verb} {filter:?}"
+            );
+        }
+    }
+
+    // A purge takes only closed dead letters.
+    let give_up = change_command(&db, &["dlq", "give-up", "--all", "--yes"]);
+    give_up.run().expect_status(0);
+    for (filter, count) in filters {
+        assert_eq!(
+            count_matches(&db, "dlq purge --older-than 1d", &filter),
+            count
+        );
+    }
+}
+
+#[suite::test(any_era)]
+async fn a_promotion_by_filter_warns_about_what_a_list_would_not_show(db: TestDatabase) {
+    let failed = Row::outbox().failed(CAUSES[0]).reason(2).attempts(10);
+    db.insert(failed).await;
+    db.insert(Row::outbox().attempts(12)).await;
+    let healthy = db.insert(Row::outbox()).await;
+    let run = |line: &str| {
+        let output = Whizbang::new(&db).args(line.split(' ')).run();
+        let output = output.expect_status(0);
+        output.stdout + &output.stderr
+    };
+
+    let preview = run("promote --all --failure-reason throttled --dry-run");
+    assert!(
+        preview.lines().next().unwrap().contains("overwrites"),
+        "{preview}"
+    );
+    assert!(
+        preview.contains("never failed") && preview.contains("3 matched"),
+        "{preview}"
+    );
+
+    for selection in [
+        "--min-attempts 10",
+        &format!("{healthy} --failure-reason 8"),
+    ] {
+        let preview = run(&format!("promote {selection} --dry-run"));
+        assert!(
+            !preview.contains("overwrites") && !preview.contains("never failed"),
+            "{preview}"
+        );
+    }
+
+    assert!(run("poison histogram").contains("1 poison candidate has never reported"));
 }
 
 /// Runs `poison list`. Rows with any number of attempts match unless the filter restricts that.
@@ -270,9 +413,10 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
     assert_eq!(all.len(), 18);
 
     let signature = all[0]["signature"].as_str().unwrap();
-    let filters: [(&[&str], usize); 14] = [
+    let filters: [(&[&str], usize); 15] = [
         (&["--table", "outbox", "--table", "inbox"], 12),
         (&["--failure-reason", "1"], 9),
+        (&["--failed-with", "1"], 9),
         (&["--type", "*OrderPlaced*"], 12),
         (&["--destination", "orders"], 6),
         (&["--perspective", "Order*"], 6),

@@ -14,6 +14,7 @@ mod files;
 mod filter_values;
 mod filters;
 mod fleet;
+mod followed_suggestions;
 mod guards;
 mod inputs;
 mod interference;

@@ -246,7 +246,7 @@ fn the_screens_respect_what_was_decided_before() {
     }
     assert_eq!(
         on_terminal("dlq groups").next_steps()[0],
-        "dlq hold --cause transient --status needs-decision"
+        "dlq hold --status needs-decision"
     );
 
     // The overview accounts for every finding, also those of the sagas that a hold postpones.

@@ -313,3 +313,14 @@ async fn an_export_of_a_large_group_has_every_member(db: TestDatabase) {
     let output = export(&db, &["--group", "none"]).expect_status(0);
     assert_eq!(output.stdout.lines().count(), 21_000);
 }
+
+#[suite::test(any_era)]
+async fn a_dash_never_names_a_file(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::outbox()).await;
+
+    let exported = export(&db, &["--to", "-"]).expect_status(0);
+    exported.assert_stdout_contains(&letter.to_string());
+
+    let report = Whizbang::new(&db).args(["report", "--to", "-"]);
+    report.run().expect_status(2);
+}

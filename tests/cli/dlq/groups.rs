@@ -491,3 +491,36 @@ async fn the_suggestions_name_a_service_wherever_its_dead_letters_are(db: TestDa
         assert!(!steps.contains(BILLING), "{output:#?}");
     }
 }
+
+#[suite::test(era(EPlus))]
+async fn one_hold_is_suggested_for_all_that_a_replay_has_left(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    for error in [
+        &timeout_error(1),
+        "JsonException: not a number",
+        "PayException: The card was declined.",
+    ] {
+        let letter = DeadLetter::outbox().error(error).stream(Uuid::now_v7());
+        db.insert(letter.at("-2h").column("recovery_attempts", 9))
+            .await;
+    }
+    let command = |line: &str| Whizbang::new(&db).args(line.split(' '));
+    let is_replay = |step: &&str| step.starts_with("replay");
+
+    let first_look = command("dlq groups").run_on_terminal();
+    assert!(
+        first_look.next_steps().iter().any(is_replay),
+        "{first_look:#?}"
+    );
+
+    command("replay --cause transient --reason r --yes")
+        .run()
+        .expect_status(6);
+    for screen in [
+        command("dlq groups").run(),
+        command("dlq groups").run_on_terminal(),
+    ] {
+        assert_eq!(screen.next_steps()[0], "dlq hold --status needs-decision");
+        assert!(!screen.next_steps().iter().any(is_replay), "{screen:#?}");
+    }
+}

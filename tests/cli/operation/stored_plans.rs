@@ -219,3 +219,33 @@ async fn nobody_is_asked_about_a_plan_that_can_change_nothing(db: TestDatabase) 
     let refused = resume.run_on_terminal().expect_status(6);
     refused.assert_stdout_contains("operation cancel");
 }
+
+#[suite::test(any_era)]
+async fn the_dry_run_of_a_plan_shows_what_would_be_skipped(db: TestDatabase) {
+    let letters = [
+        db.insert(DeadLetter::outbox()).await,
+        db.insert(DeadLetter::outbox()).await,
+    ];
+    let run = |line: &str| {
+        Whizbang::new(&db)
+            .args(line.split(' '))
+            .run()
+            .expect_status(0)
+    };
+    let plan = run("dlq give-up --all --plan-only --reason r -o json").json();
+    let apply = format!(
+        "operation apply {} --dry-run",
+        plan["summary"]["operation_id"].as_str().unwrap()
+    );
+
+    for (letter, headline) in letters
+        .into_iter()
+        .zip(["This would give up", "Nothing can be changed"])
+    {
+        run(&format!("dlq hold {letter} --actor maria --reason r --yes"));
+
+        let preview = run(&apply);
+        assert!(preview.stdout.starts_with(headline), "{preview:#?}");
+        preview.assert_stdout_contains("put on hold by maria");
+    }
+}

@@ -99,7 +99,7 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     let groups = "dlq groups --status undecided";
     let suggested = run(&demo, groups).stderr;
     assert!(
-        suggested.contains("whizbang replay --group 60eb09a6dde888d5 --status undecided"),
+        suggested.contains("whizbang replay --group 60eb09a6dde888d5 "),
         "{suggested}"
     );
 
@@ -111,12 +111,10 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     .expect_status(0);
     assert!(!run(&demo, groups).stderr.contains("transient"));
 
-    run_suggestion(&demo, &run(&demo, groups), "dlq hold").expect_status(0);
-
     // Giving up is suggested only for requests that were rejected.
     let rejected = run(&demo, &format!("{groups} --cause rejected"));
     run_suggestion(&demo, &rejected, "dlq give-up").expect_status(0);
-    run(&demo, "dlq hold --status needs-decision --reason r --yes").expect_status(0);
+    run_suggestion(&demo, &run(&demo, groups), "dlq hold").expect_status(0);
 
     let overview = &fetch_rows(&demo, "overview")[0];
     let checks = |list: &str| {

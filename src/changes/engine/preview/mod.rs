@@ -505,6 +505,10 @@ impl Preview {
         }
     }
 
+    pub fn foremost_warnings(&self) -> Vec<String> {
+        self.warnings.foremost()
+    }
+
     /// Lists the warnings, the most frequent first.
     pub fn warning_lines(&self) -> Vec<String> {
         let of_items = if self.is_estimated() {

@@ -21,7 +21,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::{PLACEHOLDER_GENERATION, RecoveryRules};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::Judge;
-use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
 use crate::domain::postponement::{ChangeEffect, Postponement, PostponementKind};
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::saga::closed::MessageStop;
@@ -410,6 +410,31 @@ impl WorkRowRule for PromoteRule {
             PromotedFate::Hold => Some(MessageStop::Hold),
             PromotedFate::GiveUp => Some(MessageStop::GiveUp),
             PromotedFate::Service => None,
+        }
+    }
+
+    fn warn_about_match(&self, item: &mut PlannedItem<PlannedRow>) {
+        let Some(PlannedRow { row, .. }) = &item.facts else {
+            return;
+        };
+
+        if let Some(reason) = self.options.failure_reason
+            && row.failure_reason != Some(reason)
+        {
+            let text = format!(
+                "This overwrites the failure reasons of the selected messages with {reason}. To \
+                 select by reason, use --failed-with instead of --failure-reason."
+            );
+            item.warnings.push(Warning {
+                kind: WarningKind::Foremost,
+                ..Warning::general(text)
+            });
+        }
+
+        // A message that crashes its worker has attempts, but no error.
+        if !row.status.is_failed() && row.error.is_none() && row.tries() <= 1 {
+            let warning = Warning::new("It has never failed.", "They have never failed.");
+            item.warnings.push(warning);
         }
     }
 

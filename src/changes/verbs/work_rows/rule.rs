@@ -47,6 +47,8 @@ pub trait WorkRowRule {
         None
     }
 
+    fn warn_about_match(&self, _item: &mut PlannedItem<PlannedRow>) {}
+
     /// Rejects invalid options. This comes first, so that a mistake never waits for a lock.
     fn check_options(&self, _tx: &ReadTx<'_>) -> Result<()> {
         Ok(())
@@ -182,6 +184,10 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
 
     fn stops_messages(&self) -> Option<MessageStop> {
         self.rule.stops_messages()
+    }
+
+    fn warn_about_match(&self, item: &mut PlannedItem<PlannedRow>) {
+        self.rule.warn_about_match(item);
     }
 
     fn affects_followers(&self, item: &PlannedItem<PlannedRow>) -> bool {

@@ -33,6 +33,7 @@ use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::view_log;
 use crate::session::context::Context;
 use crate::store::operator::audit::{self, AuditedOperation, OperationFilter};
+use crate::store::operator::undo::find_last_change;
 use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
@@ -125,6 +126,7 @@ impl AuditListArgs {
         };
 
         let mut operations = OperationListing::new(context, filter, self.sort);
+        operations.undo_targets = find_undo_targets(context).await;
         let status = listing::run(context, &mut operations, &self.page).await?;
 
         let read_first_hidden = async |tx: &mut ReadTx<'_>| {
@@ -148,7 +150,7 @@ impl AuditListArgs {
         if operations.has_folded_rows {
             context.suggest(&command!("audit list --all"), "list each step and repair");
         }
-        if let Some(own) = &operations.latest_own_change
+        if let Some(own) = &operations.shown_undo_target
             && is_worth_undoing(context, own).await
         {
             context.suggest(&command!("undo {}", own.operation_id), "undo your change");
@@ -156,6 +158,24 @@ impl AuditListArgs {
 
         Ok(status)
     }
+}
+
+/// Finds what `undo` would undo in each service if it were given no id.
+async fn find_undo_targets(context: &mut Context<'_>) -> Vec<Uuid> {
+    let is_for_people = context.console.layout().is_human_readable();
+    let Some(actor) = context.actor().ok().filter(|_| is_for_people) else {
+        return Vec::new();
+    };
+
+    let includes_jobs = true;
+    let read = async |tx: &mut ReadTx<'_>| find_last_change(tx, &actor, includes_jobs).await;
+    // The audit log can be read without a service, and then nothing can be undone.
+    let changes = context.store.read_each(read).await.unwrap_or_default();
+    changes
+        .into_iter()
+        .filter(|last| last.job.is_none() && last.is_older != Some(true))
+        .filter_map(|last| last.id)
+        .collect()
 }
 
 /// Lists the operations in these states, newest first.
@@ -233,10 +253,9 @@ struct OperationListing {
     shows_screen: bool,
     /// Whether a row that was shown stands for several operations.
     has_folded_rows: bool,
-    /// The name of the current actor, if it can be determined.
-    actor: Option<String>,
-    /// The latest change of the current actor that was shown.
-    latest_own_change: Option<AuditedOperation>,
+    undo_targets: Vec<Uuid>,
+    /// The first of those that was shown.
+    shown_undo_target: Option<AuditedOperation>,
     /// The id and state of the operation to suggest next steps for: the first one shown that has
     /// pending items, with preference for a running one.
     unfinished: Option<AuditedOperation>,
@@ -251,8 +270,8 @@ impl OperationListing {
             wide: context.console.layout().wide,
             shows_screen: context.console.layout().shows_screen(),
             has_folded_rows: false,
-            actor: context.actor().ok().map(|actor| actor.name),
-            latest_own_change: None,
+            undo_targets: Vec::new(),
+            shown_undo_target: None,
             unfinished: None,
             first_shown: None,
         }
@@ -385,12 +404,8 @@ impl listing::PagedList for OperationListing {
             || (self.filter.hides_steps && row.action == ChangeAction::Runbook.name());
 
         let action = row.action.parse().ok();
-        let is_own_change = row.done > 0
-            && Some(row.ran_by()) == self.actor.as_deref()
-            && !matches!(action, Some(ChangeAction::Undo | ChangeAction::Runbook));
-        let latest = self.latest_own_change.as_ref();
-        if is_own_change && latest.is_none_or(|latest| latest.ran_at() < row.ran_at()) {
-            self.latest_own_change = Some(row.clone());
+        if self.undo_targets.contains(&row.operation_id) {
+            self.shown_undo_target.get_or_insert_with(|| row.clone());
         }
 
         let is_running = |operation: &AuditedOperation| operation.state == OperationState::Running;

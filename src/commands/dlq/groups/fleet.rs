@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::json;
 
-use super::suggestions::GroupAdvisor;
+use super::suggestions::{GroupAdvisor, TableExtent};
 use super::table::{
     CAUSE, COUNT, GROUP, NOW, QUEUED, TableStyle, activity_cell, describe_failing_groups,
     error_summary_cell, format_causes,
@@ -67,8 +67,7 @@ impl DlqGroupsArgs {
 
             let mut steps = Vec::new();
             if layout.is_human_readable() {
-                let is_count_exact = false;
-                let advisor = GroupAdvisor::new(&rows, &self.filter, is_count_exact, 0);
+                let advisor = GroupAdvisor::new(&rows, &self.filter, TableExtent::default());
                 steps = advisor.suggest(context).await;
             }
             for note in filter.messages.local_time_notes() {

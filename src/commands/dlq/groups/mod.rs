@@ -13,7 +13,7 @@ use clap::Args;
 use serde_json::json;
 
 pub use self::kind::KIND;
-use self::suggestions::GroupAdvisor;
+use self::suggestions::{GroupAdvisor, TableExtent};
 use self::table::{TableStyle, describe_failing_groups, describe_mixed_groups};
 use super::totals::{self, DecisionCounts};
 use crate::base::sentences::list_in_prose;
@@ -109,26 +109,36 @@ impl DlqGroupsArgs {
 
         context.update_layout();
         TableStyle::choose(context.console.layout(), &mut list.rows);
+        let max_rows = self.max_screen_rows(context.console.layout());
+        let all_groups = list.group_count;
+        let mut totals = None;
+        if is_narrowed {
+            list.keep_decisions(max_rows);
+            totals = totals::count_if_cheap(&mut context.store, &filter).await?;
+        }
+
         let mut steps = Vec::new();
         if context.console.layout().is_human_readable() {
-            let is_count_exact =
-                is_narrowed && list.omitted_count() == 0 && context.store.omissions().is_empty();
-            let advisor = GroupAdvisor::new(
-                &list.rows,
-                &self.filter,
-                is_count_exact,
-                list.unlisted_count(),
-            );
+            let is_complete = context.store.omissions().is_empty();
+            let table = TableExtent {
+                has_all_groups: is_complete && list.rows.len() as u64 == all_groups.unsigned_abs(),
+                is_count_exact: is_complete && is_narrowed,
+                has_holds_until_deploy: totals.is_some_and(|totals| totals.held_until_deploy > 0),
+                decision_count: (is_complete
+                    && is_narrowed
+                    && !context.store.scope().covers_several())
+                .then_some(list.total_to_decide),
+                omits_promoted: is_narrowed && totals.is_none_or(|totals| totals.promoted > 0),
+            };
+            let advisor = GroupAdvisor::new(&list.rows, &self.filter, table);
             steps = advisor.suggest(context).await;
         }
 
         let status = if is_narrowed {
-            let max_rows = self.max_screen_rows(context.console.layout());
-            list.keep_decisions(max_rows);
             if list.rows.len() + 1 >= max_rows {
                 steps.truncate(STEPS_ON_FULL_SCREEN);
             }
-            list.print_decisions(context, &filter).await?
+            list.print_decisions(context, totals)?
         } else {
             if shows_decisions && !list.rows.is_empty() && context.store.omissions().is_empty() {
                 context
@@ -200,15 +210,6 @@ impl GroupList {
         self.group_count.unsigned_abs() - self.rows.len() as u64
     }
 
-    /// The number of dead letters in the groups beyond the limit.
-    fn unlisted_count(&self) -> i64 {
-        let listed = self
-            .rows
-            .iter()
-            .filter_map(|line| line.dead_letters.as_ref());
-        self.dead_letter_count - listed.map(|group| group.count).sum::<i64>()
-    }
-
     /// Drops the groups that need no decision, and those beyond `max_rows`.
     fn keep_decisions(&mut self, max_rows: usize) {
         self.rows.retain(|line| line.needs_decision() > 0);
@@ -242,15 +243,12 @@ impl GroupList {
         Ok(status)
     }
 
-    /// Prints the groups of the dead letters that need a decision, and counts the others that match
-    /// `filter`.
-    async fn print_decisions(
+    /// Prints the groups of the dead letters that need a decision, and the `totals` of the others.
+    fn print_decisions(
         &self,
         context: &mut Context<'_>,
-        filter: &DeadLetterFilter,
+        totals: Option<DeadLetterTotals>,
     ) -> Result<ExitStatus> {
-        let totals = totals::count_if_cheap(&mut context.store, filter).await?;
-
         let at_least = if context.store.omissions().is_empty() {
             ""
         } else {

@@ -1,5 +1,7 @@
 //! Suggests next steps after `dlq groups`: first the replay of everything that is safe, and then
-//! what to do with the largest group that remains. It suggests no replay while an error occurs.
+//! what to do with the largest group that remains. Once nothing is safe, it suggests one hold for
+//! all that are left. It suggests no replay while an error occurs, and no change of
+//! a group that isn't shown.
 
 use std::collections::BTreeMap;
 
@@ -46,7 +48,7 @@ impl ReplayReason {
             (Self::Transient, Some(1)) => "replay the transient one".to_owned(),
             (Self::Transient, Some(count)) => format!("replay the {count} transient ones"),
             (Self::Transient, None) => "replay the transient ones".to_owned(),
-            (Self::NotFailing, _) => "replay this transient group".to_owned(),
+            (Self::NotFailing, _) => "replay the quiet transient ones".to_owned(),
             (Self::HasPassed, _) => "replay those whose error has passed".to_owned(),
             (Self::Trial, Some(1)) => "try it again".to_owned(),
             (Self::Trial, _) => "try a few first, then the rest".to_owned(),
@@ -62,23 +64,55 @@ struct ReplayCandidates<'a> {
     count: i64,
 }
 
+/// What to suggest about some candidates for a replay.
+#[derive(Default)]
+struct ReplayAdvice {
+    step: Option<Step>,
+    /// Whether a preview has shown that none of them can be replayed in order.
+    is_exhausted: bool,
+}
+
+impl ReplayAdvice {
+    fn exhausted(command: SuggestedCommand, purpose: impl Into<String>) -> Self {
+        Self {
+            step: Some((command, purpose.into())),
+            is_exhausted: true,
+        }
+    }
+
+    fn is_worth_running(&self) -> bool {
+        self.step.is_some() && !self.is_exhausted
+    }
+}
+
 /// Suggests steps for the groups of the first service that has any.
 pub(super) struct GroupAdvisor<'a> {
     service: String,
     groups: Vec<Group<'a>>,
     flags: &'a DeadLetterFilterArgs,
-    /// Whether a replay matches exactly the dead letters that the groups count.
-    is_count_exact: bool,
-    /// The number of dead letters in the groups beyond the limit.
-    unlisted_count: i64,
+    table: TableExtent,
+}
+
+/// How the table relates to the dead letters that its filter matches.
+#[derive(Clone, Copy, Default)]
+pub(super) struct TableExtent {
+    /// Whether it has every group.
+    pub has_all_groups: bool,
+    /// Whether a replay matches exactly the dead letters that its groups count.
+    pub is_count_exact: bool,
+    /// Whether there may be promoted dead letters that it doesn't count. A replay by filter would
+    /// include them.
+    pub omits_promoted: bool,
+    pub has_holds_until_deploy: bool,
+    /// How many dead letters its headline counts as needing a decision, if that is exact.
+    pub decision_count: Option<i64>,
 }
 
 impl<'a> GroupAdvisor<'a> {
     pub fn new(
         rows: &'a [InService<ErrorLine>],
         flags: &'a DeadLetterFilterArgs,
-        is_count_exact: bool,
-        unlisted_count: i64,
+        table: TableExtent,
     ) -> Self {
         let first = rows.iter().find(|line| line.dead_letters.is_some());
         let service = first.map_or("", |line| line.service.as_str());
@@ -92,8 +126,7 @@ impl<'a> GroupAdvisor<'a> {
             service: service.to_owned(),
             groups,
             flags,
-            is_count_exact,
-            unlisted_count,
+            table,
         }
     }
 
@@ -108,54 +141,22 @@ impl<'a> GroupAdvisor<'a> {
             return Vec::new();
         };
 
-        // If several services share the dead letters, it is unknown which one should replay them.
-        if let [only] = &context.store.services_listed_under(&self.service)[..] {
-            self.service.clone_from(only);
-        }
-
         context
             .console
             .abbreviate(IdSpace::DeadLetters, [group.sample_id]);
-        let show = vec![(
+        let show = (
             command!("dlq show {}", group.sample_id),
             format!("look at the newest in group {}", line.selector()),
-        )];
+        );
 
-        let replay = match self.find_transient() {
-            Some(candidates) => self.replay(context, candidates).await,
-            None => Vec::new(),
+        let steps = match &context.store.services_listed_under(&self.service)[..] {
+            [only] => {
+                self.service.clone_from(only);
+                self.choose_steps(context, lasting, show).await
+            }
+            // If several services share the dead letters, it is unknown which should change them.
+            _ => [Some(show), None, None],
         };
-        let steps = match lasting {
-            None => [replay, show, Vec::new()],
-            Some((line, group, cause)) if line.activity().favors_replay(cause.0) => {
-                let candidates = self.select(ReplayReason::HasPassed, (line, group), cause);
-                [replay, self.replay(context, candidates).await, show]
-            }
-            Some((line, _, (ErrorCause::Unknown, _))) if line.activity().calls_for_waiting() => {
-                [replay, show, Vec::new()]
-            }
-            // Nobody can decide about the next two without reading the error.
-            Some((line, group, cause @ (ErrorCause::Unknown, _))) => {
-                let candidates = self.select(ReplayReason::Trial, (line, group), cause);
-                let trial = self.replay(context, candidates).await;
-                let newest = self.preview(context, [group.sample_id].into_iter()).await;
-                let harmless = harmless_flag(context.console.is_interactive());
-                if newest.as_ref().is_some_and(has_failed_again) {
-                    [replay, show, vec![self.decide(line, group, cause)]]
-                } else if replay.is_empty()
-                    && newest.is_some_and(|newest| needing_at_most(&newest, &[harmless]).is_empty())
-                {
-                    [show, trial, vec![self.decide(line, group, cause)]]
-                } else {
-                    [replay, show, trial]
-                }
-            }
-            Some((line, group, cause @ (ErrorCause::CheckFirst, _))) => {
-                [replay, show, vec![self.decide(line, group, cause)]]
-            }
-            Some((line, group, cause)) => [replay, vec![self.decide(line, group, cause)], show],
-        };
-
         steps
             .into_iter()
             .flatten()
@@ -163,6 +164,65 @@ impl<'a> GroupAdvisor<'a> {
                 NextStep::new(&command.for_service(self.service.as_str()), purpose)
             })
             .collect()
+    }
+
+    /// `lasting` is the largest group that needs a decision and isn't only transient.
+    async fn choose_steps(
+        &self,
+        context: &mut Context<'_>,
+        lasting: Option<(&'a ErrorLine, &'a SignatureGroup, (ErrorCause, i64))>,
+        show: Step,
+    ) -> [Option<Step>; 3] {
+        let show = Some(show);
+        let transient = match self.find_transient() {
+            Some(candidates) => self.replay(context, candidates).await,
+            None => ReplayAdvice::default(),
+        };
+        let Some((line, group, cause)) = lasting else {
+            if transient.is_exhausted {
+                return [Some(self.hold_all()), transient.step, show];
+            }
+            return [transient.step, show, None];
+        };
+
+        let activity = line.activity();
+        let is_unknown = cause.0 == ErrorCause::Unknown;
+        let reason = if activity.favors_replay(cause.0) {
+            Some(ReplayReason::HasPassed)
+        } else if is_unknown && !activity.calls_for_waiting() {
+            let newest = self.preview(context, [group.sample_id].into_iter()).await;
+            (!newest.as_ref().is_some_and(has_failed_again)).then_some(ReplayReason::Trial)
+        } else {
+            None
+        };
+        let other = match reason {
+            Some(reason) => {
+                self.replay(context, self.select(reason, (line, group), cause))
+                    .await
+            }
+            None => ReplayAdvice::default(),
+        };
+
+        let undecided = self.groups.iter().filter(|(_, it)| it.needs_decision > 0);
+        let are_all_exhausted = !transient.is_worth_running() && !other.is_worth_running();
+        if are_all_exhausted && (transient.is_exhausted || undecided.count() > 1) {
+            return [Some(self.hold_all()), transient.step.or(other.step), show];
+        }
+
+        let decide = Some(self.decide(line, group, cause));
+        match reason {
+            Some(ReplayReason::Trial) if transient.step.is_none() && other.is_exhausted => {
+                [show, other.step, decide]
+            }
+            // Nobody can decide about an unknown error without reading it.
+            Some(ReplayReason::Trial) => [transient.step, show, other.step],
+            Some(_) => [transient.step, other.step, show],
+            None if is_unknown && activity.calls_for_waiting() => [transient.step, show, None],
+            None if is_unknown || cause.0 == ErrorCause::CheckFirst => {
+                [transient.step, show, decide]
+            }
+            None => [transient.step, decide, show],
+        }
     }
 
     /// Finds the transient failures, apart from those whose error still occurs.
@@ -177,24 +237,44 @@ impl<'a> GroupAdvisor<'a> {
             return None;
         }
 
-        // The cause would select the failing groups too, so this takes only the largest other one.
-        if !failing.is_empty() {
-            let &(line, group) = transient.first()?;
-            let cause = (ErrorCause::Transient, count_transient(group));
-            return Some(self.select(ReplayReason::NotFailing, (line, group), cause));
-        }
-
         let selection = match transient[..] {
             [(line, group)] if count_transient(group) == group.count => self.select_group(line),
-            _ => format!("--cause transient{}", self.flags.format_flags(&["--cause"])),
+            _ => self.select_transient(&transient, !failing.is_empty()),
+        };
+        let reason = if failing.is_empty() {
+            ReplayReason::Transient
+        } else {
+            ReplayReason::NotFailing
         };
         let groups = Vec::from_iter(transient.iter().map(|(_, group)| *group));
         Some(ReplayCandidates {
-            reason: ReplayReason::Transient,
+            reason,
             count: groups.iter().copied().map(count_transient).sum(),
             groups,
             selection,
         })
+    }
+
+    /// Selects the transient members of these groups. The cause alone does that, unless other
+    /// groups, shown or not, may have it too.
+    fn select_transient(&self, groups: &[Group<'_>], has_others: bool) -> String {
+        if self.table.has_all_groups && !has_others {
+            return format!("--cause transient{}", self.flags.format_flags(&["--cause"]));
+        }
+
+        let names = groups
+            .iter()
+            .map(|(line, _)| format!("--group {}", line.selector()));
+        let other_flags = self
+            .flags
+            .format_flags(&["--group", "--signature", "--cause"]);
+        let mut selection = Vec::from_iter(names).join(" ") + &other_flags;
+
+        let is_mixed = |(_, group): &Group<'_>| count_transient(group) < group.count;
+        if groups.iter().any(is_mixed) || self.flags.conditions_by_flag().contains_key("cause") {
+            selection += " --cause transient";
+        }
+        selection
     }
 
     /// Selects the members of one group that have this cause.
@@ -225,7 +305,7 @@ impl<'a> GroupAdvisor<'a> {
         &self,
         context: &mut Context<'_>,
         candidates: ReplayCandidates<'_>,
-    ) -> Vec<Step> {
+    ) -> ReplayAdvice {
         let ReplayCandidates {
             reason,
             groups,
@@ -234,20 +314,26 @@ impl<'a> GroupAdvisor<'a> {
         } = candidates;
         let ids = groups.iter().flat_map(|group| &group.newest_ids).copied();
         let Some(previews) = self.preview(context, ids.take(MAX_NEWEST_IDS)).await else {
-            return Vec::new();
+            return ReplayAdvice::default();
         };
         let member_count: i64 = groups.iter().map(|group| group.count).sum();
         let is_sample = member_count.unsigned_abs() > MAX_NEWEST_IDS as u64;
 
         let will_prompt = context.console.is_interactive();
         let limits = self.limits(context, reason, count);
+        let replayed = if self.table.omits_promoted {
+            format!("{selection} --status undecided")
+        } else {
+            selection.clone()
+        };
         let safe = needing_at_most(&previews, &[harmless_flag(will_prompt)]);
 
         if was_declined(context, &self.service, &previews).await {
-            let flags = format!(" {selection}{}", self.select_undecided(&previews));
-            let histogram = command!("dlq histogram{flags} --by type");
-            let ask = "list their types, to ask the receiving teams".to_owned();
-            return vec![self.hold_for_order(&selection, &previews), (histogram, ask)];
+            let histogram = command!("dlq histogram {replayed} --by type");
+            return ReplayAdvice::exhausted(
+                histogram,
+                "list their types, to ask the receiving teams",
+            );
         }
 
         if !is_sample && safe.iter().all(|(preview, _)| preview.follows_dead_letter) {
@@ -263,11 +349,14 @@ impl<'a> GroupAdvisor<'a> {
             {
                 let overrides = all_flags(&at_risk).as_suffix();
                 let purpose = format!("{}, unless their order matters", reason.purpose(None));
-                return vec![(command!("replay {selection}{overrides}{limits}"), purpose)];
+                return ReplayAdvice::exhausted(
+                    command!("replay {replayed}{overrides}{limits}"),
+                    purpose,
+                );
             }
 
-            let purpose = "see why a replay would skip them".to_owned();
-            return vec![(command!("replay {selection} --dry-run"), purpose)];
+            let preview = command!("replay {replayed} --dry-run");
+            return ReplayAdvice::exhausted(preview, "see why a replay would skip them");
         }
 
         let are_all_in_doubt = safe
@@ -275,43 +364,39 @@ impl<'a> GroupAdvisor<'a> {
             .all(|(preview, flags)| !flags.is_empty() || preview.follows_dead_letter);
         let is_transient = matches!(reason, ReplayReason::Transient | ReplayReason::NotFailing);
         if is_transient && will_prompt && !is_sample && are_all_in_doubt {
-            let replay = "see which types may arrive late, and decide".to_owned();
-            let replay = (command!("replay {selection}{limits}"), replay);
-            return vec![self.hold_for_order(&selection, &previews), replay];
+            let replay = command!("replay {replayed}{limits}");
+            return ReplayAdvice::exhausted(replay, "see which types may arrive late, and decide");
         }
 
-        let purpose = reason.purpose(self.is_count_exact.then_some(count));
+        let purpose = reason.purpose(self.table.is_count_exact.then_some(count));
         let flags = if will_prompt {
             limits
         } else {
             all_flags(&safe).as_suffix() + &limits
         };
-        vec![(command!("replay {selection}{flags}"), purpose)]
-    }
-
-    /// The guide's advice for someone who is in doubt about order.
-    fn hold_for_order(&self, selection: &str, previews: &BTreeMap<Uuid, ReplayPreview>) -> Step {
-        let hold = command!("dlq hold {selection}{}", self.select_undecided(previews));
-        (
-            hold,
-            "hold them until you know whether their order matters".to_owned(),
-        )
-    }
-
-    fn select_undecided(&self, previews: &BTreeMap<Uuid, ReplayPreview>) -> String {
-        if self.flags.conditions_by_flag().contains_key("status") {
-            String::new()
-        } else if previews.values().any(|preview| preview.is_redundant) {
-            // A replay may have handed those to the service, and a hold would cancel that.
-            self.select_decisions()
-        } else {
-            " --status undecided".to_owned()
+        ReplayAdvice {
+            step: Some((command!("replay {replayed}{flags}"), purpose)),
+            is_exhausted: false,
         }
+    }
+
+    /// The guide's advice for whatever can't be replayed in order.
+    fn hold_all(&self) -> Step {
+        let flags = self.flags.format_flags(&["--status"]);
+        let letters = match self.table.decision_count {
+            Some(1) => "it".to_owned(),
+            Some(count) => format!("all {count}"),
+            None => "all that need a decision".to_owned(),
+        };
+        (
+            command!("dlq hold{flags}{}", self.select_decisions()),
+            format!("hold {letters} until you know more"),
+        )
     }
 
     /// The canary of a trial, and the flags without which the replay would be refused.
     fn limits(&self, context: &Context<'_>, reason: ReplayReason, listed_count: i64) -> String {
-        let count = (listed_count + self.unlisted_count).unsigned_abs();
+        let count = listed_count.unsigned_abs();
         let mut flags = String::new();
         if !context.console.is_interactive() && count > MAX_UNATTENDED_ITEMS {
             flags += &format!(" --max-items {count}");
@@ -344,12 +429,6 @@ impl<'a> GroupAdvisor<'a> {
         group: &SignatureGroup,
         (cause, count): (ErrorCause, i64),
     ) -> Step {
-        if cause == ErrorCause::NeedsAFix
-            && let Some(step) = self.hold_all_needing_fix()
-        {
-            return step;
-        }
-
         let other_flags =
             self.flags
                 .format_flags(&["--group", "--signature", "--status", "--cause"]);
@@ -359,7 +438,7 @@ impl<'a> GroupAdvisor<'a> {
             selection += &format!(" --cause {cause}");
         }
         // Another attempt by the service would fail too, so a hold until the fix prevents it.
-        let is_retried = group.needs_operator() < group.count && self.is_count_exact;
+        let is_retried = group.needs_operator() < group.count && self.table.is_count_exact;
         if cause == ErrorCause::NeedsAFix && is_retried {
             selection += " --status undecided";
         } else {
@@ -382,29 +461,9 @@ impl<'a> GroupAdvisor<'a> {
         }
     }
 
-    /// One command for all groups that need a fix, if there are several.
-    fn hold_all_needing_fix(&self) -> Option<Step> {
-        let needs_fix = |group: &SignatureGroup| {
-            let mut causes = group.causes().into_iter();
-            group.needs_decision > 0 && causes.any(|(cause, _)| cause == ErrorCause::NeedsAFix)
-        };
-        let group_count = self
-            .groups
-            .iter()
-            .filter(|(_, group)| needs_fix(group))
-            .count();
-        if group_count < 2 {
-            return None;
-        }
-
-        let other_flags = self.flags.format_flags(&["--status", "--cause"]);
-        let status = self.select_decisions();
-        let hold = command!("dlq hold --cause needs-a-fix{other_flags}{status}");
-        Some((hold, "hold all that need a fix".to_owned()))
-    }
-
     fn select_decisions(&self) -> String {
-        let has_holds = self.groups.iter().any(|(_, it)| it.held_until_deploy > 0);
+        let has_holds = self.table.has_holds_until_deploy
+            || self.groups.iter().any(|(_, it)| it.held_until_deploy > 0);
         format!(" --status {}", StatusFilter::for_decisions(has_holds))
     }
 

@@ -46,17 +46,11 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         steps.push((command!("dlq show {id} --payload"), "see its contents"));
     }
 
-    let hold = details.incarnation.postponement.as_ref().map(|it| it.kind);
-    let is_held_on_purpose = matches!(
-        hold,
-        Some(PostponementKind::Held | PostponementKind::HeldUntilDeploy)
-    );
+    let is_held_on_purpose = is_held_on_purpose(details);
     match (details.cause, replay_step(details, can_prompt)) {
         _ if is_compensated => {}
         (_, None) | (Some(ErrorCause::Rejected), _) => {}
-        (_, Some((replay, _))) if is_held_on_purpose && details.favors_replay() => {
-            steps.push((replay, "run it despite the hold"));
-        }
+        (_, Some(step)) if is_held_on_purpose && details.favors_replay() => steps.push(step),
         (_, Some(step)) if details.favors_replay() => steps.insert(0, step),
         (Some(ErrorCause::NeedsAFix), Some((replay, _))) => {
             steps.push((replay, "run it again after a fix"));
@@ -84,6 +78,14 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         .into_iter()
         .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
         .collect()
+}
+
+fn is_held_on_purpose(details: &DeadLetterDetails) -> bool {
+    let hold = details.incarnation.postponement.as_ref().map(|it| it.kind);
+    matches!(
+        hold,
+        Some(PostponementKind::Held | PostponementKind::HeldUntilDeploy)
+    )
 }
 
 /// Adds the step that the dead letter's state calls for, whatever its error.
@@ -139,23 +141,27 @@ fn replay_step(
         _ => return None,
     };
     if !replay.follows_dead_letter {
-        return Some((
-            command!("replay {}{flags}", letter.dead_letter_id),
-            "run it again",
-        ));
+        let purpose = if is_held_on_purpose(details) {
+            "run it despite the hold"
+        } else {
+            "run it again"
+        };
+        return Some((command!("replay {}{flags}", letter.dead_letter_id), purpose));
     }
 
     let stream = letter.stream().filter(|_| is_favored)?;
     // A filter leaves out the dead letters on hold, unless it asks for them.
-    let flags = match details.state {
-        DeadLetterState::OnHold => format!(" --status on-hold --status undecided{flags}"),
-        DeadLetterState::HeldUntilDeploy => {
-            format!(" --status held-until-deploy --status undecided{flags}")
-        }
-        _ => flags,
+    let despite_holds = "replay its whole stream, despite anyone's holds";
+    let (statuses, purpose) = match details.state {
+        DeadLetterState::OnHold => (" --status on-hold --status undecided", despite_holds),
+        DeadLetterState::HeldUntilDeploy => (
+            " --status held-until-deploy --status undecided",
+            despite_holds,
+        ),
+        _ => ("", "replay its whole stream"),
     };
     Some((
-        command!("replay --stream {stream}{flags}"),
-        "replay its whole stream",
+        command!("replay --stream {stream}{statuses}{flags}"),
+        purpose,
     ))
 }

@@ -11,6 +11,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use self::table::{PoisonTotals, TABLE};
+use super::hidden;
 use crate::base::cursor::CursorKey;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
@@ -84,10 +85,12 @@ impl PoisonListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.filter.messages.warn_about_mistakes(context.console);
 
+        let is_filtered = self.filter.is_selective();
         let mut promote_flags = self.filter.format_flags(&[]);
         let mut filter = self.filter.into_filter(&context.settings)?;
         check_exclusions_of_list(context, &MemberSelection::work_rows(filter.clone())).await?;
 
+        let mut hidden_note = None;
         // Earlier failures of the same message count too, so `--by-signature` sets no minimum of
         // attempts.
         if self.by_signature {
@@ -97,6 +100,9 @@ impl PoisonListArgs {
                 filter.messages.error_contains.push(String::new());
             }
         } else if !filter.messages.has_attempt_conditions() {
+            if is_filtered && context.console.layout().is_human_readable() {
+                hidden_note = hidden::describe_fewer_attempts(&mut context.store, &filter).await?;
+            }
             filter.messages.attempts.min = Some(DEFAULT_MAX_ATTEMPTS);
             promote_flags.push_str(&format!(" --min-attempts {DEFAULT_MAX_ATTEMPTS}"));
         }
@@ -109,6 +115,7 @@ impl PoisonListArgs {
             max_attempts: self.max_attempts,
             by_signature: self.by_signature,
             order: self.sort,
+            hidden_note,
             shown: PoisonTotals::default(),
             broker_outage: None,
             has_paused: false,
@@ -135,6 +142,7 @@ pub async fn fetch_candidates(
         max_attempts: DEFAULT_MAX_ATTEMPTS,
         by_signature: false,
         order: CandidateOrder::Attempts,
+        hidden_note: None,
         shown: PoisonTotals::default(),
         broker_outage: None,
         has_paused: false,
@@ -152,6 +160,8 @@ struct PoisonListing {
     /// Lists only rows whose error repeats.
     by_signature: bool,
     order: CandidateOrder,
+    /// Describes the matches that the default minimum of attempts hides, if there are any.
+    hidden_note: Option<String>,
     shown: PoisonTotals,
     /// Set if it explains the attempts of some messages.
     broker_outage: Option<BrokerOutage>,
@@ -211,6 +221,13 @@ impl PoisonCursor {
             },
             CandidateOrder::Newest => by_time(TimeOrder::Newest),
             CandidateOrder::Oldest => by_time(TimeOrder::Oldest),
+        }
+    }
+
+    fn message_id(&self) -> Uuid {
+        match self {
+            Self::Attempts { position, .. } => position.1,
+            Self::Time { position, .. } => position.key().1,
         }
     }
 
@@ -417,6 +434,7 @@ impl listing::PagedList for PoisonListing {
 
     fn notes(&self) -> Vec<String> {
         let mut notes = self.filter.messages.local_time_notes();
+        notes.extend(self.hidden_note.clone());
         if let Some(outage) = self.broker_outage {
             notes.push(format!(
                 "The unsent messages haven't failed. {}",
@@ -439,20 +457,15 @@ impl listing::PagedList for PoisonListing {
             return vec![NextStep::new(&explain, "see why the first one waits")];
         }
 
-        let last_step = match &self.promote_flags {
-            _ if self.has_rejected => (PARK_PURPOSE, command!("{}", park_rejected())),
-            _ if self.is_unsupported => ("see what it blocks", command!("stream blocked {id}")),
-            Some(promote_flags) => (
-                "dead-letter all that match",
-                command!("promote{promote_flags}"),
-            ),
-            None => ("dead-letter it now", command!("promote {id} --report")),
-        };
-        let steps = [
+        let mut steps = vec![
             ("look at the first one", command!("message show {id}")),
             ("see its contents", command!("message show {id} --payload")),
-            last_step,
         ];
+        if self.has_rejected {
+            steps.insert(0, (PARK_PURPOSE, command!("{}", park_rejected())));
+        } else if self.is_unsupported {
+            steps.push(("see what it blocks", command!("stream blocked {id}")));
+        }
 
         steps
             .into_iter()
@@ -460,8 +473,33 @@ impl listing::PagedList for PoisonListing {
             .collect()
     }
 
+    fn closing_step(
+        &self,
+        first: &PoisonCursor,
+        service: &str,
+        is_whole_list: bool,
+    ) -> Option<NextStep> {
+        let id = first.message_id();
+        if self.broker_outage.is_some()
+            || self.has_paused
+            || self.has_rejected
+            || self.is_unsupported
+        {
+            return None;
+        }
+
+        let (promote, purpose) = match &self.promote_flags {
+            Some(flags) if is_whole_list => {
+                (command!("promote{flags}"), "dead-letter all of these")
+            }
+            _ => (command!("promote {id}"), "dead-letter the first one"),
+        };
+        Some(NextStep::new(&promote.for_service(service), purpose))
+    }
+
     fn note_when_empty(&self) -> Option<&'static str> {
-        self.filter.messages.note_when_nothing_found()
+        let note = self.filter.messages.note_when_nothing_found();
+        note.filter(|_| self.hidden_note.is_none())
     }
 
     fn to_line(&self, (_, candidate): Self::Row) -> DecodedRow<PoisonRow> {

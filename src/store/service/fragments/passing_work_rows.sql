@@ -6,7 +6,9 @@
     WHERE ($min_attempts::int IS NULL OR w.tries >= $min_attempts)
       AND ($max_attempts::int IS NULL OR w.tries <= $max_attempts)
       AND (NOT $never_attempted OR w.attempts = 0)
-      AND ($failure_reasons::int[] IS NULL OR w.failure_reason = ANY ($failure_reasons))
+      AND ($failure_reasons::int[] IS NULL OR w.failure_reason = ANY ($failure_reasons)
+           -- A new row has the reason `unknown` too.
+           AND (NOT has_reason(w, 'unknown') OR has_failed(w) OR w.error IS NOT NULL OR w.tries > 1))
       AND ($destination_patterns::text[] IS NULL OR w.destination COLLATE "default" LIKE ANY ($destination_patterns))
       AND ($handler_patterns::text[] IS NULL OR w.handler_name COLLATE "default" LIKE ANY ($handler_patterns))
       AND ($projection_patterns::text[] IS NULL OR w.perspective_name COLLATE "default" LIKE ANY ($projection_patterns))

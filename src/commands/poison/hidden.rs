@@ -1,0 +1,75 @@
+//! Says which matching messages the defaults of `poison list` and `poison histogram` hide. A change
+//! with the same filter selects those too.
+
+use std::time::Duration;
+
+use crate::base::sentences::capitalize;
+use crate::base::text::counted;
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::filter::WorkFilter;
+use crate::error::{ExitStatus, Result};
+use crate::store::service::work_rows::poison;
+use crate::store::{ReadTx, Store};
+
+/// No index finds these messages, and a note must not slow down its list.
+const COUNT_TIMEOUT: Duration = Duration::from_millis(200);
+const MAX_COUNT: i64 = 1000;
+
+/// Describes the messages that pass `filter`, and have fewer attempts than a list needs by default.
+pub async fn describe_fewer_attempts(
+    store: &mut Store,
+    filter: &WorkFilter,
+) -> Result<Option<String>> {
+    let mut filter = filter.clone();
+    filter.messages.attempts.max = Some(DEFAULT_MAX_ATTEMPTS - 1);
+
+    let only_unmarked = false;
+    let messages = match count(store, &filter, only_unmarked).await? {
+        Some(0) => return Ok(None),
+        Some(count) => format_count(count, "message", "messages"),
+        None => "any messages".to_owned(),
+    };
+    Ok(Some(format!(
+        "This list hides {messages} with fewer than {DEFAULT_MAX_ATTEMPTS} attempts, which a \
+         change with this filter would include. Add --min-attempts 0 to list all."
+    )))
+}
+
+/// Describes the poison candidates that pass `filter`, but whose failure no worker has reported.
+pub async fn describe_unmarked(store: &mut Store, filter: &WorkFilter) -> Result<Option<String>> {
+    let mut filter = filter.clone();
+    let attempts = &mut filter.messages.attempts;
+    attempts.min = attempts.min.max(Some(DEFAULT_MAX_ATTEMPTS));
+
+    let only_unmarked = true;
+    let subject = match count(store, &filter, only_unmarked).await? {
+        Some(0) => return Ok(None),
+        Some(count) => format_count(count, "poison candidate has", "poison candidates have"),
+        None => "Some poison candidates may have".to_owned(),
+    };
+    let subject = capitalize(&subject);
+    Ok(Some(format!(
+        "{subject} never reported an error. This counts only the messages that have."
+    )))
+}
+
+fn format_count(count: i64, one: &str, many: &str) -> String {
+    if count < MAX_COUNT {
+        counted(count, one, many)
+    } else {
+        format!("at least {MAX_COUNT} {many}")
+    }
+}
+
+/// Returns `None` if counting takes too long.
+async fn count(store: &mut Store, filter: &WorkFilter, only_unmarked: bool) -> Result<Option<i64>> {
+    let read = async |tx: &mut ReadTx<'_>| {
+        tx.set_timeout(COUNT_TIMEOUT).await?;
+        poison::count_some(tx, filter, only_unmarked, MAX_COUNT).await
+    };
+    match store.read_each(read).await {
+        Ok(counts) => Ok(Some(counts.into_iter().sum())),
+        Err(error) if error.status() == ExitStatus::Timeout => Ok(None),
+        Err(error) => Err(error),
+    }
+}
