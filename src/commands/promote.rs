@@ -109,9 +109,6 @@ impl PromoteArgs {
         if self.report
             && let Some(operation) = conclusion.operation_id
         {
-            context
-                .console
-                .withdraw_suggestion(&command!("message report {operation}"));
             let report = MessageReportArgs::for_operation(operation, &self.change)
                 .run(context)
                 .await;

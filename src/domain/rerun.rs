@@ -130,7 +130,8 @@ impl LikelyLoss {
                 format!(
                     "The error of message {rejected} shows that RabbitMQ has rejected publishes. \
                      Until the exchange or the permission is fixed, the service can delete this \
-                     one without delivering it. If it has been fixed, use {ALLOW_LOSSY}."
+                     one without delivering it. This refusal ends when that message has been sent, \
+                     or 30 minutes after it was dead-lettered."
                 ),
             ),
         };
@@ -304,8 +305,8 @@ pub fn object_if_edited(objections: &mut Vec<Objection>, copy: Option<Uuid>) {
 
     let message = format!(
         "It was edited, and message {copy} has replaced it. If you also run the original, \
-         receivers will handle both. If the copy was lost, repeat `dlq edit` with \
-         --override-disposition --again."
+         receivers will handle both. If the copy has failed too, edit its dead letter. If it was \
+         lost, repeat `dlq edit` with --override-disposition --again."
     );
     let edited = Objection::unless(AGAIN, ObjectionCode::Edited, message);
     objections.push(edited.with_suggestion(None));

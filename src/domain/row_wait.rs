@@ -49,7 +49,7 @@ impl RowWait {
 
         let mut wait = Self {
             postponement: Postponement::of_row(row, recorded.postponement, now),
-            due_since: is_due.then(|| latest(queued_at, row.scheduled_for.max(freed_at))),
+            due_since: is_due.then(|| latest(queued_at, row.own_schedule().max(freed_at))),
             failing_since: None,
         };
         if wait.is_backing_off() || is_due && !wait.is_late(now) {

@@ -422,6 +422,10 @@ pub fn format_condition(flag: &str, value: &Value) -> String {
 }
 
 impl DeadLetterFilterArgs {
+    pub fn statuses(&self) -> &[StatusFilter] {
+        &self.statuses
+    }
+
     /// Formats all flags but those in `except`, for a suggested command on the same dead letters.
     pub fn format_flags(&self, except: &[&str]) -> String {
         let tables = self.tables.iter().map(|table| table.name()).collect();

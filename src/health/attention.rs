@@ -1,6 +1,7 @@
 //! Lists what needs attention in a service, according to the checks. `overview`, `watch` and
 //! `report` share this list.
 
+use super::checks::InvariantGaps;
 use super::vitals::ServiceVitals;
 use crate::base::duration::format_coarse;
 use crate::base::text::counted;
@@ -78,6 +79,14 @@ pub struct AttentionItem<'f> {
 }
 
 impl AttentionItem<'_> {
+    /// How serious the problem is that the text describes.
+    pub fn state(&self) -> CheckState {
+        let advice = self.result.advice.as_ref();
+        advice
+            .and_then(|it| it.lesser_state)
+            .unwrap_or(self.result.state)
+    }
+
     /// The text together with its cause.
     pub fn explanation(&self) -> String {
         match self.cause {
@@ -113,7 +122,7 @@ pub fn list_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
         let check = ranks_with.unwrap_or(result.name);
         let urgency = CHECKS_BY_URGENCY.iter().position(|name| *name == check);
         (
-            result.state != CheckState::Critical,
+            item.state() != CheckState::Critical,
             result.state == CheckState::Unknown,
             SYMPTOM_CHECKS.contains(&check),
             urgency,
@@ -237,32 +246,13 @@ pub fn describe_holds_until_deploy(vitals: &ServiceVitals) -> Option<(String, Op
 }
 
 pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {
-    let sagas = vitals.postponed_sagas;
-    if sagas.count == 0 {
-        return None;
-    }
-
-    let mut problems = Vec::new();
-    if let count @ 1.. = sagas.failed_compensation_count {
-        problems.push(counted(
+    let count = vitals.postponed_saga_count;
+    (count > 0).then(|| {
+        counted(
             count,
-            "failed compensation",
-            "failed compensations",
-        ));
-    }
-    if let count @ 1.. = sagas.finding_count {
-        problems.push(counted(count, "open finding", "open findings"));
-    }
-
-    let waiting = counted(
-        sagas.count,
-        "stuck saga waits for a message on hold",
-        "stuck sagas wait for messages on hold",
-    );
-    Some(if problems.is_empty() {
-        waiting
-    } else {
-        format!("{waiting}, with {}", problems.join(" and "))
+            "stuck saga waits for a message on hold",
+            "stuck sagas wait for messages on hold",
+        )
     })
 }
 
@@ -344,16 +334,16 @@ pub fn describe_slow_retries(vitals: &ServiceVitals) -> Option<String> {
     ))
 }
 
-/// Describes the invariants whose state is unknown, unless their check is acknowledged.
-pub fn describe_invariant_gaps(vitals: &ServiceVitals) -> Vec<String> {
+/// The invariants whose state is unknown, unless their check is acknowledged.
+pub fn find_invariant_gaps(vitals: &ServiceVitals) -> InvariantGaps {
     let is_acknowledged = vitals
         .check_results
         .iter()
         .any(|result| result.name == "invariants" && result.acknowledgement.is_some());
     if is_acknowledged {
-        return Vec::new();
+        return InvariantGaps::default();
     }
-    vitals.invariant_gaps.describe()
+    vitals.invariant_gaps
 }
 
 /// Returns the results of the checks that could not determine their state.

@@ -36,6 +36,8 @@ pub struct CheckOptions {
     pub shows_prose: bool,
     /// Whether the results may be posted.
     pub is_posted: bool,
+    /// Whether a quoted error keeps its values. Those that may reach an alert or a report don't.
+    pub shows_error_values: bool,
     /// Whether this is the demo, whose messages run only during `demo work`.
     pub is_demo: bool,
     /// Whether to end the acknowledgements of problems that have cleared. This is the only write.
@@ -73,6 +75,7 @@ impl CheckOptions {
             is_check_command: false,
             shows_prose: context.console.layout().shows_prose(),
             is_posted: false,
+            shows_error_values: false,
             is_demo: context.settings.is_demo(),
             ends_acknowledgements: false,
             include_library_sagas: context.settings.library_sagas.value,
@@ -96,22 +99,12 @@ pub struct ServiceCache {
     pub invariant_gaps: InvariantGaps,
     /// The blocked messages that keep the service busy, if the `stopped-queue` check found any.
     pub busy_cause: Option<BusyCause>,
-    /// How many open findings the `invariants` check has attributed to postponed sagas.
-    pub postponed_finding_count: i64,
     has_looked_for_outage: bool,
     sagas: CacheEntry<SagaCounts>,
     pub states: CacheEntry<WorkCountsByTable>,
     pub circumstances: CacheEntry<ServiceCircumstances>,
     pub streams: CacheEntry<BlockedLanes>,
     pub dead_letters: CacheEntry<DeadLetterVitals>,
-}
-
-/// The stuck sagas that the overview lists as postponed, and the problems that go with them.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct PostponedSagas {
-    pub count: usize,
-    pub failed_compensation_count: usize,
-    pub finding_count: i64,
 }
 
 impl ServiceCache {
@@ -121,7 +114,6 @@ impl ServiceCache {
             partial_tables: Vec::new(),
             invariant_gaps: InvariantGaps::default(),
             busy_cause: None,
-            postponed_finding_count: 0,
             has_looked_for_outage: false,
             sagas: CacheEntry::Empty,
             states: CacheEntry::Empty,
@@ -143,19 +135,9 @@ impl ServiceCache {
         self.sagas.get()
     }
 
-    /// The sagas that wait for a message on hold, if a check has looked for them.
-    pub fn postponed_sagas(&self) -> PostponedSagas {
-        let CacheEntry::Loaded(sagas) = &self.sagas else {
-            return PostponedSagas::default();
-        };
-
-        let keys = sagas.postponed.iter();
-        let failed = keys.filter(|key| sagas.failed_compensations.contains_key(key));
-        PostponedSagas {
-            count: sagas.postponed.len(),
-            failed_compensation_count: failed.count(),
-            finding_count: self.postponed_finding_count,
-        }
+    /// Counts the sagas that wait for a message on hold, if a check has looked for them.
+    pub fn postponed_saga_count(&self) -> usize {
+        self.sagas.get().map_or(0, SagaCounts::postponed_count)
     }
 
     pub fn invariants(&self) -> Result<&[Invariant]> {

@@ -257,6 +257,11 @@ impl CheckResult {
             self.state
         }
     }
+
+    /// Whether it failed because another session holds a lock. A read has no other conflicts.
+    pub fn has_waited_for_lock(&self) -> bool {
+        self.error_status == Some(ExitStatus::Conflict)
+    }
 }
 
 fn worst_state(measured: &[Measurement]) -> CheckState {

@@ -1,14 +1,24 @@
-//! Shortens the errors that checks quote, and masks their values, since they may be posted.
+//! Shortens the errors that checks quote, and masks their values if they may be shared.
 
+use super::CheckOptions;
 use crate::base::text::{first_line, truncate_width};
-use crate::domain::error_text::brief_headline;
+use crate::domain::error_text::{brief_headline, headline};
 use crate::domain::redact::Redactor;
 use crate::domain::signature::normalize_error;
 use crate::output::format::short_error;
 
 const MAX_ERROR_WIDTH: usize = 160;
 
-/// Returns one line, without a full stop.
+/// Returns one line, without a full stop. It has the error's values if the options allow that.
+pub(super) fn quote_error(error: &str, options: &CheckOptions) -> String {
+    if options.shows_error_values {
+        shorten(&headline(&options.redactor.redact_text(error)))
+    } else {
+        mask_error(error, &options.redactor)
+    }
+}
+
+/// Like [`quote_error`], always without the values.
 pub(super) fn mask_error(error: &str, redactor: &Redactor) -> String {
     let error = redactor.redact_text(error);
     let masked = match brief_headline(&error).split_once(": ") {
@@ -18,6 +28,10 @@ pub(super) fn mask_error(error: &str, redactor: &Redactor) -> String {
         }
         _ => normalize_error(&error),
     };
-    let error = truncate_width(short_error(first_line(&masked)), MAX_ERROR_WIDTH);
+    shorten(&masked)
+}
+
+fn shorten(error: &str) -> String {
+    let error = truncate_width(short_error(first_line(error)), MAX_ERROR_WIDTH);
     error.trim_end_matches('.').to_owned()
 }

@@ -28,6 +28,8 @@ pub struct SagaCounts {
     /// The stuck sagas that wait for a message on hold. Screens for people list them as postponed,
     /// but they always count, because a customer is waiting.
     pub postponed: BTreeSet<SagaKey>,
+    /// The first of the stuck sagas, if the counts are for people.
+    pub stuck: BTreeSet<SagaKey>,
     /// One error message for each kind that could not be read.
     pub read_errors: Vec<String>,
 }
@@ -44,6 +46,12 @@ impl SagaCounts {
         };
         for definition in definitions {
             let waiting_ids = counts.add(tx, definition).await?;
+            if finds_postponed {
+                let keys = waiting_ids
+                    .iter()
+                    .map(|id| (definition.name.clone(), id.clone()));
+                counts.stuck.extend(keys);
+            }
             if finds_postponed && let Some(rule) = &definition.messages {
                 let held = messages::find_with_holds(tx, rule, waiting_ids).await?;
                 let keys = held.into_iter().map(|id| (definition.name.clone(), id));
@@ -55,9 +63,15 @@ impl SagaCounts {
 
     /// How many stuck sagas are neither postponed nor among the failed compensations.
     pub fn other_stuck_count(&self) -> i64 {
+        self.stuck_count - self.stuck_and_failed_count - self.postponed_count() as i64
+    }
+
+    /// How many stuck sagas are only postponed. A failed compensation stays a problem.
+    pub fn postponed_count(&self) -> usize {
         let postponed = self.postponed.iter();
-        let others = postponed.filter(|key| !self.failed_compensations.contains_key(key));
-        self.stuck_count - self.stuck_and_failed_count - others.count() as i64
+        postponed
+            .filter(|key| !self.failed_compensations.contains_key(key))
+            .count()
     }
 
     /// Counts the sagas of one kind, and returns the ids of those that may be waiting for a

@@ -4,7 +4,6 @@
 //! unreadable, the rest is still reported.
 
 use super::attention::unknown_results;
-use super::cache::PostponedSagas;
 use super::checks::InvariantGaps;
 use crate::base::instant::Instant;
 use crate::domain::claim_window::BusyCause;
@@ -19,6 +18,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::health::{CacheEntry, CheckOptions, CheckResult, CheckRound, run_all_checks};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::totals::DeadLetterVitals;
+use crate::store::service::health::table_locks::TableLock;
 use crate::store::service::partial_reads::TablePart;
 use crate::store::service::streams::{BlockedLaneHead, BlockedLanes};
 use crate::store::service::work_rows::overview::{self, WorkCounts, WorkCountsByTable};
@@ -41,7 +41,9 @@ pub struct ServiceVitals {
     pub invariant_gaps: InvariantGaps,
     pub busy_cause: Option<BusyCause>,
     /// How many stuck sagas wait for a message on hold.
-    pub postponed_sagas: PostponedSagas,
+    pub postponed_saga_count: usize,
+    /// The tables that other sessions have locked. They are looked up only after a lock timeout.
+    pub table_locks: Vec<TableLock>,
     /// The errors for the data that could not be read, including those of [`Self::try_read`].
     pub errors: Vec<Error>,
 }
@@ -86,14 +88,22 @@ impl ServiceVitals {
 
     /// Reads each service in scope. Fails only if nothing at all can be read of a service.
     pub async fn fetch(store: &mut Store, options: &CheckOptions) -> Result<Vec<Self>> {
-        run_all_checks(store, options)
-            .await?
-            .into_iter()
-            .map(Self::from_round)
-            .collect()
+        let mut services = Vec::new();
+        for round in run_all_checks(store, options).await? {
+            let mut table_locks = Vec::new();
+            if round.results.iter().any(CheckResult::has_waited_for_lock) {
+                // The checks have their own errors to report.
+                table_locks = store
+                    .find_table_locks(&round.service)
+                    .await
+                    .unwrap_or_default();
+            }
+            services.push(Self::from_round(round, table_locks)?);
+        }
+        Ok(services)
     }
 
-    fn from_round(round: CheckRound) -> Result<Self> {
+    fn from_round(round: CheckRound, table_locks: Vec<TableLock>) -> Result<Self> {
         let cache = &round.cache;
         let mut errors = Vec::new();
         let states = value_or_record_error(&cache.states, &mut errors);
@@ -111,7 +121,7 @@ impl ServiceVitals {
             _ => value_or_record_error(&cache.dead_letters, &mut errors),
         };
         let is_empty = states.is_none() && circumstances.is_none() && dead_letters.is_none();
-        if is_empty && !errors.is_empty() {
+        if is_empty && !errors.is_empty() && table_locks.is_empty() {
             return Err(errors.swap_remove(0));
         }
 
@@ -121,7 +131,8 @@ impl ServiceVitals {
             shares_dead_letters_with: round.shares_dead_letters_with,
             now: round.now,
             check_results: round.results,
-            postponed_sagas: round.cache.postponed_sagas(),
+            postponed_saga_count: round.cache.postponed_saga_count(),
+            table_locks,
             invariant_gaps: round.cache.invariant_gaps,
             busy_cause: round.cache.busy_cause,
             partial_tables: round.cache.partial_tables,
@@ -256,9 +267,12 @@ impl ServiceVitals {
 
     /// Whether everything was checked, so that a report without problems can be trusted.
     pub fn is_complete(&self) -> bool {
-        let is_loaded =
-            self.work_counts.is_some() && self.circumstances.is_some() && self.streams.is_some();
-        is_loaded && unknown_results(&self.check_results).next().is_none()
+        self.is_loaded() && unknown_results(&self.check_results).next().is_none()
+    }
+
+    /// Whether the queues could be read.
+    pub fn is_loaded(&self) -> bool {
+        self.work_counts.is_some() && self.circumstances.is_some() && self.streams.is_some()
     }
 
     /// A table's row counts by state, or `None` if they could not be read.

@@ -15,6 +15,8 @@ const MAX_LINE_BYTES: u64 = 1024 * 1024;
 pub struct PastedText<R> {
     source: R,
     line: Cursor<Vec<u8>>,
+    /// Whether the last read ended within a line.
+    is_cut: bool,
     /// Reading a terminal again after its end would block.
     has_ended: bool,
 }
@@ -24,6 +26,7 @@ impl<R: BufRead> PastedText<R> {
         Self {
             source,
             line: Cursor::default(),
+            is_cut: false,
             has_ended: false,
         }
     }
@@ -31,10 +34,12 @@ impl<R: BufRead> PastedText<R> {
     fn read_line(&mut self) -> io::Result<()> {
         let mut line = Vec::new();
         let mut source = self.source.by_ref().take(MAX_LINE_BYTES);
-        let is_cut = source.read_until(b'\n', &mut line)? as u64 == MAX_LINE_BYTES;
+        let is_full = source.read_until(b'\n', &mut line)? as u64 == MAX_LINE_BYTES;
 
-        if !is_cut {
-            self.has_ended = !line.ends_with(b"\n");
+        let was_cut = self.is_cut;
+        self.is_cut = !line.ends_with(b"\n");
+        self.has_ended = self.is_cut && !is_full;
+        if !was_cut && !is_full {
             // Old Macs end their lines with CR alone.
             let parts = line.split_inclusive(|byte| *byte == b'\r');
             line = parts.flat_map(clean).copied().collect();

@@ -131,7 +131,7 @@ impl IdAbbreviations {
         let (prose, command) = text.split_at(command_start.unwrap_or(text.len()));
 
         let shorten = |word: &str| {
-            let bare = word.trim_matches(['(', ')', ',', '.', ':', ';', ' ']);
+            let bare = word.trim_matches(['(', ')', ',', '.', ':', ';', '?', ' ']);
             match parse_hyphenated(bare) {
                 Some(id) => word.replacen(bare, &self.format(id), 1),
                 None => word.to_owned(),

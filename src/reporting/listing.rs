@@ -9,7 +9,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::output::format::NextStep;
 use crate::output::format::{
-    Cell, Column, ColumnSelection, InService, Layout, PageInfo, ReportKind, Summary,
+    Cell, Column, ColumnSelection, InService, Layout, PageInfo, ReportKind, ReportWriter, Summary,
 };
 use crate::output::terminal::output_error;
 use crate::session::context::{Context, add_omissions};
@@ -353,22 +353,7 @@ async fn print_page<L: PagedList>(
             }
 
             writer.record_position(key, cursor_service);
-            let known_cells = list.known_cells(&row);
-            let written = match list.to_line(row) {
-                DecodedRow::Read(line) => {
-                    writer.write_row(list.kind(), &InService::new(service, line))
-                }
-                DecodedRow::Unreadable(unreadable) => {
-                    warnings.push(unreadable.to_string());
-                    writer.write_cells(placeholder_cells(
-                        list.kind(),
-                        &unreadable,
-                        &service,
-                        &known_cells,
-                    ))
-                }
-            };
-            written.map_err(output_error)?;
+            warnings.extend(write_row(&mut writer, list, service, row)?);
         }
 
         if is_last_chunk {
@@ -398,6 +383,28 @@ async fn print_page<L: PagedList>(
         warnings,
         steps,
     })
+}
+
+/// Writes a row, and returns a warning if it could not be read.
+fn write_row<L: PagedList>(
+    writer: &mut ReportWriter<'_>,
+    list: &L,
+    service: String,
+    row: L::Row,
+) -> Result<Option<String>> {
+    let known_cells = list.known_cells(&row);
+    match list.to_line(row) {
+        DecodedRow::Read(line) => {
+            let line = InService::new(service, line);
+            writer.write_row(list.kind(), &line).map_err(output_error)?;
+            Ok(None)
+        }
+        DecodedRow::Unreadable(unreadable) => {
+            let cells = placeholder_cells(list.kind(), &unreadable, &service, &known_cells);
+            writer.write_cells(cells).map_err(output_error)?;
+            Ok(Some(unreadable.to_string()))
+        }
+    }
 }
 
 /// Finds the number of rows on all pages, and the headline. `whole_count` is set if there is only

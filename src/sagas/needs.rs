@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 
 use super::activity;
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::judgement::ErrorCause;
 use crate::domain::saga::activity::{SagaActivity, SagaMessageState};
-use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
 use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::probed::ProbedSaga;
 use crate::domain::saga::repair::{RecordedRepair, RepairRejection, RepairState, SagaRepair};
@@ -126,27 +124,17 @@ impl RepairRecords {
     }
 }
 
-/// The command that deals with the message of a need, and its purpose.
+/// The command that shows what to do about the message of a need, and its purpose.
 pub fn command_for_message(need: &SagaNeed) -> Option<(SuggestedCommand, &'static str)> {
     let message = need.message.as_ref()?;
     let id = message.id();
 
-    Some(match (need.kind, message.dead_letter_id) {
-        (NeedKind::Replay, _) if need.status == SagaStatus::Running => {
-            (command!("replay {id}"), "run the message again")
-        }
-        // Whether such a message should still run is for a person to say.
-        (NeedKind::Replay, _) => (
-            command!("replay {id} {INCLUDE_CLOSED_SAGAS}"),
-            "run the message again, if the saga still expects it",
+    Some(match message.dead_letter_id {
+        Some(_) => (
+            command!("dlq show {id}"),
+            "see what to do about the dead letter",
         ),
-        (NeedKind::Decision, _)
-            if need.is_for_dead_tick() && message.cause == Some(ErrorCause::Transient) =>
-        {
-            (command!("replay {id}"), "restart its watchdog")
-        }
-        (_, Some(_)) => (command!("dlq show {id}"), "look at the dead letter"),
-        (_, None) => (command!("stream blocked {id}"), "see why the message waits"),
+        None => (command!("stream blocked {id}"), "see why the message waits"),
     })
 }
 

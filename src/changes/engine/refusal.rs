@@ -13,6 +13,7 @@ use crate::changes::verbs::replay;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::objection::SuggestedFlags;
+use crate::domain::postponement::ChangeEffect;
 use crate::domain::rerun::MAX_INCARNATIONS;
 use crate::error::Result;
 use crate::invocation::shell::quote_argument;
@@ -21,6 +22,7 @@ use crate::invocation::{Flag, TypedCommand};
 use crate::output::format::NextStep;
 use crate::session::context::Context;
 use crate::store::ReadTx;
+use crate::store::operator::bulk::{self, SparedPostponements};
 use crate::store::service::dead_letters;
 
 /// A larger change gets no suggestion, because previewing it again would take too long.
@@ -59,6 +61,15 @@ impl ChangeRun<'_> {
             && let Some(show) = show_first_hold(context, &letter_ids).await?
         {
             return Ok(vec![show]);
+        }
+
+        let row_ids = preview
+            .items
+            .iter()
+            .filter_map(|item| item.target.as_ref()?.row());
+        let row_ids = Vec::from_iter(row_ids.filter(|row| row.table.is_some()).map(|row| row.id));
+        if let Some(explain) = explain_first_park(context, &row_ids).await? {
+            return Ok(vec![explain]);
         }
 
         let overtaking = preview.items.iter().find_map(find_overtaken_letter);
@@ -234,6 +245,21 @@ async fn show_first_hold(context: &mut Context<'_>, ids: &[Uuid]) -> Result<Opti
     Ok(held.map(|found| {
         let show = command!("dlq show {}", found.letter.dead_letter_id);
         NextStep::new(&show, "see why this one is on hold")
+    }))
+}
+
+/// Suggests reading about the first of these messages that a colleague has parked, if there is one.
+async fn explain_first_park(context: &mut Context<'_>, ids: &[Uuid]) -> Result<Option<NextStep>> {
+    let spared = SparedPostponements {
+        effect: Some(ChangeEffect::Override),
+        operator: context.operator()?,
+    };
+    let read = async |tx: &mut ReadTx<'_>| bulk::find_spared(tx, ids, &spared).await;
+    let parks = context.store.read(read).await?;
+
+    Ok(parks.into_iter().find_map(|(id, park)| {
+        let purpose = format!("see why {} has {} it", park.actor?, park.kind.participle());
+        Some(NextStep::new(&command!("stream blocked {id}"), purpose))
     }))
 }
 

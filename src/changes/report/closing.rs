@@ -37,9 +37,6 @@ impl Subtotals {
     }
 }
 
-/// `message report` is suggested for up to this many messages.
-const MAX_MESSAGES_TO_REPORT: u64 = 10;
-
 /// Formats the totals as a sentence. Counts of zero are left out, except for the done items of a
 /// real run.
 pub(super) fn format_totals(
@@ -107,10 +104,6 @@ pub fn print_follow_up(
         action if action.runs_messages() => (
             command!("operation watch {operation}"),
             format!("see what happens to {them}"),
-        ),
-        ChangeAction::Promote if tally.done <= MAX_MESSAGES_TO_REPORT => (
-            command!("message report {operation}"),
-            "write a bug report".to_owned(),
         ),
         ChangeAction::Hold => (
             command!("dlq list --status on-hold --status held-until-deploy"),

@@ -200,7 +200,7 @@ impl PreviewScreen {
         let title = if self.is_dry_run {
             self.wording.dry_run_result(items)
         } else {
-            self.wording.title(items)
+            format!("{}?", self.wording.title(items))
         };
 
         let mut screen = Screen::with_headline(match causes.reassurance() {

@@ -64,7 +64,7 @@ fn draw_details(schedule: &BacklogSchedule, counts: &WorkCountsByTable, layout: 
     let in_state = |state| move |table| counts[&table].count_in(state);
     let waiting_for = |reason| move |table| schedule.with_reason(reason).in_table(table).count();
     let entries = [
-        to_entry("ready to run", in_state(WorkState::Waiting)),
+        to_entry("due", in_state(WorkState::Waiting)),
         to_entry("leased by an instance", in_state(WorkState::Leased)),
         to_entry(
             "failed and will be retried",

@@ -235,6 +235,7 @@ impl CheckArgs {
             new_within: self.new_within,
             is_check_command: true,
             is_posted: self.notify.is_some(),
+            shows_error_values: self.notify.is_none() && context.console.is_interactive(),
             requested_by_name: checks.len() < CHECKS.len(),
             ends_acknowledgements: !self.is_acknowledgement(),
             ..CheckOptions::new(context, self.min_attempts)

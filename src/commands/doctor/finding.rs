@@ -91,6 +91,10 @@ impl DoctorFinding {
         self
     }
 
+    pub fn remove_remedy(&mut self, text: &str) {
+        self.remedies.retain(|remedy| remedy.to_text() != text);
+    }
+
     /// Adds SQL statements or command lines that fix the problem.
     #[must_use]
     pub fn with_code(mut self, lines: impl IntoIterator<Item = String>) -> Self {

@@ -16,6 +16,7 @@ use crate::output::format::Summary;
 use crate::reporting::service_boundary::BoundaryAdvice;
 use crate::session::context::Context;
 use crate::settings::{ConfigRisk, list_risks};
+use crate::store::LOCK_TIMEOUT_HINT;
 use crate::store::operator::service_boundary::{self, AuditLogSharing};
 use crate::store::operator::{audit, migrate};
 use crate::store::service::schema::capabilities::migration_hint;
@@ -56,7 +57,16 @@ impl DoctorArgs {
         findings.extend(recover_from_error(locks::CHECK, lock_findings)?);
 
         for name in &services {
-            let service_findings = service::check(context, name).await?;
+            let table_locks = locks::check_tables(&mut context.store, name).await;
+            let is_locked = table_locks.as_ref().is_ok_and(|locks| !locks.is_empty());
+            let mut service_findings = recover_from_error(locks::TABLES_CHECK, table_locks)?;
+            service_findings.extend(service::check(context, name).await?);
+            if is_locked {
+                // A longer timeout would only wait longer for that lock.
+                for finding in &mut service_findings {
+                    finding.remove_remedy(LOCK_TIMEOUT_HINT);
+                }
+            }
             findings.extend(
                 service_findings
                     .into_iter()

@@ -127,7 +127,12 @@ impl HitGroup {
                 .is_some_and(SuggestedFlags::is_empty)
         });
         let can_select_all = filter.is_some() || self.hits().len() <= MAX_NAMED_IDS;
-        let is_advised = !self.advice.is_empty() && self.advice.iter().all(|it| it.favors_replay);
+        // A filter takes every dead letter that is left to an operator.
+        let is_advised = self.advice.iter().any(|it| it.replay.is_some())
+            && self
+                .advice
+                .iter()
+                .all(|it| it.replay.is_some() || it.sentence.is_none());
         if can_replay && can_select_all && is_advised {
             let selection = filter.unwrap_or(&ids);
             follow_ups.push(FollowUp::run(

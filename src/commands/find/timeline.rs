@@ -120,6 +120,12 @@ impl<'l> Timeline<'l> {
             let state = if needs_person { "stuck" } else { "held up" };
             // It may have been failing for an unknown time before that.
             let state = match search.stuck_since {
+                Some(first) if layout.absolute_times => {
+                    format!(
+                        "has been {state} since {} or earlier",
+                        layout.format_past(first)
+                    )
+                }
                 Some(first) => {
                     format!("has been {state} for at least {}", layout.format_age(first))
                 }

@@ -191,7 +191,11 @@ impl FindingTotals {
         let open = match (self.critical, self.warnings) {
             (0, 0) => return "None of these findings is open.".to_owned(),
             (0, _) => format!("{open}."),
-            (_, 0) => format!("{open}, with critical severity."),
+            (_, 0) => counted(
+                self.critical,
+                "critical finding is open.",
+                "critical findings are open.",
+            ),
             (critical, _) => format!("{open}, {critical} of them critical."),
         };
         match self.settled {
@@ -291,7 +295,7 @@ const TABLE: &[Field<InService<InvariantFinding>>] = &[
         .medium_priority()
         .with_cell(|finding| Cell::Age(finding.first_seen_at)),
     Column::titled("Status").with_cell(|finding| status_cell(finding)),
-    Column::titled("Invariant").with_cell(|finding| finding.invariant.clone().into()),
+    Column::titled("Problem").with_cell(|finding| finding.invariant.clone().into()),
     Column::titled("Amount")
         .align_right()
         .medium_priority()

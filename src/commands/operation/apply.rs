@@ -110,14 +110,7 @@ impl OperationApplyArgs {
         match preview {
             Some(items) if items.are_all_skipped => {
                 context.console.show(&items.screen)?;
-                let cancel = command!("operation cancel {}", self.id);
-                if self.change.dry_run {
-                    context.console.note(DRY_RUN_NOTE);
-                    context.suggest(&cancel, "close the operation");
-                    return Ok(PreviewCounts::ready(0).into());
-                }
-                return Err(Error::conflict("nothing was changed")
-                    .hint(format!("to close the operation, run {cancel}")));
+                return self.end_without_changes(context);
             }
             Some(items) => change = change.screen(items.screen),
             None => repeat_warnings(context, &operation, &plan),
@@ -141,6 +134,19 @@ impl OperationApplyArgs {
                 self.run_remaining(context, spec, run).await
             })
             .await
+    }
+
+    /// Ends a run in which every remaining item would be skipped.
+    fn end_without_changes(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let cancel = command!("operation cancel {}", self.id);
+        if !self.change.dry_run {
+            return Err(Error::conflict("nothing was changed")
+                .hint(format!("to close the operation, run {cancel}")));
+        }
+
+        context.console.note(DRY_RUN_NOTE);
+        context.suggest(&cancel, "close the operation");
+        Ok(PreviewCounts::ready(0).into())
     }
 
     async fn continue_repair(

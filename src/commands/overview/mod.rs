@@ -50,6 +50,7 @@ impl OverviewArgs {
         context.console.layout().select_columns(&KIND)?;
         let options = CheckOptions {
             dead_letters_by_hour: true,
+            shows_error_values: context.console.layout().shows_screen(),
             ..ServiceVitals::check_options(context, self.min_attempts)
         };
         let services = ServiceVitals::fetch(&mut context.store, &options).await?;

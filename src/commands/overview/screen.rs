@@ -31,6 +31,7 @@ pub(super) fn draw_full(service: &ServiceVitals, database: &str, layout: &Layout
     remarks.extend(attention::describe_automatic_retries(service).map(|text| as_sentence(&text)));
     remarks.extend(attention::describe_slow_retries(service));
     remarks.extend(describe_shared_table(service));
+    remarks.extend(describe_never_checked(service));
     remarks.extend(describe_inapplicable_checks(service));
     if !service.partial_tables.is_empty() {
         remarks.push("Counts may be too low. Use --thorough to count everything.".to_owned());
@@ -88,29 +89,57 @@ fn draw_problems(service: &ServiceVitals) -> Screen {
     let unknowns = unknown_entries(service);
 
     let mut screen = Screen::default();
-    if problems.is_empty() {
-        let is_certain = unknowns.is_empty() && service.is_complete();
-        let has_postponed = !attention::list_postponed(service).is_empty()
-            || attention::describe_holds_until_deploy(service).is_some();
-        screen.line(if is_certain && has_postponed {
-            Text::from("Nothing is urgent, but some work has only been postponed.")
-        } else if is_certain {
-            Text::from("Nothing needs attention.").toned(Tone::Good)
-        } else {
-            Text::from("No problems were found, but not everything was checked.")
-        });
+    if problems.is_empty() && service.table_locks.is_empty() {
+        screen.append(draw_verdict(service, unknowns.is_empty()));
     }
 
-    let entries = starved_inbox_entry(service)
+    let entries = locked_table_entry(service)
         .into_iter()
+        .chain(starved_inbox_entry(service))
         .chain(problems.iter().map(problem_entry))
         .chain(unknowns);
     screen.entries(entries);
     screen
 }
 
+/// Draws what the overview says if it has no problem to list.
+fn draw_verdict(service: &ServiceVitals, is_all_known: bool) -> Screen {
+    let mut results = service.check_results.iter();
+    let critical = results.find(|result| result.effective_state() == CheckState::Critical);
+    let has_postponed = !attention::list_postponed(service).is_empty()
+        || attention::describe_holds_until_deploy(service).is_some();
+
+    let mut screen = Screen::default();
+    if let Some(critical) = critical {
+        let command =
+            SuggestedCommand::new(&critical.command).for_service(service.service.as_str());
+        let text = format!("{} is still critical", command!("check"));
+        let entry = Entry::marked(Mark::Critical, text)
+            .details([Text::muted(as_sentence(&critical.message))]);
+        screen.entries([entry.command(&command)]);
+    } else if !is_all_known || !service.is_loaded() {
+        screen.line("No problems were found, but not everything was checked.");
+    } else if has_postponed {
+        screen.line("Nothing is urgent, but some work has only been postponed.");
+    } else {
+        screen.line(Text::from("Nothing needs attention.").toned(Tone::Good));
+    }
+    screen
+}
+
+fn locked_table_entry(service: &ServiceVitals) -> Option<Entry> {
+    let (first, others) = service.table_locks.split_first()?;
+    let others = others
+        .iter()
+        .map(|lock| as_sentence(&lock.describe_effect()));
+    let entry = Entry::marked(Mark::Critical, capitalize(&first.describe_effect()))
+        .details(others.map(Text::muted))
+        .command(&command!("doctor").for_service(service.service.as_str()));
+    Some(entry)
+}
+
 fn problem_entry(problem: &AttentionItem<'_>) -> Entry {
-    let mark = match problem.result.state {
+    let mark = match problem.state() {
         CheckState::Critical => Mark::Critical,
         CheckState::Unknown => Mark::Unknown,
         CheckState::Warning | CheckState::Ok => Mark::Warning,
@@ -143,17 +172,30 @@ fn starved_inbox_entry(service: &ServiceVitals) -> Option<Entry> {
     Some(entry)
 }
 
-/// Lists the checks without a result, and the invariants that nobody has checked.
+/// Lists the checks and the invariants that have no result, although they should.
 fn unknown_entries(service: &ServiceVitals) -> Vec<Entry> {
-    let invariant_gaps = attention::describe_invariant_gaps(service);
+    let invariant_gaps = attention::find_invariant_gaps(service);
     let is_explained_by_gaps = |result: &CheckResult| {
-        result.name == "invariants" && result.error_status.is_none() && !invariant_gaps.is_empty()
+        result.name == "invariants"
+            && result.error_status.is_none()
+            && !invariant_gaps.describe().is_empty()
     };
-    let results = attention::unknown_results(&service.check_results)
-        .filter(|result| !is_explained_by_gaps(result));
+    let is_explained_by_lock =
+        |result: &CheckResult| result.has_waited_for_lock() && !service.table_locks.is_empty();
+    let (locked_out, results): (Vec<_>, Vec<_>) =
+        attention::unknown_results(&service.check_results)
+            .filter(|result| !is_explained_by_gaps(result))
+            .partition(|result| is_explained_by_lock(result));
 
     let mut entries = Vec::new();
-    for (result, names) in attention::group_by_message(results) {
+    if !locked_out.is_empty() {
+        let checks = counted(locked_out.len(), "check", "checks");
+        entries.push(Entry::marked(
+            Mark::Unknown,
+            format!("{checks} could not run because of that"),
+        ));
+    }
+    for (result, names) in attention::group_by_message(results.into_iter()) {
         let outcome = match result.error_status {
             Some(ExitStatus::Timeout) => "timed out",
             Some(ExitStatus::Forbidden) => "lacked permission",
@@ -172,10 +214,17 @@ fn unknown_entries(service: &ServiceVitals) -> Vec<Entry> {
     }
 
     let check = command!("invariant check").for_service(service.service.as_str());
-    for gap in &invariant_gaps {
+    for gap in &invariant_gaps.split_off_never_checked().0.describe() {
         entries.push(Entry::marked(Mark::Unknown, capitalize(gap)).command(&check));
     }
     entries
+}
+
+fn describe_never_checked(service: &ServiceVitals) -> Option<String> {
+    let (_, count) = attention::find_invariant_gaps(service).split_off_never_checked();
+    let check = command!("invariant check").for_service(service.service.as_str());
+    let checks = counted(count, "consistency check has", "consistency checks have");
+    (count > 0).then(|| format!("{checks} never run. See {check}."))
 }
 
 fn describe_shared_table(service: &ServiceVitals) -> Option<String> {

@@ -49,7 +49,7 @@ pub async fn describe_unmarked(store: &mut Store, filter: &WorkFilter) -> Result
     };
     let subject = capitalize(&subject);
     Ok(Some(format!(
-        "{subject} never reported an error. This counts only the messages that have."
+        "{subject} never reported an error. Such messages aren't counted here."
     )))
 }
 

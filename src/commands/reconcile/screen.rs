@@ -91,7 +91,7 @@ impl CaseStanding {
             Self::Proposed(repair) => Some(repair.describe_effect(&case.answers)),
             Self::Repaired(Some(SagaRepair::Compensate)) => {
                 Some(match &steps_to_undo(&case.answers)[..] {
-                    [] => "No step was done, so there was nothing to undo.".to_owned(),
+                    [] => "No step took effect, so there was nothing to reverse.".to_owned(),
                     steps => format!("This undid {}.", list_in_prose(steps)),
                 })
             }

@@ -158,7 +158,7 @@ impl ReportArgs {
                 .and_then(ServiceVitals::backlog),
             dead_letter_states: current.and_then(ServiceVitals::dead_letter_states),
             invariant_gaps: current
-                .map(attention::describe_invariant_gaps)
+                .map(|vitals| attention::find_invariant_gaps(vitals).describe())
                 .unwrap_or_default(),
             errors: reader.read_errors().await,
             tenants,

@@ -169,9 +169,9 @@ fn explain_coalescing(
 fn describe_parking(facts: &RowFacts, now: Instant) -> Option<String> {
     let parked_by = facts.parked_by.as_ref()?;
     Some(format!(
-        "it was parked {} by {} (\"{}\")",
-        parked_by.at.ago(now),
+        "it was parked by {} {} (\"{}\")",
         parked_by.actor,
+        parked_by.at.ago(now),
         parked_by.reason
     ))
 }

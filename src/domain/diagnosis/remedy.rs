@@ -693,12 +693,17 @@ impl RemedyInputs<'_> {
             self.cause,
             WaitCause::Obstructed(ClaimObstacle::EventBodyMissing)
         );
-        if can_never_run {
+        // These are promoted because they must not run, so no later replay may include them.
+        let is_given_up = can_never_run
+            || self.facts.parked_by.is_none()
+                && (matches!(self.cause, WaitCause::AtMostOnce { .. })
+                    || self.facts.wait.is_scheduled_by_application());
+        if is_given_up {
             flags.push("--give-up");
         }
 
         let frees_others = self.freed_count() != Some(0);
-        let purpose = match (can_never_run, frees_others) {
+        let purpose = match (is_given_up, frees_others) {
             (true, true) => "give it up to free the others",
             (true, false) => "give it up",
             _ if self.keeps_failing() => "dead-letter it if only this stream fails",
@@ -706,7 +711,7 @@ impl RemedyInputs<'_> {
             (false, false) => "move it to the dead letters",
         };
 
-        let fate = if can_never_run {
+        let fate = if is_given_up {
             "given up"
         } else {
             "put on hold"

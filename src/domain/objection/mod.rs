@@ -26,8 +26,6 @@ pub struct Objection {
     pub narrow_flag: Option<&'static str>,
     /// The flag that gets past the objection, and as little else as possible.
     pub suggested_flag: Option<SuggestedFlag>,
-    /// A flag that a script needs as well, for something that a prompt accepts without asking.
-    pub script_flag: Option<SuggestedFlag>,
     /// The objection no longer applies if this dead letter is part of the same change.
     pub lapses_with: Option<Uuid>,
 }
@@ -42,7 +40,6 @@ impl Objection {
             flag: None,
             narrow_flag: None,
             suggested_flag: None,
-            script_flag: None,
             lapses_with: None,
         }
     }
@@ -122,7 +119,6 @@ impl Objection {
         {
             sentences.push(format!("{REMEDY_START}{flag}{REMEDY_END}"));
         }
-        sentences.extend(self.script_flag.map(describe_script_flag));
         sentences
     }
 
@@ -130,10 +126,6 @@ impl Objection {
     pub fn to_warning(&self) -> Warning {
         Warning::new(self.about_one.clone(), self.about_many)
     }
-}
-
-pub fn describe_script_flag(flag: SuggestedFlag) -> String {
-    format!("A script also needs {flag}.")
 }
 
 const REMEDY_START: &str = "Use ";

@@ -201,6 +201,8 @@ impl DeadLetterQueues {
             Some(missing) => {
                 let advice = if missing.is_being_recovered {
                     "Try again once the service has requeued that one."
+                } else if earlier.any(|other| !batch.contains_key(&other.dead_letter_id)) {
+                    "Requeue the earlier ones too, or give them up."
                 } else {
                     "Requeue that one too, or give it up."
                 };

@@ -462,7 +462,8 @@ fn guarantee_objections(
         objections.push(Objection::unless(AGAIN, ObjectionCode::RanSince, message));
     }
 
-    if !facts.is_resent && script_flag(facts, rules.includes_outage).is_none() {
+    let is_excused = facts.failed_in_outage && rules.includes_outage;
+    if !facts.is_resent && !is_excused {
         objections.extend(repeated_failure_objection(facts, rules));
     }
 
@@ -510,11 +511,6 @@ fn limit_above(failure_count: usize) -> SuggestedFlag {
         name: MAX_INCARNATIONS,
         value: Some(failure_count + 1),
     }
-}
-
-/// The flag that a script needs for repeated failures, if only the prompt has excused them.
-pub fn script_flag(facts: &ReplayFacts, includes_outage: bool) -> Option<SuggestedFlag> {
-    (facts.failed_in_outage && includes_outage).then(|| limit_above(facts.same_error_incarnations))
 }
 
 /// The objection to a replay that can't restore `column`.

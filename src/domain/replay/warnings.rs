@@ -151,8 +151,8 @@ fn former_delay_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<W
     };
 
     Some(Warning::new(
-        format!("{delay} before it failed. After a replay it can run immediately."),
-        "They were parked or delayed before they failed. After a replay they can run immediately.",
+        format!("{delay}. After a replay it can run immediately."),
+        "They were parked or delayed. After a replay they can run immediately.",
     ))
 }
 

@@ -192,14 +192,13 @@ impl MessageSaga {
                     .with_plural("The compensations of their sagas have failed, so they may be refunds.")
             }
             Ok(SagaStatus::Failed) => closed(
-                "has ended (failed), so running it could repeat a refund or redo an undone step",
+                "has failed, so running it could repeat a refund or redo an undone step",
             )
             .with_plural(
                 "Their sagas have ended, so running them could repeat refunds or redo undone steps.",
             ),
-            Ok(status @ (SagaStatus::Succeeded | SagaStatus::Ended)) => {
-                closed(&format!("has ended ({status})")).with_plural("Their sagas have ended.")
-            }
+            Ok(SagaStatus::Succeeded) => closed("has succeeded").with_plural("Their sagas have ended."),
+            Ok(SagaStatus::Ended) => closed("has ended").with_plural("Their sagas have ended."),
             Ok(SagaStatus::Unknown) => {
                 unknown("neither `state` nor `terminal` says whether it has ended")
             }

@@ -114,9 +114,9 @@ impl SagaDefinition {
             judgement.reasons.push(StuckReason {
                 criterion: StuckCriterion::Age,
                 why: format!(
-                    "past the SLA of {}{}",
-                    format_coarse(sla),
-                    elapsed_suffix(now, sla_ends_at)
+                    "overdue{} (the SLA is {})",
+                    elapsed_suffix(now, sla_ends_at),
+                    format_coarse(sla)
                 ),
                 since: Some(sla_ends_at),
             });

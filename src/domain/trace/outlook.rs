@@ -153,8 +153,8 @@ impl MessageTrace {
                  It may have taken effect, so check the other system first."
             );
             return QueueOutlook::new("is stuck", forecast).with_remedy(
-                self.row_command("promote", row, ""),
-                "dead-letter it, if it ran",
+                self.row_command("promote", row, " --give-up"),
+                "give it up, if it ran",
             );
         }
 

@@ -36,11 +36,18 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let failed = &sagas.failed_compensations;
     let names = failed.keys().cloned().collect();
     let message = format!("{}{}", summarize(failed.values()), format_name_list(&names));
-    let urgent = failed
-        .iter()
-        .filter(|(key, _)| !sagas.postponed.contains(key));
-    let urgent = Vec::from_iter(urgent.map(|(_, money)| money));
-    let summary = summarize(urgent.iter().copied());
+    let summary = summarize(failed.values());
+    let remedy = match failed
+        .keys()
+        .filter(|key| sagas.postponed.contains(key))
+        .count()
+    {
+        0 => None,
+        1 => Some("1 customer may be owed a refund that is on hold.".to_owned()),
+        count => Some(format!(
+            "{count} customers may be owed refunds that are on hold."
+        )),
+    };
 
     let command = match failed.keys().next() {
         None => "saga list".to_owned(),
@@ -58,14 +65,17 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         reading.values = vec![MeasuredValue::at_least(count)];
     }
 
-    Ok(if urgent.is_empty() {
-        reading
-    } else if sagas.listed_count == total {
-        reading
-            .with_advice(summary, None)
-            .with_short_command("saga stuck")
-    } else {
-        reading.with_advice(summary, None)
+    if total == 0 {
+        return Ok(reading);
+    }
+
+    reading = reading.with_advice(summary, None);
+    if sagas.listed_count == total {
+        reading = reading.with_short_command("saga stuck");
+    }
+    Ok(match remedy {
+        Some(remedy) => reading.with_remedy(&remedy),
+        None => reading,
     })
 }
 

@@ -1,14 +1,14 @@
 //! Checks for the violations that `invariant check` has recorded. The invariants' queries can be
 //! slow, so they are not run here.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration::format_largest_unit;
 use crate::base::instant::Instant;
 use crate::base::sentences::{Sentences, capitalize};
-use crate::domain::check::MeasuredValue;
+use crate::domain::check::{CheckState, MeasuredValue};
 use crate::domain::finding::{InvariantFinding, OPEN};
 use crate::domain::invariant::{Invariant, InvariantQuery, InvariantSeverity, InvariantVerdict};
 use crate::domain::saga::aftermath::AFTER_COMPENSATION;
@@ -144,26 +144,29 @@ async fn advise(
     last_checks: &[LastCheck],
 ) -> Result<CheckReading> {
     let open_count: i64 = last_checks.iter().map(|check| check.open).sum();
-    let postponed_count = count_postponed(tx, cache).await?;
-    cache.postponed_finding_count = postponed_count;
+    let critical_count: i64 = last_checks.iter().map(|check| check.critical).sum();
+    let repeated = find_repeated(tx, cache).await?;
+    let repeated_count = repeated.len() as i64;
+    let repeated_critical = repeated.iter().filter(|finding| finding.is_critical());
+    let has_other_critical = critical_count > repeated_critical.count() as i64;
 
-    let advice = match open_count - postponed_count {
-        0 => return Ok(reading),
-        count if postponed_count > 0 => format!(
-            "{count} of {open_count} findings {} attention",
-            if count == 1 { "needs" } else { "need" }
-        ),
-        count => counted(
-            count,
-            "invariant finding is open",
-            "invariant findings are open",
-        ),
+    let advice = match open_count - repeated_count {
+        ..=0 => return Ok(reading),
+        count if repeated_count > 0 => {
+            counted(count, "other finding is open", "other findings are open")
+        }
+        count => counted(count, "finding is open", "findings are open"),
     };
 
     // Each of these is money that is already lost, so each is news, whatever else is open.
     let losses = fetch_losses(tx, last_checks).await?;
     let Some(newest) = losses.first() else {
-        return Ok(reading.with_advice(advice, None));
+        let mut reading = reading.with_advice(advice, None);
+        if let Some(advice) = &mut reading.advice {
+            let is_lesser = critical_count > 0 && !has_other_critical;
+            advice.lesser_state = is_lesser.then_some(CheckState::Warning);
+        }
+        return Ok(reading);
     };
     let mut headline = summarize_losses(&losses);
     if open_count > losses.len() as i64 {
@@ -231,22 +234,33 @@ fn describe_loss(finding: &InvariantFinding) -> String {
     )
 }
 
-/// Counts the open findings that follow from a saga being postponed.
-async fn count_postponed(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<i64> {
+/// Finds the open findings that only repeat what another line says about their sagas.
+async fn find_repeated(
+    tx: &mut ReadTx<'_>,
+    cache: &mut ServiceCache,
+) -> Result<Vec<InvariantFinding>> {
     if !cache.options.is_human_readable {
-        return Ok(0);
+        return Ok(Vec::new());
     }
-    let postponed = match cache.sagas(tx).await {
-        Ok(sagas) if !sagas.postponed.is_empty() => &sagas.postponed,
-        _ => return Ok(0),
+    let shows_prose = cache.options.shows_prose;
+    let reported = match cache.sagas(tx).await {
+        Ok(sagas) if shows_prose => {
+            let failed = sagas.failed_compensations.keys();
+            BTreeSet::from_iter(sagas.stuck.iter().chain(failed).cloned())
+        }
+        Ok(sagas) => sagas.postponed.clone(),
+        Err(_) => BTreeSet::new(),
     };
+    if reported.is_empty() {
+        return Ok(Vec::new());
+    }
 
     let services = [tx.capabilities().service.clone()];
-    let ids = Vec::from_iter(postponed.iter().map(|(_, id)| id.clone()));
+    let ids = Vec::from_iter(reported.iter().map(|(_, id)| id.clone()));
     let mut found = findings::look_up(tx, &services, &[], &ids).await?;
-    found.retain(|finding| finding.is_open() && finding.follows_from(postponed));
+    found.retain(|finding| finding.is_open() && finding.follows_from(&reported));
     found.retain(|finding| !finding.is_past_deadline());
-    Ok(found.len() as i64)
+    Ok(found)
 }
 
 fn describe_age(age: Duration) -> String {
@@ -270,6 +284,15 @@ impl InvariantGaps {
     /// The number of invariants that have no result at all.
     pub fn unchecked_count(self) -> usize {
         self.never_checked_count + self.unknown_count
+    }
+
+    /// The gaps other than the invariants that nobody has ever checked, and the number of those.
+    pub fn split_off_never_checked(self) -> (Self, usize) {
+        let others = Self {
+            never_checked_count: 0,
+            ..self
+        };
+        (others, self.never_checked_count)
     }
 
     /// Describes each gap in a phrase.

@@ -34,7 +34,7 @@ use super::cache::{CheckOptions, ServiceCache};
 use super::saga_counts::SagaCounts;
 use crate::base::text::counted;
 use crate::domain::cause::FailedMessages;
-use crate::domain::check::{MeasuredValue, MeasurementUnit};
+use crate::domain::check::{CheckState, MeasuredValue, MeasurementUnit};
 use crate::domain::diagnosis::HealthProblem;
 use crate::domain::status_filter::StatusFilter;
 use crate::error::Result;
@@ -44,6 +44,7 @@ use crate::store::{ReadTx, Statement};
 /// Every check, in the order in which they are run and shown.
 pub const CHECKS: &[HealthCheck] = &[
     standby::CHECK,
+    // A headline names the first of equally bad results, and `dead-letters` sounds harmless.
     recovery::RECEPTORS,
     recovery::REJECTED,
     dead_letters::CHECK,
@@ -227,6 +228,8 @@ pub struct CheckAdvice {
     pub ranks_with: Option<&'static str>,
     /// Whether the check has explained the problem, so that the overview needs no cause for it.
     pub is_explained: bool,
+    /// The state of what the text describes, if other lines describe the worse part of the result.
+    pub lesser_state: Option<CheckState>,
     /// What the all-clear has to say, as a sentence.
     pub closing_note: Option<&'static str>,
     /// Another check, and a text for both with which the overview can give them one line.

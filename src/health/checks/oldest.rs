@@ -16,7 +16,7 @@ use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::health::CheckOptions;
-use crate::health::masking::mask_error;
+use crate::health::masking::quote_error;
 use crate::store::ReadTx;
 use crate::store::service::streams::delays;
 use crate::store::service::work_rows::failing_streams;
@@ -116,8 +116,8 @@ fn describe_failures(
         failing.count,
         describe_wait(failing.since, now)
     );
-    let mask = |error: &str| mask_error(error, &options.redactor);
-    let mut error = match failing.error.as_deref().map(mask) {
+    let quote = |error: &str| quote_error(error, options);
+    let mut error = match failing.error.as_deref().map(quote) {
         None => "The service has recorded no error text.".to_owned(),
         Some(error) if failing.has_other_errors => format!("The most common error is {error}."),
         Some(error) => format!("They fail with {error}."),
@@ -125,7 +125,7 @@ fn describe_failures(
     // A less common error may be the reason for a post. The overview has no room for it.
     if !options.is_human_readable {
         for (_, other) in failing.shared_errors.iter().take(MAX_NAMED_ERRORS).skip(1) {
-            error += &format!(" Others fail with {}.", mask(other));
+            error += &format!(" Others fail with {}.", quote(other));
         }
     }
     match failing.error.as_deref().and_then(describe_earlier_loss) {
@@ -224,12 +224,12 @@ async fn describe_blocker(
     cache: &mut ServiceCache,
     table: WorkTable,
 ) -> Option<String> {
-    let redactor = cache.options.redactor.clone();
+    let options = cache.options.clone();
     let lanes = &cache.streams(tx).await.ok()?.lanes;
     let mut heads = lanes.iter().filter_map(|lane| lane.head.as_read());
     let row = &heads.find(|head| head.row.table == table)?.row;
 
-    let error = mask_error(row.error.as_deref()?, &redactor);
+    let error = quote_error(row.error.as_deref()?, &options);
     let name = MessageType::new(row.message_type.as_deref()?).short();
     Some(format!(
         "The longest blocked stream waits for {name}, which fails with {error}"

@@ -8,7 +8,8 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    // Only a replay with a prompt includes the failures of an outage. A job wasn't asked.
+    // A runbook's step has a parent, and counts only if it had a prompt, which is what includes the
+    // failures of an outage. Nobody decides anything by running a job.
     ANY_DECLINED = ["
         SELECT EXISTS (
             SELECT FROM whizbang_operator.items AS i

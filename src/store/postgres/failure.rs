@@ -134,13 +134,13 @@ fn has_sqlstate(error: &Error, sqlstate: &str) -> bool {
     server_error.is_some_and(|server_error| server_error.code == sqlstate)
 }
 
+pub const LOCK_TIMEOUT_HINT: &str =
+    "another session holds a lock; try again or raise `--lock-timeout`";
+
 /// Maps a SQLSTATE to an exit status and a hint.
 fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
     match sqlstate {
-        LOCK_NOT_AVAILABLE => (
-            ExitStatus::Conflict,
-            Some("another session holds a lock; try again or raise `--lock-timeout`"),
-        ),
+        LOCK_NOT_AVAILABLE => (ExitStatus::Conflict, Some(LOCK_TIMEOUT_HINT)),
         "40001" | "40P01" => (
             ExitStatus::Conflict,
             Some("the change conflicted with another transaction and was rolled back; try again"),

@@ -85,18 +85,17 @@ fn the_screens_repeat_the_numbers_of_the_overview() {
     let backlog = screen("backlog");
     let parts = [
         "# messages are in",
-        "#  ready to run",
+        "#  due",
         "#  leased by",
         "#  failed and",
         "#  scheduled for",
     ];
     assert_adds_up(&parts.map(|pattern| numbers(&backlog, pattern)[0]));
 
-    let checked = numbers(
-        &screen("invariant check"),
-        "# invariants are violated. # hold",
+    assert_eq!(
+        numbers(&overview, "# consistency checks have never"),
+        numbers(&screen("invariant check"), "of # invariants are violated")
     );
-    assert_adds_up(&[numbers(&overview, "# invariants have never"), checked].concat());
 }
 
 #[suite::test]
@@ -249,15 +248,19 @@ fn the_screens_respect_what_was_decided_before() {
         "dlq hold --status needs-decision"
     );
 
-    // The overview accounts for every finding, also those of the sagas that a hold postpones.
+    // The findings about stuck sagas aren't counted again, and the refunds on hold stay red.
     let hold = format!("dlq hold --status needs-decision {UNATTENDED}");
     run(&demo, &hold).expect_status(0);
-    run(&demo, "invariant check");
+    run(&demo, "reconcile checkout --reason test");
     let overview = text_of(&run(&demo, "overview"));
-    let listed = numbers(&overview, "# of # findings need attention");
-    let postponed = numbers(&overview, "2 failed compensations and # open findings");
-    assert_eq!(listed[0] + postponed[0], listed[1]);
+    let open = text_of(&run(&demo, "finding list --state open"));
+    let others = numbers(&overview, "# other findings are open")[0];
+    assert!(
+        others < numbers(&open, "# findings are open")[0],
+        "{overview}"
+    );
+    assert!(overview.contains("● 2 compensations failed"), "{overview}");
 
     let library_saga = on_terminal("saga show 1702ddf6");
-    assert_eq!(library_saga.next_steps()[0], "replay 456473fd");
+    assert_eq!(library_saga.next_steps()[0], "dlq show 456473fd");
 }

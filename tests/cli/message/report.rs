@@ -31,15 +31,7 @@ async fn a_report_has_all_that_a_ticket_needs_and_no_secret(db: TestDatabase) {
         .run()
         .expect_status(0);
 
-    let printed = promoted
-        .stderr
-        .lines()
-        .find_map(|line| line.split_once("whizbang message report "));
-    let command = printed.expect(&promoted.stderr).1;
-    let arguments = command.split("  ").next().unwrap();
-    let args = ["message", "report"]
-        .into_iter()
-        .chain(arguments.split(' '));
+    let args = ["message", "report", promoted.undo_command()[1]];
     let report = Whizbang::new(&db).args(args).run().expect_status(0).stdout;
 
     for expected in [

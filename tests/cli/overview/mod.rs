@@ -6,6 +6,7 @@ mod blocked_streams;
 mod counts;
 mod needs;
 mod suggestions;
+mod verdict;
 
 use serde_json::Value;
 

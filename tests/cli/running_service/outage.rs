@@ -273,12 +273,11 @@ async fn an_unattended_replay_needs_the_suggested_limit(db: TestDatabase) {
         .expect_status(3);
     outage.assert_sent(|stream| stream.has_events() && !stream.is_overtaken);
 
-    // The next suggestion names the risk of the rest, and doesn't lead in a circle.
+    // The next suggestion doesn't lead in a circle.
     let groups = command(&db, "dlq groups").run();
-    let replay = groups.next_steps()[0];
-    assert!(replay.contains("--allow-unknown-order"), "{replay}");
-    let rest = outage.run_beside(change(&db, replay)).await;
-    assert_ne!(rest.json()["summary"]["done"], 0, "{rest:?}");
+    let hold = groups.next_steps()[0];
+    assert_eq!(hold, "dlq hold --status needs-decision");
+    assert_ne!(change(&db, hold).run().json()["summary"]["done"], 0);
 }
 
 #[suite::test(era(EPlus))]

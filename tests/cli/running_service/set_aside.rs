@@ -277,3 +277,19 @@ async fn a_service_without_a_window_needs_nothing_set_aside(db: TestDatabase) {
     change(&db, "stream set-aside").run().expect_status(0);
     assert_eq!(count_scheduled(&db).await, 1);
 }
+
+#[suite::test(era(EPlus))]
+async fn messages_that_were_set_aside_are_still_late_when_their_time_comes(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    park_long_stream(&db, " --until +10m").await;
+    let check = || Whizbang::new(&db).args(["check", "oldest"]).run();
+    check().expect_status(2);
+
+    db.execute("UPDATE wh_outbox SET scheduled_for = now() - interval '1 second'")
+        .await;
+    check().expect_status(2);
+
+    // A schedule of the application is no delay.
+    db.execute("UPDATE wh_outbox SET lease_expiry = NULL").await;
+    check().expect_status(0);
+}

@@ -211,7 +211,7 @@ async fn show_counts_the_items_and_names_what_blocks_them() {
     assert_eq!(
         commands,
         [
-            format!("whizbang replay {letter} --reason '..'"),
+            format!("whizbang dlq show {letter}"),
             format!("whizbang stream blocked {parked} --table outbox")
         ]
     );

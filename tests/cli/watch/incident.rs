@@ -69,7 +69,6 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
 
     // The others wait for messages on hold, so they are postponed.
     screen.expect_number("Stuck sagas", None);
-    screen.expect_number("Failed compensations", None);
 
     screen.select_problem("Unchecked invariants");
     screen.use_offer("r check now");
@@ -79,15 +78,16 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
 
     // The first four findings are those of the postponed sagas.
     for (last, left) in [("6 of 6", Some(5)), ("5 of 5", None)] {
-        screen.select_problem("Invariant findings");
+        screen.select_problem("Findings");
         screen.press("l", "││>");
         screen.press("G", last);
         screen.use_offer("c repair");
         screen.confirm(&format!("{left:?} left"));
-        screen.expect_number("Invariant findings", left);
+        screen.expect_number("Findings", left);
     }
 
-    screen.expect_screen("Only postponed work is left");
+    // Their refunds are on hold, and the customers are still waiting.
+    screen.expect_number("Failed compensations", Some(2));
     screen
         .quit()
         .assert_stdout_contains("dead letters are on hold");

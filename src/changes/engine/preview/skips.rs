@@ -5,9 +5,7 @@ use std::collections::BTreeMap;
 
 use crate::base::sentences::Sentences;
 use crate::domain::change::ItemOutcome;
-use crate::domain::objection::{
-    Objection, ObjectionCode, SuggestedFlag, describe_script_flag, with_flag,
-};
+use crate::domain::objection::{Objection, ObjectionCode, SuggestedFlag, with_flag};
 
 const ASK_RECEIVERS: &str =
     "whizbang can't tell. Ask the receiving teams if late delivery is safe.";
@@ -27,7 +25,6 @@ struct SkippedItems {
     needs_details: bool,
     /// The flag for each sentence of the key.
     flags: Vec<Option<SuggestedFlag>>,
-    script_flag: Option<SuggestedFlag>,
     has_unknown_order: bool,
 }
 
@@ -53,7 +50,6 @@ impl SkipReasons {
                 about_one,
                 needs_details: objections.iter().any(|known| known.code.needs_details()),
                 flags: vec![None; objections.len()],
-                script_flag: None,
                 has_unknown_order: objections
                     .iter()
                     .any(|known| known.code == ObjectionCode::OrderUnknown),
@@ -63,7 +59,6 @@ impl SkipReasons {
         group.count += 1;
         for (flag, objection) in group.flags.iter_mut().zip(objections) {
             *flag = objection.suggested_flag.max(*flag);
-            group.script_flag = objection.script_flag.max(group.script_flag);
         }
     }
 
@@ -85,7 +80,6 @@ impl SkipReasons {
                 continue;
             };
             known.count += items.count;
-            known.script_flag = items.script_flag.max(known.script_flag);
             for (flag, other_flag) in known.flags.iter_mut().zip(items.flags) {
                 *flag = other_flag.max(*flag);
             }
@@ -133,7 +127,7 @@ impl SkippedItems {
         with_flags
             .map(|(sentence, flag)| with_flag(sentence, *flag))
             .chain(self.has_unknown_order.then(|| ASK_RECEIVERS.to_owned()))
-            .chain(details.or(self.script_flag.map(describe_script_flag)))
+            .chain(details)
             .collect()
     }
 }

@@ -21,12 +21,11 @@ use crate::changes::{ConfiguredGuards, ItemBatch, Locks, OnLocked, RunnableMessa
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::judgement::Judge;
 use crate::domain::no_op::NoOp;
-use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::objection::{ObjectionCode, Warning};
 use crate::domain::postponement::{ChangeEffect, PostponementKind};
 use crate::domain::recovery_policy::longest_wait;
 use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
 use crate::domain::replay::late_types::{LateTypes, MAY_ARRIVE_LATE};
-use crate::domain::replay::objections::script_flag;
 use crate::domain::replay::warnings::postponement_warning;
 use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::tables::WorkTable;
@@ -104,27 +103,6 @@ impl ReplayVerb {
     /// Whether later dead letters may remain in the streams. If not, that needs no further query.
     pub fn may_leave_letters_behind(&self) -> bool {
         self.has_met_other_letters.get()
-    }
-
-    /// Lets the last objection that names a flag also name the one that only a script needs.
-    fn name_script_flags(
-        &self,
-        planned: &mut [PlannedItem<ReplayItem>],
-        overrides: &[&'static str],
-    ) {
-        if self.options.overrides.again {
-            return;
-        }
-
-        for item in planned {
-            let names_flag =
-                |it: &&mut Objection| it.suggested_flag.is_some() && it.applies_despite(overrides);
-            if let Some(replay) = &item.facts
-                && let Some(last) = item.objections.iter_mut().rfind(names_flag)
-            {
-                last.script_flag = script_flag(&replay.message, self.options.includes_outage);
-            }
-        }
     }
 
     /// Says in an objection who holds the dead letter. A skipped item shows no warnings, and
@@ -238,7 +216,6 @@ impl Verb for ReplayVerb {
     /// the messages that are handed to it.
     fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], overrides: &[&'static str]) {
         Self::name_holders(planned);
-        self.name_script_flags(planned, overrides);
         self.retried_anyway.update(planned, overrides);
 
         let handed_over = |item: &PlannedItem<ReplayItem>| {

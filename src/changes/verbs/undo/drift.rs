@@ -232,6 +232,13 @@ fn describe_row_change(
 fn describe_dead_letter_change(letter: &RowDifference, method: UndoMethod) -> Option<String> {
     match method {
         UndoMethod::RestoreRow => None,
+        _ if letter
+            .columns
+            .iter()
+            .any(|column| column == "last_recovery_at") =>
+        {
+            Some("it has been requeued since then".to_owned())
+        }
         _ if letter.here => describe_changed_columns("its dead letter", letter),
         // If the service has deleted the dead letter since, it is recreated.
         UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow => None,
@@ -292,7 +299,7 @@ fn describe_effect(
              it."
         ),
         UndoMethod::RestoreDeadLetter => {
-            format!("The dead letter is as it was before the {action}.")
+            format!("It returns to the state that it had before the {action}.")
         }
         UndoMethod::RemoveDeadLetter => "The dead letter is removed.".to_owned(),
     };

@@ -340,10 +340,10 @@ fn lost_delay_warning(row: &WorkRow, is_given_up: bool, now: Instant) -> Option<
 
     Some(match row.at_most_once_schedule {
         Some(_) => Warning::new(
-            "It must run at most once, and may have taken effect. If the next run could repeat \
-             that effect, leave it in its queue.",
-            "They must run at most once, and may have taken effect. If the next runs could repeat \
-             that effect, leave them in their queues.",
+            "It must run at most once, and may have taken effect. If the next run could do the \
+             same work again, don't move it.",
+            "They must run at most once, and may have taken effect. If the next runs could do \
+             the same work again, don't move them.",
         ),
         None if is_given_up => return None,
         None => Warning::new(

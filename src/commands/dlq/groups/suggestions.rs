@@ -1,7 +1,7 @@
 //! Suggests next steps after `dlq groups`: first the replay of everything that is safe, and then
 //! what to do with the largest group that remains. Once nothing is safe, it suggests one hold for
-//! all that are left. It suggests no replay while an error occurs, and no change of
-//! a group that isn't shown.
+//! all that the headline counts. It suggests no replay while an error occurs, or of a group that
+//! isn't shown.
 
 use std::collections::BTreeMap;
 
@@ -48,7 +48,7 @@ impl ReplayReason {
             (Self::Transient, Some(1)) => "replay the transient one".to_owned(),
             (Self::Transient, Some(count)) => format!("replay the {count} transient ones"),
             (Self::Transient, None) => "replay the transient ones".to_owned(),
-            (Self::NotFailing, _) => "replay the quiet transient ones".to_owned(),
+            (Self::NotFailing, _) => "replay the transient ones that aren't failing".to_owned(),
             (Self::HasPassed, _) => "replay those whose error has passed".to_owned(),
             (Self::Trial, Some(1)) => "try it again".to_owned(),
             (Self::Trial, _) => "try a few first, then the rest".to_owned(),
@@ -180,7 +180,7 @@ impl<'a> GroupAdvisor<'a> {
         };
         let Some((line, group, cause)) = lasting else {
             if transient.is_exhausted {
-                return [Some(self.hold_all()), transient.step, show];
+                return [self.hold_all(), transient.step, show];
             }
             return [transient.step, show, None];
         };
@@ -204,9 +204,13 @@ impl<'a> GroupAdvisor<'a> {
         };
 
         let undecided = self.groups.iter().filter(|(_, it)| it.needs_decision > 0);
-        let are_all_exhausted = !transient.is_worth_running() && !other.is_worth_running();
-        if are_all_exhausted && (transient.is_exhausted || undecided.count() > 1) {
-            return [Some(self.hold_all()), transient.step.or(other.step), show];
+        // While an outage lasts, it is too early to say that its messages can't be replayed.
+        let is_outage = undecided
+            .clone()
+            .any(|(line, it)| count_transient(it) > 0 && line.activity().calls_for_waiting());
+        let has_only_others = transient.step.is_none() && !is_outage && undecided.count() > 1;
+        if !other.is_worth_running() && (transient.is_exhausted || has_only_others) {
+            return [self.hold_all(), transient.step.or(other.step), show];
         }
 
         let decide = Some(self.decide(line, group, cause));
@@ -329,7 +333,12 @@ impl<'a> GroupAdvisor<'a> {
         let safe = needing_at_most(&previews, &[harmless_flag(will_prompt)]);
 
         if was_declined(context, &self.service, &previews).await {
-            let histogram = command!("dlq histogram {replayed} --by type");
+            let status = match self.flags.statuses() {
+                [] => self.select_decisions(),
+                _ => String::new(),
+            };
+            let flags = format!(" {selection}{status}");
+            let histogram = command!("dlq histogram{flags} --by type");
             return ReplayAdvice::exhausted(
                 histogram,
                 "list their types, to ask the receiving teams",
@@ -380,18 +389,25 @@ impl<'a> GroupAdvisor<'a> {
         }
     }
 
-    /// The guide's advice for whatever can't be replayed in order.
-    fn hold_all(&self) -> Step {
-        let flags = self.flags.format_flags(&["--status"]);
+    /// The guide's advice for whatever can't be replayed in order. Returns `None` if the filter's
+    /// status may hide some of the dead letters that need a decision.
+    fn hold_all(&self) -> Option<Step> {
+        let status = match self.flags.statuses() {
+            [] => self.select_decisions(),
+            statuses if statuses.iter().any(|status| status.means_undecided()) => {
+                format!(" --status {}", StatusFilter::ToDecide)
+            }
+            _ => return None,
+        };
         let letters = match self.table.decision_count {
             Some(1) => "it".to_owned(),
             Some(count) => format!("all {count}"),
             None => "all that need a decision".to_owned(),
         };
-        (
-            command!("dlq hold{flags}{}", self.select_decisions()),
-            format!("hold {letters} until you know more"),
-        )
+
+        let flags = self.flags.format_flags(&["--status"]);
+        let purpose = format!("hold {letters} until you know more");
+        Some((command!("dlq hold{flags}{status}"), purpose))
     }
 
     /// The canary of a trial, and the flags without which the replay would be refused.
@@ -455,6 +471,10 @@ impl<'a> GroupAdvisor<'a> {
             ErrorCause::Rejected => (
                 command!("dlq give-up {selection}"),
                 format!("give up {letters} if the rejection is final"),
+            ),
+            ErrorCause::NeedsAFix if is_retried => (
+                hold,
+                format!("hold {count} until the fix, and stop their retries"),
             ),
             ErrorCause::NeedsAFix => (hold, format!("hold {letters} until the fix")),
             _ => (hold, format!("hold {letters} while you find out")),

@@ -45,6 +45,9 @@ impl ReplayAdvice {
                 "Don't replay it, because its saga was compensated instead. It could repeat a \
                  refund, or redo a step that was undone.",
             ),
+            (_, Some(ErrorCause::NeedsAFix)) if !details.favors_replay() && !runs_once => {
+                with_obstacle("Don't replay it yet, because its error needs a fix.")
+            }
             (Some(replay), _) if needs_flag(replay, INCLUDE_CLOSED_SAGAS) => with_obstacle(
                 "Check its saga first. A replay could repeat a refund, or \
                  redo a step that was undone.",
@@ -76,9 +79,6 @@ impl ReplayAdvice {
             }
             (_, Some(ErrorCause::CheckFirst)) => {
                 with_obstacle("Check first whether it took effect.")
-            }
-            (_, Some(ErrorCause::NeedsAFix)) => {
-                with_obstacle("Don't replay it yet, because its error needs a fix.")
             }
             (_, Some(ErrorCause::Rejected)) => {
                 with_obstacle("Don't replay it, because its request was rejected.")

@@ -28,6 +28,7 @@ use crate::domain::rerun::LikelyLoss;
 use crate::domain::signature::signature;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
+use crate::invocation::suggest::SuggestedCommand;
 use crate::output::format::{ColumnLookup, InService, NextStep, Summary};
 use crate::output::terminal::output_error;
 use crate::reporting::listing::placeholder_cells;
@@ -131,7 +132,8 @@ pub struct LetterAdvice {
     pub sentence: Option<String>,
     /// Why a replay would skip it, unless the sentence says so.
     pub obstacle: Option<String>,
-    pub favors_replay: bool,
+    /// The replay that it recommends, if any. No other screen recommends one by itself.
+    pub replay: Option<SuggestedCommand>,
     /// The recommended one first.
     pub steps: Vec<NextStep>,
 }
@@ -166,7 +168,7 @@ pub async fn advise(
         let advice = LetterAdvice {
             sentence,
             obstacle,
-            favors_replay: details.favors_replay(),
+            replay: suggestions::find_recommended_replay(details, can_prompt),
             steps: suggestions::for_dead_letter(details, can_prompt),
         };
         (details.letter().dead_letter_id, advice)

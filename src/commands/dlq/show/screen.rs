@@ -6,6 +6,7 @@ use super::advice::{ReplayAdvice, describe_obstacle};
 use super::{DeadLetterDetails, ShownDeadLetter};
 use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::NextRecovery;
@@ -309,6 +310,8 @@ fn facts(
         None => None,
     };
 
+    let status = Sentences::from_iter(status.into_iter().chain(obstacle)).to_string();
+
     let delivery = incarnation.at_most_once_schedule.as_ref().map(|schedule| {
         Text::data(format!("must run at most once (schedule {schedule})")).toned(Tone::Warning)
     });
@@ -331,8 +334,7 @@ fn facts(
         ("Cause", cause.map(Text::from)),
         ("Now", now.map(activity_text)),
         ("Delivery", delivery),
-        ("Obstacle", obstacle.map(Text::from)),
-        ("Status", status.map(Text::from)),
+        ("Status", (!status.is_empty()).then(|| Text::from(status))),
         ("Retest", campaign.map(Text::from)),
         ("Also in", copies.map(Text::data)),
         ("Service", service.map(Text::data)),

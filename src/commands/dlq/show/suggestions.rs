@@ -7,12 +7,33 @@ use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::PostponementKind;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, LikelyLoss, MAX_INCARNATIONS};
+use crate::invocation::CommandId;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::NextStep;
 use crate::store::service::dead_letters::successors::SuccessorFate;
 
-/// A replay comes first only if it may help. Otherwise, people should look at the message first.
 pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> Vec<NextStep> {
+    let service = details.read_from.as_str();
+    list_steps(details, can_prompt)
+        .into_iter()
+        .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
+        .collect()
+}
+
+/// The first step, if that is a replay.
+pub(super) fn find_recommended_replay(
+    details: &DeadLetterDetails,
+    can_prompt: bool,
+) -> Option<SuggestedCommand> {
+    let (first, _) = list_steps(details, can_prompt).into_iter().next()?;
+    (first.outline()?.command == CommandId::Replay).then_some(first)
+}
+
+/// A replay comes first only if it may help. Otherwise, people should look at the message first.
+fn list_steps(
+    details: &DeadLetterDetails,
+    can_prompt: bool,
+) -> Vec<(SuggestedCommand, &'static str)> {
     let id = details.letter().dead_letter_id;
     let mut steps = Vec::new();
 
@@ -73,11 +94,7 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
     let message_id = details.letter().source_id;
     steps.push((command!("message show {message_id}"), "see its history"));
 
-    let service = details.read_from.as_str();
     steps
-        .into_iter()
-        .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
-        .collect()
 }
 
 fn is_held_on_purpose(details: &DeadLetterDetails) -> bool {

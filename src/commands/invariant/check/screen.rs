@@ -68,24 +68,18 @@ pub(super) fn headline(results: &[InvariantResult]) -> String {
         _ => {}
     }
 
+    let total = holding + violated + unknown;
     let parts = [
-        (violated, "is violated.", "are violated."),
-        (unknown, "could not be checked.", "could not be checked."),
-        (holding, "holds.", "hold."),
+        (violated, "is violated", "are violated"),
+        (unknown, "could not be checked", "could not be checked"),
     ];
-    let mut sentences = Vec::new();
-    for (count, one, many) in parts.into_iter().filter(|part| part.0 > 0) {
-        sentences.push(if sentences.is_empty() {
-            counted(
-                count,
-                &format!("invariant {one}"),
-                &format!("invariants {many}"),
-            )
-        } else {
-            counted(count, one, many)
-        });
-    }
-    sentences.join(" ")
+    let describe = |(count, one, many)| match (count, total) {
+        (1, 1) => format!("The invariant {one}."),
+        (1, _) => format!("1 of {total} invariants {one}."),
+        _ => format!("{count} of {total} invariants {many}."),
+    };
+    let parts = parts.into_iter().filter(|part| part.0 > 0);
+    Vec::from_iter(parts.map(describe)).join(" ")
 }
 
 /// The results that are worth showing. Those that an operator has fully resolved come last.

@@ -15,7 +15,7 @@ use crate::domain::saga::library::{self, SagaItemCounts};
 use crate::domain::saga::need::SagaNeed;
 use crate::domain::saga::steps::{SagaCompletion, SagaStep};
 use crate::domain::saga::stuck::SagaJudgement;
-use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
+use crate::domain::saga::{Saga, SagaDefinition};
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::command;
@@ -254,12 +254,10 @@ async fn load_message_entries(
         notes.push(format!("Saga {} is shown without {omitted}.", saga.saga_id));
     }
 
-    let is_running = definition.status(saga) == SagaStatus::Running;
     Ok(timeline::message_entries(
         &messages,
         &events.events,
         &circumstances,
-        is_running,
     ))
 }
 

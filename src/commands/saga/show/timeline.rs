@@ -209,31 +209,24 @@ pub fn message_entries(
     messages: &SagaMessages,
     events: &[SagaEvent],
     circumstances: &ServiceCircumstances,
-    is_running: bool,
 ) -> Vec<SagaTimelineEntry> {
     let entries = messages.entries.iter().map(|entry| SagaTimelineEntry {
-        remedy: suggest_remedy(entry, circumstances, is_running),
+        remedy: suggest_remedy(entry, circumstances),
         ..message_entry(entry, circumstances)
     });
     entries.chain(events.iter().map(event_entry)).collect()
 }
 
-/// Suggests a command for a message that holds the saga up. A replay is suggested only while the
-/// saga is running.
+/// Suggests a command for a message that holds the saga up.
 fn suggest_remedy(
     entry: &streams::StreamTimelineEntry,
     circumstances: &ServiceCircumstances,
-    is_running: bool,
 ) -> Option<NextStep> {
     match entry.content.as_ref()?.as_read()? {
         EntryContent::DeadLetter(dead_letter) if !is_unrecovered(dead_letter) => None,
-        EntryContent::DeadLetter(dead_letter) if is_running => {
-            let replay = command!("replay {}", dead_letter.dead_letter_id);
-            Some(NextStep::new(&replay, "run the dead letter again"))
-        }
         EntryContent::DeadLetter(dead_letter) => {
             let show = command!("dlq show {}", dead_letter.dead_letter_id);
-            Some(NextStep::new(&show, "look at the dead letter"))
+            Some(NextStep::new(&show, "see what to do about the dead letter"))
         }
         EntryContent::Row(facts) => {
             let cause = diagnose_row(facts, circumstances);

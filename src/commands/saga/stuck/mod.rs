@@ -17,6 +17,8 @@ use super::pages::{PageCollector, SagaSortKey};
 use super::short_ids::SagaIdCollector;
 use super::sources::{self, SagaFlags, SagaSource};
 use crate::base::text::counted;
+use crate::changes::verbs::replay::preview_replays;
+use crate::commands::dlq;
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::stuck::{SagaJudgement, StuckCriterion};
@@ -109,7 +111,8 @@ impl SagaStuckArgs {
                 add_needs(context, definition, of_kind.map(|row| &mut **row).collect()).await?;
             }
         }
-        let suggestions = suggest_for_page(&page, &definitions);
+        let replay = suggest_replay(context, &page).await?;
+        let suggestions = suggest_for_page(&page, &definitions, replay);
         let needs = page.iter().filter_map(|row| row.need.as_ref());
         let probed_at = needs.filter_map(|need| need.probed_at).min();
 
@@ -173,9 +176,46 @@ pub async fn add_needs(
     Ok(())
 }
 
+/// Suggests replaying those dead letters of the sagas for which `dlq show` recommends just that.
+async fn suggest_replay(
+    context: &mut Context<'_>,
+    page: &[&mut StuckSaga],
+) -> Result<Option<NextStep>> {
+    let needs = page.iter().filter_map(|row| row.need.as_ref());
+    let ids = needs
+        .filter(|need| need.kind == NeedKind::Replay)
+        .filter_map(SagaNeed::message_id);
+    let ids = Vec::from_iter(ids.take(MAX_SUGGESTED_IDS));
+    if ids.is_empty() || !context.console.layout().is_human_readable() {
+        return Ok(None);
+    }
+
+    let service = context
+        .store
+        .read(async |tx| Ok(tx.capabilities().service.clone()))
+        .await?;
+    let letters = Vec::from_iter(ids.iter().map(|id| (service.clone(), *id)));
+    let previews = preview_replays(context, &letters).await?;
+    if previews.is_empty() {
+        return Ok(None);
+    }
+
+    let advice = dlq::show::advise(context, &service, &ids, &previews).await?;
+    let recommended = advice
+        .iter()
+        .filter(|(id, advice)| advice.replay == Some(command!("replay {id}")));
+    let ids = Vec::from_iter(recommended.map(|(id, _)| id.to_string())).join(" ");
+    Ok((!ids.is_empty())
+        .then(|| NextStep::new(&command!("replay {ids}"), "replay what blocks them")))
+}
+
 /// Suggests the first saga that nobody has postponed, the replays that sagas need, and `reconcile`
 /// for the sagas whose messages can't help them.
-fn suggest_for_page(page: &[&mut StuckSaga], definitions: &[SagaDefinition]) -> Vec<NextStep> {
+fn suggest_for_page(
+    page: &[&mut StuckSaga],
+    definitions: &[SagaDefinition],
+    replay: Option<NextStep>,
+) -> Vec<NextStep> {
     // Of the postponed sagas, those that wait for a fix leave the least to do.
     let first = page.iter().min_by_key(|row| {
         let postponed = row.need.as_ref().filter(|need| need.is_postponed());
@@ -186,19 +226,7 @@ fn suggest_for_page(page: &[&mut StuckSaga], definitions: &[SagaDefinition]) -> 
         NextStep::new(&show, "see what to do")
     }));
 
-    let needs = page.iter().filter_map(|row| row.need.as_ref());
-    let replays =
-        needs.filter(|need| need.kind == NeedKind::Replay && need.status == SagaStatus::Running);
-    let ids = replays
-        .filter_map(SagaNeed::message_id)
-        .take(MAX_SUGGESTED_IDS);
-    let ids = Vec::from_iter(ids.map(|id| id.to_string())).join(" ");
-    if !ids.is_empty() {
-        steps.push(NextStep::new(
-            &command!("replay {ids}"),
-            "replay what blocks them",
-        ));
-    }
+    steps.extend(replay);
 
     for definition in definitions {
         let is_automatic = definition

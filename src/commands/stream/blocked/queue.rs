@@ -128,7 +128,7 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     screen.lines(advise_waiting(lane, cause, may_pass));
     screen.lines(deliberate_park(lane).map(|park| {
         let advice = format!(
-            "{} parked it on purpose. Ask before you change it.",
+            "{} parked it on purpose. If that isn't you, ask before you change it.",
             park.actor
         );
         Text::data(advice).toned(Tone::Warning)
@@ -403,7 +403,7 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
             let purpose = match (park, remedy.name) {
                 (Some(_), "promote") => "dead-letter it, but ask first",
                 (Some(_), "retry") => "run it again, but ask first",
-                (None, "promote") if may_have_run.is_some() => "dead-letter it, if it ran",
+                (None, "promote") if may_have_run.is_some() => "give it up, if it ran",
                 (None, "retry") if may_have_run.is_some() => "run it again, if it didn't",
                 (None, "promote") if is_scheduled => "cancel it, if the others can't wait",
                 _ => remedy.purpose,

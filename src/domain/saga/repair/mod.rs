@@ -52,7 +52,7 @@ impl SagaRepair {
         let done = steps_to_undo(answers);
         match self {
             Self::Compensate if steps_done(answers).is_empty() => {
-                "No step is done, so there is nothing to undo.".to_owned()
+                "No step took effect, so there is nothing to reverse.".to_owned()
             }
             Self::Compensate if done.is_empty() => "No step can be undone.".to_owned(),
             Self::Compensate => format!("This undoes {}.", list_in_prose(&done)),

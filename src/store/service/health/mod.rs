@@ -7,6 +7,7 @@ pub mod doctor;
 pub mod incident;
 pub mod instances;
 pub mod invariants;
+pub mod table_locks;
 pub mod throughput;
 pub mod visibility;
 

@@ -8,8 +8,11 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    FIND = [include_str!("rejections/find.sql")], needs: ["wh_dead_letters"];
+    FIND = [UNRESOLVED], needs: ["wh_dead_letters"];
 }
+
+/// Selects at most one message id, so that it can be a subquery.
+pub(super) const UNRESOLVED: &str = include_str!("rejections/find.sql");
 
 /// Finds a message whose error shows a rejection that may not have been fixed yet.
 pub async fn find_unresolved(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {

@@ -174,7 +174,8 @@ pub fn list_problems(sample: &Sample) -> Vec<Problem> {
 }
 
 fn from_check(result: &CheckResult, vitals: &ServiceVitals) -> Problem {
-    let standing = match result.state {
+    let lesser_state = result.advice.as_ref().and_then(|it| it.lesser_state);
+    let standing = match lesser_state.unwrap_or(result.state) {
         _ if result.acknowledgement.is_some() => ProblemStanding::Acknowledged,
         CheckState::Critical => ProblemStanding::Critical,
         CheckState::Unknown => ProblemStanding::Unknown,
@@ -223,7 +224,7 @@ fn label_of_check(check: &'static str) -> &'static str {
         "event-bodies" => "Event bodies",
         "instances" => "Instances",
         "interrupted-operations" => "Interrupted changes",
-        "invariants" => "Invariant findings",
+        "invariants" => "Findings",
         "jobs" => "Jobs",
         "library-sagas" => "Stuck library sagas",
         "lossy-recovery" => "Harmful retries",
@@ -343,7 +344,9 @@ fn service_notes(vitals: &ServiceVitals) -> impl Iterator<Item = Problem> {
 }
 
 fn unchecked_invariants(vitals: &ServiceVitals) -> Option<Problem> {
-    let mut gaps = attention::describe_invariant_gaps(vitals).into_iter();
+    let mut gaps = attention::find_invariant_gaps(vitals)
+        .describe()
+        .into_iter();
     let problem = Problem::new(
         ProblemId::UncheckedInvariants,
         ProblemStanding::Unknown,

@@ -7,7 +7,7 @@ SELECT
     event.event_id IS NOT NULL AS is_stored,
     coalesce(m.source_table = 'wh_inbox' AND m.attempts_when_dlq > 0, false) AS was_claimed,
     has_begun_receptors(m) AS began_receptors,
-    m.dead_lettered_at,
+    m.dead_lettered_at, m.rejected_id,
 
     -- The body. The type of an offloaded message may already be that of the original one (facts §15.4).
     (is_projection_item(m) AND lacks_body(event.event_id)) IS TRUE AS body_gone,

@@ -17,9 +17,12 @@ may_keep_failing($row) :=
     has_failed($row) AND $row.tries >= repeated_failure()
     AND $row.scheduled_for BETWEEN now() - late_after() AND now() + max_retry_wait();
 
--- Since when a row that is due has waited, as far as the row itself shows. Its backoff, park or schedule was no delay.
+-- Since when a row that is due has waited, as far as the row itself shows. Its backoff, park or schedule was no delay,
+-- but the time for which it was set aside was.
 due_since($row) :=
-    CASE WHEN $row.scheduled_for <= now() THEN greatest($row.created_at, $row.scheduled_for) ELSE $row.created_at END;
+    CASE WHEN $row.scheduled_for <= now() AND NOT has_aside_mark($row) THEN greatest($row.created_at, $row.scheduled_for)
+         ELSE $row.created_at
+    END;
 
 -- When a message was last replayed or unparked, or null.
 returned_at($message_id) :=

@@ -1,7 +1,7 @@
 -- The row of `unprocessed` that has been due the longest. Rows without a schedule are searched separately, so that
 -- an index on their age can be used.
 , ready AS NOT MATERIALIZED (
-    SELECT w.message_id, w.created_at, w.scheduled_for
+    SELECT w.message_id, w.created_at, w.scheduled_for, w.instance_id, w.lease_expiry
     FROM unprocessed AS w
     WHERE NOT has_own_wait(w) AND ($include_idle OR NOT w.is_idle)
 )

@@ -1,7 +1,7 @@
 -- The outbox message that has been due the longest. No index is ordered by that, so there are three searches: for rows
 -- with neither a lease nor a schedule, for older ones with a schedule, and for the remaining older ones.
 WITH RECURSIVE ready AS NOT MATERIALIZED (
-    SELECT w.message_id, w.created_at, w.scheduled_for, w.instance_id, w.status
+    SELECT w.message_id, w.created_at, w.scheduled_for, w.instance_id, w.lease_expiry, w.status
     FROM outbox_rows AS w
     WHERE w.processed_at IS NULL AND w.coalesce_group IS NULL AND NOT has_own_wait(w)
 ), oldest_unleased AS (

@@ -1,0 +1,149 @@
+//! The overview is never calmer than `check`, and the screens give the same advice.
+
+use sqlx::Executor;
+use uuid::Uuid;
+
+use crate::saga::{CONFIG, checkout, checkout_id, database};
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+
+const TIMEOUT: &str = "System.TimeoutException: no answer";
+
+fn run(db: &TestDatabase, line: &str) -> Output {
+    Whizbang::new(db).args(line.split(' ')).run()
+}
+
+fn run_with_sagas(db: &TestDatabase, line: &str) -> Output {
+    Whizbang::new(db).config(CONFIG).args(line.split(' ')).run()
+}
+
+fn suggests_replay(screen: &Output) -> bool {
+    screen.stdout.contains("whizbang replay") || screen.stderr.contains("whizbang replay")
+}
+
+/// Inserts an overdue checkout with an event that needs a decision, and returns its dead letter.
+async fn insert_blocked_checkout(db: &TestDatabase, state: &str) -> Uuid {
+    db.insert(Row::live_instance()).await;
+    checkout(1, state).times("-3h", "-3h").insert(db).await;
+
+    let (stream, event) = (checkout_id(1).parse().unwrap(), Uuid::now_v7());
+    db.insert(Row::stored_event(stream, 1).id(event)).await;
+    let letter = DeadLetter::outbox()
+        .source(event)
+        .stream(stream)
+        .error(TIMEOUT);
+    db.insert(letter.at("-2h").column("recovery_attempts", 9))
+        .await
+}
+
+#[suite::test]
+async fn a_refund_that_is_owed_stays_red_until_it_is_acknowledged() {
+    let db = database().await;
+    let letter = insert_blocked_checkout(&db, "COMPENSATION_FAILED").await;
+    run_with_sagas(&db, &format!("dlq hold {letter} --reason r --yes")).expect_status(0);
+
+    let overview = run_with_sagas(&db, "overview");
+    overview.assert_stdout_contains("● 1 compensation failed");
+    overview.assert_stdout_contains("owed a refund");
+
+    let acknowledge = "check --ack compensation-failed --until +1h --reason r --yes";
+    run_with_sagas(&db, acknowledge).expect_status(0);
+    run_with_sagas(&db, "overview").assert_stdout_contains("Nothing is urgent");
+}
+
+#[suite::test(era(EPlus))]
+async fn a_critical_check_is_named_although_nothing_needs_a_decision(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    for _ in 0..101 {
+        db.insert(DeadLetter::outbox()).await;
+    }
+
+    run(&db, "check").expect_status(2);
+    run(&db, "overview").assert_stdout_contains("● `whizbang check` is still critical");
+}
+
+#[suite::test]
+async fn other_screens_suggest_a_replay_only_if_dlq_show_does() {
+    let db = database().await;
+    let letter = insert_blocked_checkout(&db, "PAID").await;
+    let saga = checkout_id(1);
+    let screens = [
+        "saga stuck".to_owned(),
+        format!("saga show {saga}"),
+        format!("saga show {saga} --wide"),
+        format!("find {saga}"),
+    ];
+    let assert_no_replay = || {
+        for line in &screens {
+            let screen = run_with_sagas(&db, line);
+            assert!(!suggests_replay(&screen), "{screen:#?}");
+        }
+    };
+    let stuck = run_with_sagas(&db, "saga stuck");
+    assert!(suggests_replay(&stuck), "{stuck:#?}");
+
+    for _ in 0..4 {
+        db.insert(Row::outbox().failed(TIMEOUT).attempts(3).scheduled_in("4m"))
+            .await;
+    }
+    run(&db, &format!("dlq show {letter}")).assert_stdout_contains("Don't replay it yet");
+    assert_no_replay();
+
+    db.execute("DELETE FROM wh_outbox").await;
+    run(
+        &db,
+        &format!("dlq hold {letter} --actor maria --reason r --yes"),
+    )
+    .expect_status(0);
+    assert_no_replay();
+}
+
+#[suite::test(era(EPlus))]
+async fn a_migration_that_waits_for_a_backup_is_reported(db: TestDatabase) {
+    let mut backup = db.connect().await;
+    let read = "SET application_name = 'pg_dump'; BEGIN; LOCK wh_outbox IN ACCESS SHARE MODE";
+    backup.execute(read).await.unwrap();
+    assert!(!run(&db, "doctor").stdout.contains("is locked"));
+
+    let mut deploy = db.connect().await;
+    let migration =
+        deploy.execute("SET application_name = 'Shop'; BEGIN; LOCK wh_outbox; ROLLBACK");
+    let look = async {
+        let is_waiting = "SELECT count(*) > 0 FROM pg_stat_activity
+                          WHERE datname = current_database() AND wait_event_type = 'Lock'";
+        while !db.scalar::<bool>(is_waiting).await {
+            tokio::task::yield_now().await;
+        }
+        let screens =
+            ["overview", "doctor"].map(|it| run(&db, &format!("{it} --lock-timeout 100ms")));
+        backup.execute("ROLLBACK").await.unwrap();
+        screens
+    };
+    let (migrated, [overview, doctor]) = tokio::join!(migration, look);
+    migrated.unwrap();
+
+    overview.assert_stdout_contains("● The outbox is locked");
+    assert!(!overview.stdout.contains("No problems"), "{overview:#?}");
+    doctor.assert_stdout_contains("(Shop)");
+    doctor.assert_stdout_contains("(pg_dump)");
+    assert!(!doctor.stdout.contains("--lock-timeout"), "{doctor:#?}");
+    assert!(!run(&db, "overview").stdout.contains("is locked"));
+}
+
+#[suite::test(any_era)]
+async fn a_refused_retry_offers_an_override_only_for_an_own_park(db: TestDatabase) {
+    let id = db.insert(Row::outbox().failed(TIMEOUT).attempts(11)).await;
+    run(&db, &format!("park {id} --actor maria --reason r --yes")).expect_status(0);
+
+    for (actor, is_offered) in [("maria", true), ("tom", false)] {
+        let refusal = run(&db, &format!("retry {id} --actor {actor} --reason r --yes"));
+        let steps = refusal.next_steps().join("\n");
+        assert_eq!(
+            steps.contains("--reset-attempts"),
+            is_offered,
+            "{refusal:#?}"
+        );
+    }
+}
