@@ -7,12 +7,16 @@ use crate::base::sentences::capitalize;
 use crate::base::text::counted;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::filter::WorkFilter;
+use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::store::service::work_rows::poison;
 use crate::store::{ReadTx, Store};
 
 /// No index finds these messages, and a note must not slow down its list.
 const COUNT_TIMEOUT: Duration = Duration::from_millis(200);
+/// Small tables are counted quickly, so only a busy server gets near this.
+const SMALL_TABLES_TIMEOUT: Duration = Duration::from_secs(3);
+const MAX_SMALL_ROWS: i64 = 20_000;
 const MAX_COUNT: i64 = 1000;
 
 /// Describes the messages that pass `filter`, and have fewer attempts than a list needs by default.
@@ -64,7 +68,17 @@ fn format_count(count: i64, one: &str, many: &str) -> String {
 /// Returns `None` if counting takes too long.
 async fn count(store: &mut Store, filter: &WorkFilter, only_unmarked: bool) -> Result<Option<i64>> {
     let read = async |tx: &mut ReadTx<'_>| {
-        tx.set_timeout(COUNT_TIMEOUT).await?;
+        let estimates = &tx.capabilities().estimated_rows;
+        let rows = WorkTable::ALL
+            .iter()
+            .filter_map(|table| estimates.get(table.wh_name()));
+        let timeout = if rows.sum::<i64>() <= MAX_SMALL_ROWS {
+            SMALL_TABLES_TIMEOUT
+        } else {
+            COUNT_TIMEOUT
+        };
+
+        tx.set_timeout(timeout).await?;
         poison::count_some(tx, filter, only_unmarked, MAX_COUNT).await
     };
     match store.read_each(read).await {
