@@ -82,6 +82,15 @@ impl StatusFilter {
         matches!(self, Self::Undecided | Self::NeedsDecision | Self::ToDecide)
     }
 
+    /// Whether it can select dead letters that an operator has put on hold.
+    pub fn includes_holds(self) -> bool {
+        self == Self::Stored(RecoveryStatus::HELD)
+            || matches!(
+                self,
+                Self::OnHold | Self::HeldByOperator | Self::HeldUntilDeploy
+            )
+    }
+
     /// The status that selects exactly the dead letters that need a decision.
     pub fn for_decisions(has_holds_until_deploy: bool) -> Self {
         if has_holds_until_deploy {

@@ -142,3 +142,31 @@ async fn on_two_services_that_share_their_dead_letters(db: TestDatabase) {
         assert!(change_count >= 4, "{flags}: {change_count}");
     }
 }
+
+#[suite::test(era(E))]
+async fn no_suggested_replay_ends_a_colleagues_hold(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let letter = || {
+        let error = "TimeoutException: The operation has timed out.";
+        let letter = DeadLetter::outbox().error(error).at("-3h");
+        letter.column("recovery_status", 2)
+    };
+    let held = db.insert(letter()).await;
+    db.insert(letter()).await;
+    let suggests_replay = || {
+        let groups = Whizbang::new(&db).args(["dlq", "groups", "--status", "held"]);
+        let groups = groups.run().expect_status(0);
+        let steps = groups.next_steps();
+        steps.iter().any(|step| step.starts_with("replay"))
+    };
+    assert!(suggests_replay());
+
+    Whizbang::new(&db)
+        .env("WHIZBANG_ACTOR", "maria")
+        .args(["dlq", "hold", &held.to_string()])
+        .args(["--reason", "fraud check", "--yes"])
+        .run()
+        .expect_status(0);
+
+    assert!(!suggests_replay());
+}

@@ -316,6 +316,14 @@ impl<'a> GroupAdvisor<'a> {
             selection,
             count,
         } = candidates;
+        // With such a status, the replay would also end the holds of colleagues.
+        let mut statuses = self.flags.statuses().iter();
+        if statuses.any(|status| status.includes_holds())
+            && groups.iter().any(|it| it.needs_decision < it.count)
+        {
+            return ReplayAdvice::default();
+        }
+
         let ids = groups.iter().flat_map(|group| &group.newest_ids).copied();
         let Some(previews) = self.preview(context, ids.take(MAX_NEWEST_IDS)).await else {
             return ReplayAdvice::default();
