@@ -7,7 +7,8 @@ use crate::domain::check::MeasuredValue;
 use crate::domain::error_text::RECEPTOR_FAILURE;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::store::service::dead_letters::{damage, totals};
+use crate::store::service::dead_letters::damage;
+use crate::store::service::dead_letters::totals::{self, DeadLetterVitals};
 use crate::store::service::health::instances;
 use crate::store::service::messages::rejections;
 use crate::store::service::work_rows::overview;
@@ -119,17 +120,31 @@ fn includes_optional_checks(options: &CheckOptions) -> bool {
     options.requested_by_name || options.is_human_readable
 }
 
-async fn count_at_risk(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
+/// Returns `None` if the check that needs the totals is left out.
+async fn fetch_totals<'c>(
+    tx: &mut ReadTx<'_>,
+    cache: &'c mut ServiceCache,
+    is_enabled: fn(&CheckOptions) -> bool,
+) -> Result<Option<&'c DeadLetterVitals>> {
     let was_requested = cache.options.requested_by_name;
-    if !looks_for_damage(&cache.options) {
-        return Ok(CheckReading::omitted());
+    if !is_enabled(&cache.options) {
+        return Ok(None);
     }
 
-    let count = match cache.dead_letters(tx).await {
+    match cache.dead_letters(tx).await {
         // The `dead-letters` check already reports this error.
-        Err(_) if !was_requested => return Ok(CheckReading::omitted()),
-        totals => totals?.damaged_by_retry(),
+        Err(_) if !was_requested => Ok(None),
+        totals => totals.map(Some),
+    }
+}
+
+async fn count_at_risk(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
+    let was_requested = cache.options.requested_by_name;
+    let Some(totals) = fetch_totals(tx, cache, looks_for_damage).await? else {
+        return Ok(CheckReading::omitted());
     };
+
+    let count = totals.damaged_by_retry();
     let message = counted(
         count,
         "dead letter will be damaged by the service's retry",
@@ -152,15 +167,11 @@ async fn count_skipped_receptors(
     cache: &mut ServiceCache,
 ) -> Result<CheckReading> {
     let was_requested = cache.options.requested_by_name;
-    if !looks_for_damage(&cache.options) {
+    let Some(totals) = fetch_totals(tx, cache, looks_for_damage).await? else {
         return Ok(CheckReading::omitted());
-    }
-
-    let may_have_any = match cache.dead_letters(tx).await {
-        // The `dead-letters` check already reports this error.
-        Err(_) if !was_requested => return Ok(CheckReading::omitted()),
-        totals => totals?.retries_begun_receptors(),
     };
+
+    let may_have_any = totals.retries_begun_receptors();
     let mut count = 0;
     let mut command = String::new();
     if may_have_any && let Some(since) = instances::fetch_running_since(tx).await? {
@@ -187,15 +198,11 @@ async fn count_rejected_retries(
     cache: &mut ServiceCache,
 ) -> Result<CheckReading> {
     let was_requested = cache.options.requested_by_name;
-    if !looks_for_damage(&cache.options) {
+    let Some(totals) = fetch_totals(tx, cache, looks_for_damage).await? else {
         return Ok(CheckReading::omitted());
-    }
-
-    let mut count = match cache.dead_letters(tx).await {
-        // The `dead-letters` check already reports this error.
-        Err(_) if !was_requested => return Ok(CheckReading::omitted()),
-        totals => totals?.outbox_retry_count(),
     };
+
+    let mut count = totals.outbox_retry_count();
     if count > 0 && rejections::find_unresolved(tx).await?.is_none() {
         count = 0;
     }
@@ -272,14 +279,11 @@ async fn count_sent(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Che
 
 async fn count_detached(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let was_requested = cache.options.requested_by_name;
-    if !includes_optional_checks(&cache.options) {
+    let Some(totals) = fetch_totals(tx, cache, includes_optional_checks).await? else {
         return Ok(CheckReading::omitted());
-    }
-
-    let count = match cache.dead_letters(tx).await {
-        Err(_) if !was_requested => return Ok(CheckReading::omitted()),
-        totals => totals?.detached_count(),
     };
+
+    let count = totals.detached_count();
     let message = counted(
         count,
         "requeued message could run a second time",

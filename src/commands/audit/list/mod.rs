@@ -162,8 +162,10 @@ impl AuditListArgs {
 
 /// Finds what `undo` would undo in each service if it were given no id.
 async fn find_undo_targets(context: &mut Context<'_>) -> Vec<Uuid> {
-    let is_for_people = context.console.layout().is_human_readable();
-    let Some(actor) = context.actor().ok().filter(|_| is_for_people) else {
+    if !context.console.layout().is_human_readable() {
+        return Vec::new();
+    }
+    let Ok(actor) = context.actor() else {
         return Vec::new();
     };
 

@@ -338,11 +338,10 @@ pub struct DeadLetterDetails {
 impl DeadLetterDetails {
     /// What would probably be lost in the service's own retry, if there will be one.
     fn loss_in_retry(&self) -> Option<LikelyLoss> {
-        let will_be_retried = matches!(self.state, DeadLetterState::WillBeRetried(_));
-        self.replay
-            .as_ref()?
-            .likely_loss
-            .filter(|_| will_be_retried)
+        match self.state {
+            DeadLetterState::WillBeRetried(_) => self.replay.as_ref()?.likely_loss,
+            _ => None,
+        }
     }
 
     fn new(

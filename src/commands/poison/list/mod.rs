@@ -498,8 +498,10 @@ impl listing::PagedList for PoisonListing {
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {
-        let note = self.filter.messages.note_when_nothing_found();
-        note.filter(|_| self.hidden_note.is_none())
+        if self.hidden_note.is_some() {
+            return None;
+        }
+        self.filter.messages.note_when_nothing_found()
     }
 
     fn to_line(&self, (_, candidate): Self::Row) -> DecodedRow<PoisonRow> {

@@ -1,5 +1,5 @@
 //! Finds the service's tables that a session has locked, such as a migration that waits behind a
-//! backup. Every later statement waits behind that migration, so the service stands still.
+//! backup. Every later statement waits behind that migration, so the service is blocked.
 
 use std::fmt;
 use std::time::Duration;
