@@ -151,9 +151,9 @@ impl StreamOrder {
         }
 
         let message = format!(
-            "Its former place is now ahead of an earlier message that was requeued. Use {} \
-             instead.",
-            command!("replay {dead_letter_id}")
+            "Its former place is now ahead of an earlier message that was requeued. {} says \
+             whether to replay it instead.",
+            command!("dlq show {dead_letter_id}")
         );
         Some(Objection::unless(
             ALLOW_OUT_OF_ORDER,

@@ -325,8 +325,8 @@ fn object_if_renewed(item: &mut PlannedItem<UndoItem>, dead_letter_id: Uuid) {
 
     let message = format!(
         "It is too old to get its arrival time back, and would be stored after the newer events \
-         that wait in its stream. Try {} instead.",
-        command!("replay {dead_letter_id}")
+         that wait in its stream. {} says whether to replay it instead.",
+        command!("dlq show {dead_letter_id}")
     );
     item.objections.push(
         Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)

@@ -153,23 +153,18 @@ fn describe_unknown_id(
         return format!("{subject}, which has already been recovered and has no work row left.");
     }
 
-    let replay = command!("replay {dead_letter_id}");
+    let show = command!("dlq show {dead_letter_id}");
     match action {
-        ChangeAction::Promote => {
-            format!(
-                "{subject} already. See {}.",
-                command!("dlq show {dead_letter_id}")
-            )
-        }
+        ChangeAction::Promote => format!("{subject} already. See {show}."),
         ChangeAction::Park => {
             let hold = command!("dlq hold {dead_letter_id}");
             format!("{subject}. Use {hold} to hold it.")
         }
         ChangeAction::Unpark => {
             let unhold = command!("dlq unhold {dead_letter_id}");
-            format!("{subject}. Use {unhold} or {replay} to let it run.")
+            format!("{subject}. Use {unhold} to end a hold, or see {show}.")
         }
-        _ => format!("{subject}. Use {replay} to replay it."),
+        _ => format!("{subject}. {show} says whether to replay it."),
     }
 }
 

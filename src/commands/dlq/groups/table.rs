@@ -184,7 +184,8 @@ pub(super) fn error_summary_cell(line: &ErrorLine) -> Cell {
         _ => String::new(),
     };
     let novelty = if is_new { "(new) " } else { "" };
-    format!("{activity}{novelty}{headline}").into()
+    let tone = line.activity().calls_for_waiting().then_some(Tone::Warning);
+    Cell::text(format!("{activity}{novelty}{headline}")).toned(tone)
 }
 
 /// Advises waiting for the errors that still occur.

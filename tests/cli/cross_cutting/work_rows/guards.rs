@@ -256,8 +256,8 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
         ("promote", "whizbang dlq show"),
         ("park", "whizbang dlq hold"),
         ("unpark", "whizbang dlq unhold"),
-        ("retry", "whizbang replay"),
-        ("release", "whizbang replay"),
+        ("retry", "whizbang dlq show"),
+        ("release", "whizbang dlq show"),
     ] {
         for id in [letter, message] {
             let output = run_change(&db, 6, &[verb, &text(id)]);

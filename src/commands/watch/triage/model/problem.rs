@@ -350,14 +350,13 @@ fn unchecked_invariants(vitals: &ServiceVitals) -> Option<Problem> {
     let problem = Problem::new(
         ProblemId::UncheckedInvariants,
         ProblemStanding::Unknown,
-        "Unchecked invariants",
+        "Consistency checks",
         &gaps.next()?,
     );
 
     let mut explanation: Vec<String> = gaps.map(|gap| capitalize(&gap) + ".").collect();
-    explanation.push(
-        "An invariant can be violated without anyone knowing until it is checked.".to_owned(),
-    );
+    explanation
+        .push("Data can be inconsistent without anyone knowing until they have run.".to_owned());
     Some(Problem {
         figure: match vitals.invariant_gaps.unchecked_count() {
             0 => ProblemFigure::None,

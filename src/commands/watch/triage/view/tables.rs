@@ -188,7 +188,7 @@ const FINDINGS: &[Field<InvariantFinding>] = &[
     AGE.low_priority()
         .with_cell(|finding| Cell::Age(finding.first_seen_at)),
     Column::titled("Status").with_cell(finding::list::status_cell),
-    Column::titled("Invariant")
+    Column::titled("Problem")
         .strip_namespace()
         .with_cell(|finding| finding.invariant.clone().into()),
     AMOUNT
