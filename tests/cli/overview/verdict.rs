@@ -147,3 +147,17 @@ async fn a_refused_retry_offers_an_override_only_for_an_own_park(db: TestDatabas
         );
     }
 }
+
+#[suite::test(era(EPlus))]
+async fn the_suggested_columns_keep_the_status_that_the_list_showed(db: TestDatabase) {
+    for _ in 0..51 {
+        db.insert(DeadLetter::outbox().status(2)).await;
+    }
+
+    let list = run(&db, "dlq list");
+    let (_, tip) = list.stderr.split_once("--columns ").unwrap();
+    let columns = tip.split_whitespace().next().unwrap();
+
+    list.assert_stdout_contains("needs a decision");
+    run(&db, &format!("dlq list --columns {columns}")).assert_stdout_contains("needs a decision");
+}

@@ -90,6 +90,7 @@ impl DlqGroupsArgs {
         self.filter.messages.warn_about_mistakes(context.console);
         let details = choose_details(context.console.layout(), &KIND)?;
         let filter = self.filter.clone().into_filter(&context.settings)?;
+        super::list::explain_held_status(context, &filter);
 
         let mut list = GroupList::default();
         let shows_decisions =

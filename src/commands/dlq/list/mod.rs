@@ -77,16 +77,7 @@ impl DlqListArgs {
         let filter_flags = self.filter.format_flags(&[]);
         let filter = self.filter.into_filter(&context.settings)?;
         check_exclusions_of_list(context, &MemberSelection::dead_letters(filter.clone())).await?;
-        if filter
-            .statuses
-            .contains(&StatusFilter::Stored(RecoveryStatus::HELD))
-            && context.console.layout().shows_screen()
-        {
-            context.console.note(
-                "The service's status `held` includes those that need a decision. Use `--status \
-                 on-hold` for those that someone has put on hold.",
-            );
-        }
+        explain_held_status(context, &filter);
 
         let mut list = DeadLetterListing::new(filter, self.sort, filter_flags);
         let status = listing::run(context, &mut list, &self.page).await?;
@@ -308,7 +299,7 @@ impl listing::PagedList for DeadLetterListing {
     fn note_when_long(&self) -> Option<&'static str> {
         Some(
             "To show a field of the payload too, use for example --columns \
-             dead_letter_id,dead_lettered_at,message_type,status,payload.OrderNumber,error",
+             dead_letter_id,dead_lettered_at,message_type,state,payload.OrderNumber,error",
         )
     }
 
@@ -357,6 +348,17 @@ const TABLE: &[Field<InService<DeadLetterListRow>>] = &[
     Column::titled("Status").with_cell(|row| dead_letter_state_cell(row.letter.state)),
     ERROR.with_cell(|row| error_cell(row.letter.error_text.as_deref())),
 ];
+
+/// Explains a status that people mistake for an operator's hold, if the filter has it.
+pub(super) fn explain_held_status(context: &mut Context<'_>, filter: &DeadLetterFilter) {
+    let held = StatusFilter::Stored(RecoveryStatus::HELD);
+    if filter.statuses.contains(&held) && context.console.layout().shows_screen() {
+        context.console.note(
+            "The service's status `held` includes those that need a decision. Use `--status \
+             on-hold` for those that someone has put on hold.",
+        );
+    }
+}
 
 pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
     name: "dead-letters",
@@ -432,6 +434,11 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
             .requires_lookup(ColumnLookup::Tenant)
             .with_cell(|row| row.tenant.clone().into()),
         CAUSE.with_cell(|row| cause_cell(row.judgement.as_ref())),
+        Column::new(
+            "state",
+            "the status as screens show it, such as `needs a decision`; --status accepts it",
+        )
+        .with_cell(|row| dead_letter_state_cell(row.letter.state)),
     ],
     id: "dead_letter_id",
     shape: ReportShape::Table(TABLE),
