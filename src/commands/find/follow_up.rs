@@ -16,6 +16,7 @@ use crate::store::service::messages::search::{MatchedField, SearchHit, SearchPla
 
 /// The maximum number of ids that one suggested command names.
 const MAX_NAMED_IDS: usize = 3;
+const SEE_EACH: &str = "`dlq show` says what each one needs.";
 
 #[derive(Clone)]
 pub enum FollowUp {
@@ -161,22 +162,31 @@ impl HitGroup {
                     .is_none_or(|it| !it.is_empty())
         };
 
+        let can_be_allowed = |(replay, state): (&ReplayPreview, &HitState)| {
+            is_open_letter(*state) && replay.flags_in_bulk.is_some()
+        };
+
         Some(match &self.replays[..] {
             [only] if only.is_replayable => FollowUp::Reassurance(only.describe()),
             [only] => FollowUp::Caveat(only.describe()),
             all if replayable_count == all.len() => return None,
             all @ [first, ..] if replayable_count == 0 => {
                 let is_shared = all.iter().all(|other| other.about_many == first.about_many);
-                FollowUp::Caveat(if is_shared {
-                    format!("A replay would skip all of them. {}", first.about_many)
+                let verdict = if all.iter().zip(&self.states).any(can_be_allowed) {
+                    "They can be replayed, but only after you have accepted a risk."
                 } else {
-                    "A replay would skip all of them. Its preview says why.".to_owned()
+                    "A replay would skip all of them."
+                };
+                FollowUp::Caveat(if is_shared {
+                    format!("{verdict} {}", first.about_many)
+                } else {
+                    format!("{verdict} {SEE_EACH}")
                 })
             }
             // A follower needs no flag if it is replayed together with those before it.
-            all if all.iter().zip(&self.states).any(needs_flag) => FollowUp::Caveat(
-                "A replay would skip some of them. Its preview says why.".to_owned(),
-            ),
+            all if all.iter().zip(&self.states).any(needs_flag) => FollowUp::Caveat(format!(
+                "A plain replay would skip some of them. {SEE_EACH}"
+            )),
             _ => return None,
         })
     }

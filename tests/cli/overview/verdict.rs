@@ -161,3 +161,30 @@ async fn the_suggested_columns_keep_the_status_that_the_list_showed(db: TestData
     list.assert_stdout_contains("needs a decision");
     run(&db, &format!("dlq list --columns {columns}")).assert_stdout_contains("needs a decision");
 }
+
+#[suite::test(era(EPlus))]
+async fn find_does_not_rule_out_a_replay_that_a_flag_allows(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    for _ in 0..2 {
+        let letter = DeadLetter::outbox_in_era_e().status(2);
+        db.insert(letter.error("TimeoutException: order SO-77 got no answer"))
+            .await;
+    }
+
+    run(&db, "find SO-77").assert_stdout_contains("They can be replayed");
+}
+
+#[suite::test(era(EPlus))]
+async fn advice_against_a_replay_names_no_override(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let letter = DeadLetter::outbox_in_era_e().status(2);
+    let id = db
+        .insert(letter.error("JsonException: order SO-77 is unreadable"))
+        .await;
+
+    for line in [&format!("dlq show {id}"), "find SO-77"] {
+        let screen = run(&db, line).stdout;
+        assert!(screen.contains("Don't replay it yet"), "{screen}");
+        assert!(!screen.contains("--allow"), "{screen}");
+    }
+}

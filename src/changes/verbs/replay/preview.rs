@@ -105,7 +105,7 @@ impl ReplayPreview {
     }
 
     /// The sentence that names the override flags. It is empty if none would help.
-    pub fn format_remedy(&self) -> String {
+    fn format_remedy(&self) -> String {
         match &self.flags {
             Some(flags) if !flags.is_empty() && !self.was_edited => {
                 format!("Use {flags} to replay it anyway.")

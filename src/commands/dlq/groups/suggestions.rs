@@ -180,7 +180,7 @@ impl<'a> GroupAdvisor<'a> {
         };
         let Some((line, group, cause)) = lasting else {
             if transient.is_exhausted {
-                return [self.hold_all(), transient.step, show];
+                return [self.hold_all(context), transient.step, show];
             }
             return [transient.step, show, None];
         };
@@ -210,7 +210,7 @@ impl<'a> GroupAdvisor<'a> {
             .any(|(line, it)| count_transient(it) > 0 && line.activity().calls_for_waiting());
         let has_only_others = transient.step.is_none() && !is_outage && undecided.count() > 1;
         if !other.is_worth_running() && (transient.is_exhausted || has_only_others) {
-            return [self.hold_all(), transient.step.or(other.step), show];
+            return [self.hold_all(context), transient.step.or(other.step), show];
         }
 
         let decide = Some(self.decide(line, group, cause));
@@ -399,7 +399,7 @@ impl<'a> GroupAdvisor<'a> {
 
     /// The guide's advice for whatever can't be replayed in order. Returns `None` if the filter's
     /// status may hide some of the dead letters that need a decision.
-    fn hold_all(&self) -> Option<Step> {
+    fn hold_all(&self, context: &Context<'_>) -> Option<Step> {
         let status = match self.flags.statuses() {
             [] => self.select_decisions(),
             statuses if statuses.iter().any(|status| status.means_undecided()) => {
@@ -415,17 +415,15 @@ impl<'a> GroupAdvisor<'a> {
 
         let flags = self.flags.format_flags(&["--status"]);
         let purpose = format!("hold {letters} until you know more");
-        Some((command!("dlq hold{flags}{status}"), purpose))
+        let limit = self.table.decision_count.map(|it| max_items(context, it));
+        let limit = limit.unwrap_or_default();
+        Some((command!("dlq hold{flags}{status}{limit}"), purpose))
     }
 
     /// The canary of a trial, and the flags without which the replay would be refused.
     fn limits(&self, context: &Context<'_>, reason: ReplayReason, listed_count: i64) -> String {
         let count = listed_count.unsigned_abs();
-        let mut flags = String::new();
-        if !context.console.is_interactive() && count > MAX_UNATTENDED_ITEMS {
-            flags += &format!(" --max-items {count}");
-        }
-
+        let mut flags = max_items(context, listed_count);
         if reason == ReplayReason::Trial && listed_count > 1 {
             let size = TRIAL_SIZE.min(listed_count.unsigned_abs() / 2);
             flags += &format!(" --canary {size}");
@@ -499,6 +497,14 @@ impl<'a> GroupAdvisor<'a> {
         let other_flags = self.flags.format_flags(&["--group", "--signature"]);
         format!("--group {}{other_flags}", line.selector())
     }
+}
+
+/// The flag without which a script's change of that many dead letters would be refused.
+fn max_items(context: &Context<'_>, count: i64) -> String {
+    if context.console.is_interactive() || count.unsigned_abs() <= MAX_UNATTENDED_ITEMS {
+        return String::new();
+    }
+    format!(" --max-items {count}")
 }
 
 /// Whether a replay would only ask about order again, after someone has already said no.

@@ -1,7 +1,6 @@
 //! The one piece of advice about a dead letter that is left to an operator.
 
 use super::DeadLetterDetails;
-use crate::base::sentences::Sentences;
 use crate::changes::verbs::replay::ReplayPreview;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
@@ -102,11 +101,13 @@ pub(super) fn is_held_by_compensation(details: &DeadLetterDetails) -> bool {
     hold.is_some_and(|hold| hold.kind.postponer() == Postponer::Repair)
 }
 
-/// Says why a replay would skip the dead letter, and which flags it would need.
+/// Says why a replay would skip the dead letter.
+///
+/// It names no override, because that would read as advice. Only the suggested commands and the
+/// refusal of a replay have flags.
 pub(super) fn describe_obstacle(details: &DeadLetterDetails) -> Option<String> {
     let replay = details.replay.as_ref()?;
-    let sentences = [replay.explanation.clone(), replay.format_remedy()];
-    (!replay.is_replayable).then(|| Sentences::from_iter(sentences).to_string())
+    (!replay.is_replayable).then(|| replay.explanation.clone())
 }
 
 /// Returns `None` if a replay needs an override that has a risk.
