@@ -5,7 +5,7 @@
 #   kubectl apply -f kubernetes.yaml
 #
 # The image has no shell, so the configuration can't use commands. Have your monitoring alert if whizbang-check stops
-# or fails, which it does only if it couldn't check or post. If you have sagas, remove both `suspend` lines.
+# or fails, which it does only if it couldn't check or post. If you have sagas, remove the `suspend` lines.
 apiVersion: v1
 kind: List
 items:
@@ -117,6 +117,26 @@ items:
               containers:
                 - <<: *container
                   args: [runbook, /etc/whizbang/repair-sagas.toml, --profile, jobs, --notify, team]
+
+  - apiVersion: batch/v1
+    kind: CronJob
+    metadata: { name: whizbang-confirm-repairs }
+    spec:
+      schedule: "45 2 * * *"
+      suspend: true
+      # Without this, removing `suspend` starts the last missed run at once.
+      startingDeadlineSeconds: 600
+      concurrencyPolicy: Forbid
+      jobTemplate:
+        spec:
+          backoffLimit: 0
+          activeDeadlineSeconds: 3600
+          template:
+            spec:
+              <<: *pod
+              containers:
+                - <<: *container
+                  args: [runbook, /etc/whizbang/confirm-repairs.toml, --profile, jobs]
 
   - apiVersion: batch/v1
     kind: CronJob

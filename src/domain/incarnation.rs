@@ -40,19 +40,18 @@ pub struct Incarnation {
 pub const NEVER_RAN: &str = "the message never ran, because the service discarded its dead letter";
 
 impl Incarnation {
-    /// Whether the service marked the dead letter as recovered without running the message. Only
-    /// its notes show that, as in the SQL macro `was_closed_without_running`.
+    /// Whether the service marked the dead letter as recovered without running the message, as in
+    /// the SQL macro `was_closed_without_running`.
     pub fn never_ran(&self) -> bool {
         let notes = self.operator_notes.as_deref().unwrap_or_default();
+        let mut notes = notes.lines().filter(|note| !note.contains(": note: "));
+        let is_noted_as_discarded = notes.any(|note| {
+            note.starts_with("auto-settled by maintenance")
+                || note.contains("auto-discarded")
+                || note.starts_with("discarded:")
+        });
         self.letter.recovered_at.is_some()
-            && notes
-                .lines()
-                .filter(|note| !note.contains(": note: "))
-                .any(|note| {
-                    note.starts_with("auto-settled by maintenance")
-                        || note.contains("auto-discarded")
-                        || note.starts_with("discarded:")
-                })
+            && (self.last_recovery_at.is_none() || is_noted_as_discarded)
     }
 }
 

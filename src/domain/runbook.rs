@@ -104,31 +104,32 @@ pub struct StepOutput {
     pub handed_over_count: i64,
     /// The first line of the command's own error.
     pub error: Option<String>,
-    pub unfinished: Option<UnfinishedStep>,
+    pub news: StepNews,
 }
 
-/// What a step has left unfinished. It may be posted, so it has no payload or participant's words.
+/// What a step has to tell the team. It may be posted, so it has no payload or participant's words.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Deserialize, serde::Serialize)]
-pub struct UnfinishedStep {
-    pub sentences: Vec<String>,
+pub struct StepNews {
+    /// What it has paid, which is posted once and needs no all-clear.
+    pub receipt: Option<String>,
+    /// A sentence that sums up `unfinished`.
+    pub headline: Option<String>,
+    /// What it has left unfinished, one thing in each line.
+    pub unfinished: Vec<String>,
+    /// Whether some of its work has failed, even if its exit code is allowed.
+    pub has_failures: bool,
     /// What it concerns, such as the ids of sagas. Only a new one is worth another post.
     pub subjects: Vec<String>,
     /// The size of its backlog, which is worth another post when it has doubled.
     pub count: u64,
 }
 
-impl FromIterator<String> for UnfinishedStep {
-    fn from_iter<I: IntoIterator<Item = String>>(sentences: I) -> Self {
+impl FromIterator<String> for StepNews {
+    fn from_iter<I: IntoIterator<Item = String>>(unfinished: I) -> Self {
         Self {
-            sentences: Vec::from_iter(sentences),
+            unfinished: Vec::from_iter(unfinished),
             ..Self::default()
         }
-    }
-}
-
-impl std::fmt::Display for UnfinishedStep {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.sentences.join(" "))
     }
 }
 

@@ -74,7 +74,7 @@ impl RepairRecords {
         let name = &definition.name;
         let ids = sagas.iter().map(|saga| saga.saga_id.clone()).collect();
         Ok(Self {
-            probed: probed_sagas::fetch(tx, name, ids).await?,
+            probed: probed_sagas::fetch(tx, name, Some(ids)).await?,
             repairs: repairs::fetch_for_sagas(tx, name, None).await?,
             operations: repairs::list_open_operations(tx, name, None, None).await?,
             rejections: repairs::list_rejections(tx, name, None).await?,

@@ -136,7 +136,9 @@ fn describe_settings(settings: &Settings) -> Vec<ConfigFinding> {
 
     let late_types = &settings.late_types.or_default().value;
     if !late_types.0.is_empty() {
-        let message = format!("these message types may arrive late: {late_types}");
+        // Two names in one string must not look like a list.
+        let names = Vec::from_iter(late_types.0.iter().map(|name| format!("\"{name}\"")));
+        let message = format!("these message types may arrive late: {}", names.join(", "));
         findings.push(ConfigFinding::info(message));
     }
 

@@ -14,8 +14,9 @@ use crate::domain::replay::late_types::{LateTypes, MAY_ARRIVE_LATE};
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct LateTypesFile {
-    /// A type or a list of types, with the wildcards `*` and `?`. They are replayed as with
-    /// `--allow-unknown-order`. This never applies to projections.
+    /// A type or a list of types, named as for `--type`. A name without a namespace matches in
+    /// every namespace. They are replayed as with `--allow-unknown-order`. This never applies to
+    /// projections.
     #[serde(default, deserialize_with = "deserialize_any_number")]
     message_type: Vec<Glob>,
     /// The profiles that it applies to. By default, it applies even without a profile.

@@ -4,6 +4,7 @@
 use super::file::Configuration;
 use super::resolve::{Settings, active_invariants, active_sagas, is_production};
 use crate::domain::invariant::Invariant;
+use crate::domain::judgement::{ConfiguredRule, Judge, Verdict};
 use crate::domain::saga::SagaDefinition;
 
 pub struct ConfigRisk {
@@ -23,6 +24,7 @@ pub fn list_risks(settings: &Settings) -> Vec<ConfigRisk> {
 
     let invariants = &settings.invariants.or_default().value;
     risks.extend(check_sagas(&settings.sagas.or_default().value, invariants));
+    risks.extend(check_rules(settings.judge.or_default()));
     risks
 }
 
@@ -37,6 +39,9 @@ pub(super) fn list_risks_of_all(configuration: &Configuration) -> Vec<ConfigRisk
         let sagas = active_sagas(configuration.sagas.clone(), Some(name));
         let invariants = active_invariants(configuration.invariants.clone(), Some(name));
         risks.extend(check_sagas(&sagas, &invariants));
+
+        let judge = configuration.classification.clone().into_judge(Some(name));
+        risks.extend(check_rules(&judge));
     }
     risks
 }
@@ -55,6 +60,17 @@ fn check_sagas(sagas: &[SagaDefinition], invariants: &[Invariant]) -> Vec<Config
                 remedy: "add `messages`, which says how to find the messages of a saga".to_owned(),
             });
         }
+        if saga.running.is_empty() && saga.names_states() {
+            risks.push(ConfigRisk {
+                message: format!(
+                    "[saga.{}] has no `running` setting, so `reconcile --apply` takes a new or \
+                     renamed state for running, and can refund a finished order",
+                    saga.name
+                ),
+                remedy: "add `running`, with the states in which a job may repair a saga"
+                    .to_owned(),
+            });
+        }
         if saga.quiet_period.is_none() {
             risks.push(ConfigRisk {
                 message: format!(
@@ -68,6 +84,32 @@ fn check_sagas(sagas: &[SagaDefinition], invariants: &[Invariant]) -> Vec<Config
         }
     }
     risks
+}
+
+/// Warns about rules that refund for a whole error group. A signature masks quoted text, which is
+/// where a provider gives its reason.
+fn check_rules(judge: &Judge) -> Vec<ConfigRisk> {
+    let is_too_wide = |rule: &&ConfiguredRule| {
+        rule.verdict == Verdict::Compensate
+            && !rule.signatures.is_empty()
+            && rule.error_contains.is_empty()
+            && rule.error_matches.is_empty()
+    };
+    let to_risk = |rule: &ConfiguredRule| ConfigRisk {
+        message: format!(
+            "the rule `{}` compensates by signature, which ignores quoted text, so a job can also \
+             refund after a timeout that has the same form",
+            rule.name
+        ),
+        remedy: "add `error_contains`, with the words that show that the rejection is final"
+            .to_owned(),
+    };
+    judge
+        .rules
+        .iter()
+        .filter(is_too_wide)
+        .map(to_risk)
+        .collect()
 }
 
 /// Warns about a profile that is named like production, but isn't treated as such.

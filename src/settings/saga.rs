@@ -32,6 +32,11 @@ pub(super) struct SagaFile {
     /// The query's timeout.
     #[serde(default, deserialize_with = "deserialize_duration")]
     timeout: Option<Duration>,
+    /// The states of a saga that is neither finished nor in one of the other lists. If this is set,
+    /// `reconcile` repairs no saga whose state isn't listed. Otherwise, any other state counts as
+    /// running.
+    #[serde(default)]
+    running: Vec<String>,
     /// The final states.
     #[serde(default)]
     terminal: Vec<String>,
@@ -141,6 +146,7 @@ impl SagaFile {
             Some(query) => SagaDefinition {
                 name,
                 query,
+                running: self.running,
                 terminal: self.terminal,
                 succeeded: self.succeeded,
                 compensating: self.compensating,
@@ -348,6 +354,7 @@ fn lacks_query(file: &SagaFile) -> bool {
     // Without a query, the section extends one of the library's sagas, whose states and messages
     // are fixed.
     let states = [
+        &file.running,
         &file.terminal,
         &file.succeeded,
         &file.compensating,
@@ -371,6 +378,7 @@ fn find_state_problems(file: &SagaFile) -> Vec<String> {
     }
 
     for (name, states) in [
+        ("running", &file.running),
         ("compensating", &file.compensating),
         ("compensation_failed", &file.compensation_failed),
         ("dead_end", &file.dead_end),

@@ -249,7 +249,12 @@ impl Row {
     }
 
     /// Puts the row into the service's tables and returns its key.
-    pub async fn insert(self, connection: &mut PgConnection) -> Uuid {
+    pub async fn insert(mut self, connection: &mut PgConnection) -> Uuid {
+        // Every recovery sets both times. A test of a discard sets the second to null.
+        if let Some(time) = self.columns.get("recovered_at").cloned() {
+            self.columns.entry("last_recovery_at").or_insert(time);
+        }
+
         let values = self.values();
         let is_damaged = !self.required_columns.is_empty() || self.tables == ["wh_inbox"];
         let is_stored = !is_damaged && stores::store_row(connection, self.tables[0], &values).await;

@@ -119,6 +119,13 @@ fn is_changed(outcome: &ItemOutcome) -> bool {
     matches!(outcome.result, ItemResult::Done | ItemResult::Pending)
 }
 
+/// Machine-readable formats have the warnings in the report. But nobody sees the report of a
+/// runbook's step, so it prints them too, unless cron would mail them.
+fn prints_warnings(context: &Context<'_>) -> bool {
+    let is_watched_step = context.is_runbook_step() && !context.globals.output.quiet;
+    context.console.layout().is_human_readable() || is_watched_step
+}
+
 /// Lists the warnings of the items that are, or would be, changed.
 fn list_item_warnings(outcomes: &[ItemOutcome]) -> Vec<String> {
     let changed = outcomes.iter().filter(|outcome| is_changed(outcome));
@@ -232,6 +239,7 @@ impl<'a> ItemReport<'a> {
         let reported = mark_handed_over_as_pending(self.result);
         let outcomes = &reported.outcomes;
 
+        let prints_warnings = prints_warnings(context);
         let console = &mut *context.console;
         let shows_screen = console.layout().shows_screen();
         abbreviate_ids(console, self.action, outcomes);
@@ -241,7 +249,7 @@ impl<'a> ItemReport<'a> {
         } else {
             self.emit(console, &reported)
         };
-        if console.layout().is_human_readable() {
+        if prints_warnings {
             print_item_warnings(console, &self.without_previewed_warnings(outcomes));
         }
 
@@ -402,9 +410,9 @@ pub(super) fn report_run(
     let has_recorded_refusals =
         stored_tally.failed > 0 || stored_tally.skipped > 0 && !context.is_runbook_step();
 
-    // Machine-readable formats have the warnings in the summary.
+    let prints_warnings = prints_warnings(context);
     let console = &mut *context.console;
-    if console.layout().is_human_readable() {
+    if prints_warnings {
         let is_known = |key: &str, count| console.has_shown(key, count);
         let news = remarks.warnings.clone().without(is_known);
         for line in news.format_lines(stored_tally.done) {

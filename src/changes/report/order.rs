@@ -139,7 +139,7 @@ pub fn draw_help(preview: &Preview, configuration: &Origin) -> Screen {
     screen.line("If the answer differs between types, answer n, and select each with --type.");
 
     // Pasting these lines must not allow more than their reader has thought about.
-    let types = preview.description.type_counts(ItemProspect::AtRisk);
+    let types = preview.description.types_at_risk();
     let file = match configuration {
         Origin::File(path) => path,
         _ => "your configuration file",
@@ -156,7 +156,7 @@ pub fn draw_help(preview: &Preview, configuration: &Origin) -> Screen {
             .map(Text::data),
         );
         let names = types.iter();
-        lines.lines(names.map(|(name, _)| Text::data(format!("  # \"{name}\","))));
+        lines.lines(names.map(|name| Text::data(format!("  # \"{name}\","))));
         lines.line(Text::data("]"));
     });
     screen

@@ -454,6 +454,8 @@ pub struct ClassificationRow {
     status: Option<u16>,
     exceptions: Vec<String>,
     signature: Option<String>,
+    /// The words of the error that show a rejection.
+    rejection: Option<String>,
     error: Option<String>,
     attempts: Option<i32>,
     same_error_count: Option<i64>,
@@ -482,6 +484,7 @@ impl ClassificationRow {
                 .map(|kind| (*kind).to_owned())
                 .collect(),
             signature: case.signature.map(|signature| signature.to_string()),
+            rejection: case.quote_rejection().map(str::to_owned),
             error: case.error.map(str::to_owned),
             attempts: case.attempts,
             same_error_count: case.same_error_count(),

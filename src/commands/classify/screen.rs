@@ -1,6 +1,7 @@
 //! Draws verdicts for people: whether another attempt can help, and how whizbang knows.
 
 use super::ClassificationRow;
+use crate::domain::error_text::simple_name;
 use crate::domain::judgement::{ErrorCause, Judgement};
 use crate::domain::tables::WorkTable;
 use crate::output::format::{Layout, Screen, Text, short_type};
@@ -48,31 +49,35 @@ pub(super) fn draw(rows: &[ClassificationRow], layout: &Layout) -> Screen {
 fn draw_rule(row: &ClassificationRow) -> Option<Screen> {
     let judgement = row.judgement.as_ref().filter(|it| !it.is_configured)?;
     let signature = row.signature.as_deref()?;
-    let (introduction, verdict) = match judgement.cause {
-        ErrorCause::Unknown => (
-            "Once you know the cause, add a rule to your team's configuration file:",
-            r#""retry"  # or "quarantine" if it needs a fix"#,
-        ),
-        ErrorCause::Rejected => (
+    let mut lines = vec!["[[classify]]".to_owned()];
+    let introduction = match judgement.cause {
+        ErrorCause::Unknown => {
+            lines.extend([
+                format!("name = \"error-{signature}\""),
+                format!("signature = \"{signature}\""),
+                r#"verdict = "retry"  # or "quarantine" if it needs a fix"#.to_owned(),
+            ]);
+            "Once you know the cause, add a rule to your team's configuration file:"
+        }
+        // A signature masks the provider's reason, so it would also match a timeout.
+        ErrorCause::Rejected => {
+            let phrase = row.rejection.as_deref()?;
+            let name = phrase.to_lowercase().replace([' ', '_'], "-");
+            lines.push(format!("name = \"{name}\""));
+            lines.push(r#"verdict = "compensate""#.to_owned());
+            let exception = row.exceptions.last().map(|name| simple_name(name));
+            lines.extend(exception.map(|name| format!("exception = \"{name}\"")));
+            lines.push(format!("error_contains = \"{phrase}\""));
             "If this error is always final, a rule in your team's configuration file lets a job \
-             refund such sagas:",
-            r#""compensate""#,
-        ),
+             refund such sagas:"
+        }
         _ => return None,
     };
 
     let mut screen = Screen::default();
     screen.line(introduction);
     screen.indented(|rule| {
-        rule.lines(
-            [
-                "[[classify]]".to_owned(),
-                format!("name = \"error-{signature}\""),
-                format!("signature = \"{signature}\""),
-                format!("verdict = {verdict}"),
-            ]
-            .map(Text::data),
-        );
+        rule.lines(lines.into_iter().map(Text::data));
     });
     Some(screen)
 }

@@ -172,6 +172,20 @@ impl SagaCase {
         captured.is_some_and(Amount::is_positive)
     }
 
+    /// Whether it has been probed, and the answers don't show that it is unpaid.
+    pub(super) fn may_be_paid(&self) -> bool {
+        self.known_answers().is_some_and(|it| !it.is_unpaid())
+    }
+
+    pub(super) fn is_known_unpaid(&self) -> bool {
+        self.known_answers().is_some_and(ProbedSaga::is_unpaid)
+    }
+
+    pub(super) fn is_unlisted(&self, definition: &SagaDefinition) -> bool {
+        let saga = self.saga.as_ref();
+        saga.is_some_and(|saga| definition.find_unlisted_state(saga).is_some())
+    }
+
     /// Why no repair is proposed, or `None` if one is.
     pub fn why_not_repaired(&self) -> Option<String> {
         if let Some(need) = &self.need {
@@ -410,12 +424,19 @@ pub(super) struct Reconciliation {
     pub unanswered_afterwards_count: u64,
     /// Invariants that could not be checked, and why.
     pub unchecked_invariants: Vec<(String, Error)>,
+    /// Whether repairs were left for the next run because the calls of others had failed.
+    pub has_stopped: bool,
 }
 
 impl Reconciliation {
     /// Keeps the most urgent `limit` cases, of the sagas with these ids or else of all sagas.
     /// Returns the ids that have no case.
-    pub(super) fn narrow<'i>(&mut self, ids: &'i [String], limit: usize) -> Vec<&'i String> {
+    pub(super) fn narrow<'i>(
+        &mut self,
+        definition: &SagaDefinition,
+        ids: &'i [String],
+        limit: usize,
+    ) -> Vec<&'i String> {
         self.cases
             .retain(|case| ids.is_empty() || ids.contains(&case.saga_id));
         let has_case = |id: &String| self.cases.iter().any(|case| case.saga_id == *id);
@@ -423,6 +444,8 @@ impl Reconciliation {
 
         if self.cases.len() > limit {
             self.take_turns(limit);
+            // If a final state was renamed, every order of the past is overdue.
+            self.cases.sort_by_key(|case| case.is_unlisted(definition));
             self.unexamined = self.cases.split_off(limit);
         }
         without_case

@@ -56,7 +56,7 @@ impl Reconciliation {
     ) -> Result<()> {
         let read = async |tx: &mut ReadTx<'_>| {
             let ids = self.cases.iter().map(|case| case.saga_id.clone());
-            probed_sagas::fetch(tx, &definition.name, ids.collect()).await
+            probed_sagas::fetch(tx, &definition.name, Some(ids.collect())).await
         };
         let mut by_id = context.store.read(read).await?;
         for case in &mut self.cases {

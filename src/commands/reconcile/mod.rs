@@ -4,13 +4,13 @@
 mod cases;
 mod last_probes;
 mod ledger;
+mod news;
 mod preview;
 mod quiet;
 mod repairs;
 pub mod report;
 mod screen;
 mod search;
-mod unfinished;
 
 use clap::Args;
 
@@ -22,10 +22,10 @@ use crate::base::text::counted;
 use crate::base::text::escape_terminal;
 use crate::changes::engine::bulk::pace::parse_percent;
 use crate::changes::{self, check_expected, request, warn_about_unused_flags};
-use crate::commands::runbook::report_unfinished_step;
+use crate::commands::runbook::report_news;
 use crate::commands::saga::sources::{SagaFlags, SagaSource};
 use crate::domain::change::ItemTally;
-use crate::domain::runbook::UnfinishedStep;
+use crate::domain::runbook::StepNews;
 use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -168,7 +168,8 @@ impl ReconcileArgs {
         let aftermath = aftermath::check(context, &definition, scope, self.rate).await?;
         let mut result = search::find(context, &definition, scope, ledger, aftermath).await?;
         result.recall_probes(context, &definition).await?;
-        warn_about_unmatched(context, result.narrow(&self.ids, limits.max_cases));
+        let unmatched = result.narrow(&definition, &self.ids, limits.max_cases);
+        warn_about_unmatched(context, unmatched);
         if apply && let Some((invariant, error)) = result.unchecked_invariants.pop() {
             return Err(unchecked_invariant_error(&invariant, error));
         }
@@ -193,7 +194,7 @@ impl ReconcileArgs {
             report::print(context, &run, &result, prober, RepairIntent::Refuse)?;
             let outage = describe_outage(&result, prober, limits);
             context.console.warn(&outage);
-            report_unfinished_step(context, &UnfinishedStep::from_iter([as_sentence(&outage)]));
+            report_news(context, &StepNews::from_iter([as_sentence(&outage)]));
             return Ok(ExitStatus::Failed);
         }
 
@@ -202,17 +203,20 @@ impl ReconcileArgs {
             return report::print(context, &run, &result, prober, RepairIntent::Propose);
         }
 
-        self.repair(
+        let repair = self.repair(
             context,
             &definition,
             &service,
             &mut result,
             &mut prober,
             &mut lock,
-        )
-        .await?;
-        let status = report::print(context, &run, &result, prober, RepairIntent::Apply)?;
-        report_unfinished_step(context, &unfinished::describe(&result));
+        );
+        let outcome = repair
+            .await
+            .and_then(|()| report::print(context, &run, &result, prober, RepairIntent::Apply));
+        // The team must learn of the refunds, even if the run then failed.
+        report_news(context, &news::describe(&definition, &result));
+        let status = outcome?;
         fail_if_stopped(context)?;
         Ok(status)
     }

@@ -1,127 +1,245 @@
-//! Says what a run has left unfinished, for the post of the job that it is a step of.
+//! Says what a run has refunded and which sagas need a person, for the post of its job.
 //!
-//! The error of a probe or a repair may quote a participant, so it is left out.
+//! Sagas that are known to be unpaid are left out, because no customer is waiting for them. The
+//! error of a probe or a repair may quote a participant, so it is left out too.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
-use super::cases::{Reconciliation, SagaCase, describe_refunds, describe_worth};
-use crate::base::sentences::list_in_prose;
+use super::cases::{Reconciliation, SagaCase, describe_refunds, sum_amounts};
+use crate::base::amount::Amount;
 use crate::base::text::counted;
 use crate::domain::change::ItemResult;
-use crate::domain::runbook::UnfinishedStep;
-use crate::domain::saga::repair::NextRepairStep;
+use crate::domain::runbook::StepNews;
+use crate::domain::saga::money::{MoneyTotals, format_money};
+use crate::domain::saga::need::{NeedKind, UNFINISHED_COMPENSATION};
+use crate::domain::saga::repair::{NextRepairStep, RepairProposal, RepairState};
+use crate::domain::saga::{SagaDefinition, UnlistedState};
 
-const MAX_NAMED_SAGAS: usize = 2;
+const MAX_NAMED_SAGAS: usize = 5;
+/// What a run says if [`Reconciliation::has_stopped`] is set.
+pub(super) const STOPPED: &str = "The repairs stopped, because two calls in a row had failed.";
 
-/// Returns a sentence for each kind of work that `--apply` has left, the most urgent first.
-pub(super) fn describe(reconciliation: &Reconciliation) -> UnfinishedStep {
-    let mut groups = BTreeMap::<Setback<'_>, Vec<&SagaCase>>::new();
+pub(super) fn describe(definition: &SagaDefinition, reconciliation: &Reconciliation) -> StepNews {
+    let mut unlisted = BTreeMap::<UnlistedState<'_>, Vec<&SagaCase>>::new();
+    let mut setbacks = Vec::new();
     for case in reconciliation
         .cases
         .iter()
         .chain(&reconciliation.unexamined)
     {
-        if let Some(setback) = Setback::of(case) {
-            groups.entry(setback).or_default().push(case);
+        let saga = case.saga.as_ref();
+        if let Some(state) = saga.and_then(|saga| definition.find_unlisted_state(saga)) {
+            unlisted.entry(state).or_default().push(case);
+        } else if let Some(setback) = Setback::of(case) {
+            setbacks.push((case, setback));
         }
     }
 
-    let mut step = UnfinishedStep::default();
-    for (setback, mut cases) in groups {
-        // Only the first few are named.
-        cases.sort_by_key(|case| case.was_silent());
-        step.sentences.push(setback.describe(&cases));
+    let kind = &definition.name;
+    let unlisted_cases = unlisted.values().flatten();
+    let count = setbacks.len() + unlisted_cases.filter(|it| !it.is_known_unpaid()).count();
+    let mut news = StepNews {
+        receipt: describe_payments(kind, &reconciliation.cases),
+        headline: match count {
+            _ if reconciliation.has_stopped => Some(STOPPED.to_owned()),
+            0 => None,
+            1 => Some(format!("1 {kind} saga needs a person.")),
+            _ => Some(format!("{count} {kind} sagas need a person.")),
+        },
+        has_failures: reconciliation.has_stopped,
+        ..StepNews::default()
+    };
 
-        if setback == Setback::OverLimit {
-            // The members of a backlog change every night, even while it shrinks.
-            let refund_count = cases.iter().filter(|case| case.is_paid()).count();
-            step.count += refund_count as u64;
-            step.subjects.push("repairs".to_owned());
-            step.subjects
-                .extend((refund_count > 0).then(|| "refunds".to_owned()));
+    add_setbacks(&mut news, setbacks);
+    for (state, cases) in unlisted {
+        news.unfinished.push(describe_unlisted(kind, state, cases));
+        news.subjects.push(state.to_string());
+    }
+    add_backlog(&mut news, definition, reconciliation);
+    news
+}
+
+fn describe_unlisted(kind: &str, state: UnlistedState<'_>, mut cases: Vec<&SagaCase>) -> String {
+    let sagas = counted(cases.len(), "saga", "sagas");
+    let line = format!("The job left {sagas} alone, because [saga.{kind}] doesn't list {state}.");
+
+    cases.retain(|case| !case.is_known_unpaid());
+    match sum_amounts(&cases) {
+        _ if cases.is_empty() => format!("{line} No customer has paid."),
+        total if total.has_amounts() => format!("{line} Customers may have paid {total}."),
+        _ => line,
+    }
+}
+
+/// Sums up the refunds that this run has made, by what the probes reported just before.
+pub(super) fn describe_payments(kind: &str, cases: &[SagaCase]) -> Option<String> {
+    let sum_up = |states: &[RepairState]| {
+        let was_paid = |case: &&SagaCase| {
+            let state = case.repair_report.as_ref().and_then(|report| report.state);
+            case.is_compensation_proposed()
+                && case.may_be_paid()
+                && state.is_some_and(|state| states.contains(&state))
+        };
+        let paid = Vec::from_iter(cases.iter().filter(was_paid).filter_map(SagaCase::facts));
+
+        let mut total = MoneyTotals::default();
+        for facts in &paid {
+            total.add(facts.captured(), facts.currency.as_deref());
+        }
+        let sagas = counted(
+            paid.len(),
+            &format!("{kind} saga"),
+            &format!("{kind} sagas"),
+        );
+        (!paid.is_empty()).then_some((total, sagas))
+    };
+
+    let confirmed = sum_up(&[RepairState::Done]).map(|(total, sagas)| {
+        if total.has_amounts() {
+            format!("Refunded {total} for {sagas}.")
         } else {
-            step.subjects.extend(
-                cases
-                    .iter()
-                    .map(|case| format!("{} {}", case.saga_id, <&str>::from(setback))),
-            );
+            format!("Compensated {sagas}, for which no probe reports a sum.")
         }
+    });
+    let pending = sum_up(&[RepairState::Made, RepairState::Unknown]).map(|(total, sagas)| {
+        if total.has_amounts() {
+            format!("Asked to refund {total} for {sagas}, which is not confirmed yet.")
+        } else {
+            format!("Asked to compensate {sagas}, which is not confirmed yet.")
+        }
+    });
+
+    let sentences = Vec::from_iter(confirmed.into_iter().chain(pending));
+    (!sentences.is_empty()).then(|| sentences.join(" "))
+}
+
+/// Names the sagas with the most money, and counts the others.
+fn add_setbacks(news: &mut StepNews, mut setbacks: Vec<(&SagaCase, Setback)>) {
+    setbacks.sort_by(|(a, _), (b, _)| compare_money(b, a));
+    for (case, setback) in setbacks.iter().take(MAX_NAMED_SAGAS) {
+        let currency = case.saga.as_ref().and_then(|it| it.currency.as_deref());
+        let money = money_at_stake(case).map(|sum| format!(" ({})", format_money(sum, currency)));
+        news.unfinished.push(format!(
+            "Saga {}{} needs {}.",
+            case.saga_id,
+            money.unwrap_or_default(),
+            setback.describe()
+        ));
     }
 
-    let unexamined_count = reconciliation.unexamined.len() as u64;
+    let others = Vec::from_iter(setbacks.iter().skip(MAX_NAMED_SAGAS).map(|(case, _)| *case));
+    if !others.is_empty() {
+        let sagas = counted(others.len(), "more saga", "more sagas");
+        let worth = sum_amounts(&others).worth();
+        news.unfinished
+            .push(format!("The command below also lists {sagas}{worth}."));
+    }
+
+    let identify = |(case, setback): &(&SagaCase, Setback)| {
+        format!("{} {}", case.saga_id, <&str>::from(setback))
+    };
+    news.subjects.extend(setbacks.iter().map(identify));
+}
+
+/// Counts the sagas that a later run can repair, or that this one had no room for.
+fn add_backlog(news: &mut StepNews, definition: &SagaDefinition, reconciliation: &Reconciliation) {
+    let is_left = |case: &&SagaCase| case.has_proposed_repair() && case.repair_report.is_none();
+    let left = Vec::from_iter(reconciliation.cases.iter().filter(is_left));
+    let refund_count = left.iter().filter(|case| case.may_be_paid()).count();
+    if refund_count > 0 {
+        let repairs = counted(left.len(), "repair is", "repairs are");
+        news.unfinished.push(match describe_refunds(left) {
+            Some(refunds) => {
+                format!("{repairs} left for the next run, which would refund {refunds}.")
+            }
+            None => format!("{repairs} left for the next run."),
+        });
+        // The members of a backlog change every night, even while it shrinks.
+        news.subjects.push("refunds".to_owned());
+        news.count += refund_count as u64;
+    }
+
+    let unexamined = reconciliation.unexamined.iter();
+    let unexamined_count = unexamined.filter(|it| !it.is_unlisted(definition)).count() as u64;
     if unexamined_count > 0 {
         let sagas = counted(unexamined_count, "more saga was", "more sagas were");
-        step.sentences.push(format!(
+        news.unfinished.push(format!(
             "{sagas} not examined, and may need a refund. Raise --limit."
         ));
-        step.subjects.push("unexamined".to_owned());
-        step.count += unexamined_count;
+        news.subjects.push("unexamined".to_owned());
+        news.count += unexamined_count;
     }
-    step
 }
 
-/// Why a saga that a job would repair is still not repaired.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
-enum Setback<'c> {
+/// What was captured, or else the saga's own amount.
+fn money_at_stake(case: &SagaCase) -> Option<Amount> {
+    let captured = case.facts().and_then(|facts| facts.captured());
+    captured.or(case.saga.as_ref()?.amount)
+}
+
+/// No exchange rates are known, so this compares the bare numbers.
+fn compare_money(a: &SagaCase, b: &SagaCase) -> Ordering {
+    let [a, b] = [a, b].map(|case| money_at_stake(case).unwrap_or(Amount::ZERO));
+    a.exceeds(b).cmp(&b.exceeds(a))
+}
+
+/// Why a saga waits for a person.
+#[derive(strum::IntoStaticStr)]
+enum Setback {
     Failed,
-    FailedEarlier,
     Refused,
-    Anomaly(&'c str),
-    OverLimit,
-    SilentProbe(&'c str),
+    SilentProbe(String),
+    /// What it needs because of one of its messages, and why.
+    Message(String),
+    Anomaly(String),
 }
 
-impl<'c> Setback<'c> {
-    fn of(case: &'c SagaCase) -> Option<Self> {
+impl Setback {
+    fn of(case: &SagaCase) -> Option<Self> {
         let next_step = case.open_repair.as_ref().map(|it| it.next_step());
         match &case.repair_report {
-            // `check` reports the repairs that await approval.
+            // `check` reports the repairs that await approval, and the findings of ended sagas.
             Some(report) if report.outcome.result == ItemResult::Done || report.is_open => None,
-            Some(report) if report.state.is_some() => Some(Self::Failed),
+            Some(report) if report.outcome.result == ItemResult::Failed => Some(Self::Failed),
+            None if next_step == Some(NextRepairStep::Human) => Some(Self::Failed),
+            _ if !case.may_be_paid() => None,
             Some(_) => Some(Self::Refused),
-            None if next_step == Some(NextRepairStep::Human) => Some(Self::FailedEarlier),
-            None if case.has_proposed_repair() => Some(Self::OverLimit),
             None if case.is_only_watched() => None,
-            None => {
-                let known = case.known_answers()?;
-                let anomaly = known.anomaly.as_deref().map(Self::Anomaly);
-                anomaly.or(known.silent_probe.as_deref().map(Self::SilentProbe))
-            }
+            None => Self::of_unattempted(case),
         }
     }
 
-    fn describe(self, cases: &[&SagaCase]) -> String {
-        let sagas = name_sagas(cases);
+    fn of_unattempted(case: &SagaCase) -> Option<Self> {
+        let known = case.known_answers()?;
+        if let Some(probe) = &known.silent_probe {
+            return Some(Self::SilentProbe(probe.clone()));
+        }
+
+        match (&case.need, &case.proposal) {
+            (Some(need), _) if need.kind == NeedKind::Time => None,
+            (Some(need), _) => Some(Self::Message(need.explanation())),
+            (None, Some(RepairProposal::Human(why))) => Some(Self::Anomaly(why.clone())),
+            (None, Some(RepairProposal::NotUndone)) => {
+                Some(Self::Anomaly(UNFINISHED_COMPENSATION.to_owned()))
+            }
+            (None, Some(_)) => None,
+            (None, None) => known.anomaly.clone().map(Self::Anomaly),
+        }
+    }
+
+    /// The words that follow "it needs".
+    fn describe(&self) -> String {
         match self {
-            Self::Failed => format!("The repair of {sagas} has failed."),
-            Self::FailedEarlier => {
-                format!("An earlier repair of {sagas} didn't succeed, and no job will retry it.")
+            Self::Failed => {
+                "a decision, because its repair has failed, and no job will retry it".to_owned()
             }
-            Self::Refused => format!("The repair of {sagas} was refused."),
-            Self::Anomaly(why) => format!("A person must decide about {sagas}, because {why}."),
+            Self::Refused => "a decision, because its repair was refused".to_owned(),
             Self::SilentProbe(probe) => {
-                format!("The job skipped {sagas}, because the probe {probe} gave no answer.")
+                format!("a decision, because the probe {probe} gave no answer")
             }
-            Self::OverLimit => {
-                let repairs = counted(cases.len(), "repair is", "repairs are");
-                match describe_refunds(cases.iter().copied()) {
-                    Some(refunds) => format!("{repairs} left, which would refund {refunds}."),
-                    None => format!("{repairs} left for the next run."),
-                }
-            }
+            Self::Message(need) => need.clone(),
+            Self::Anomaly(why) => format!("a decision, because {why}"),
         }
-    }
-}
-
-fn name_sagas(cases: &[&SagaCase]) -> String {
-    let named = cases.iter().take(MAX_NAMED_SAGAS);
-    let mut names = Vec::from_iter(named.map(|case| case.saga_id.clone()));
-    if cases.len() > names.len() {
-        names.push(format!("{} more", cases.len() - names.len()));
-    }
-    let worth = describe_worth(cases);
-    match cases.len() {
-        1 => format!("the saga {}{worth}", names[0]),
-        count => format!("{count} sagas{worth} ({})", list_in_prose(&names)),
     }
 }

@@ -9,9 +9,15 @@ use crate::domain::saga::repair::RepairProposal;
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
 use crate::sagas::probe::Prober;
-use crate::sagas::repair::{self, JobFindings, RepairHistory, RepairInitiator, RepairTask};
+use crate::sagas::repair::{
+    self, CallOutcome, JobFindings, RepairHistory, RepairInitiator, RepairTask,
+};
 use crate::session::context::Context;
 use crate::store::postgres::named_lock::NamedLock;
+
+/// The other system is probably down after this many failed calls in a row. Each further call would
+/// leave a repair that only a person can retry.
+const MAX_FAILED_CALLS: u32 = 2;
 
 /// Whether to work on a case: on every unfinished repair, and on new ones up to the limit.
 fn is_due(case: &SagaCase, new_repair_count: u64, limits: ReconcileLimits) -> bool {
@@ -76,8 +82,8 @@ pub(super) async fn preview<'c>(
     Ok(preview)
 }
 
-/// Makes as many repairs as the limits allow, and stops early if the participants stop answering
-/// or a signal has arrived.
+/// Makes as many repairs as the limits allow, and stops early if the participants stop answering,
+/// their calls keep failing, or a signal has arrived.
 ///
 /// Fails with `ExitStatus::Unavailable` if the connection or the lock is lost. The next run resumes
 /// any repair that was interrupted.
@@ -91,8 +97,13 @@ pub(super) async fn apply(
     lock: &mut NamedLock,
 ) -> Result<()> {
     let mut new_repair_count = 0;
+    let mut failed_call_count = 0;
     for case in &mut reconciliation.cases {
         if !is_due(case, new_repair_count, limits) {
+            continue;
+        }
+        if case.has_proposed_repair() && failed_call_count >= MAX_FAILED_CALLS {
+            reconciliation.has_stopped = true;
             continue;
         }
         new_repair_count += u64::from(case.has_proposed_repair());
@@ -122,6 +133,11 @@ pub(super) async fn apply(
         let was_refused = repaired.state.is_none() && !repaired.is_open;
         if was_refused && case.has_proposed_repair() && !limits.is_attended {
             new_repair_count -= 1;
+        }
+        match repaired.call {
+            Some(CallOutcome::Succeeded) => failed_call_count = 0,
+            Some(CallOutcome::Failed) => failed_call_count += 1,
+            None => {}
         }
         case.repair_report = Some(repaired);
     }

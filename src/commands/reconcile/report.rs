@@ -5,10 +5,11 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::cases::{Reconciliation, SagaCase, describe_refunds};
-use super::{RepairIntent, screen};
+use super::{RepairIntent, news, screen};
 use crate::base::sentences::as_clause;
 use crate::base::text::counted;
 use crate::domain::change::{ItemOutcome, ItemTally};
+use crate::domain::objection::WarningKind;
 use crate::domain::saga::need::SagaNeed;
 use crate::domain::saga::repair::{
     RepairProposal, describe_irreversible_step, first_unproved_answer,
@@ -47,6 +48,9 @@ pub(super) fn print(
     let status = context.show_or_emit(&KIND, cases, &summary, |layout| {
         screen::draw(&run.definition.name, cases, intent, is_complete, layout)
     })?;
+    if let Some(payments) = news::describe_payments(&run.definition.name, cases) {
+        context.console.note(&payments);
+    }
     print_warnings(context, reconciliation);
     print_next_steps(context, run, reconciliation, intent);
     print_omissions(context, reconciliation);
@@ -57,6 +61,7 @@ pub(super) fn print(
         ItemTally::default()
     };
     Ok(match super::exit_status(tally) {
+        _ if reconciliation.has_stopped => ExitStatus::Partial,
         ExitStatus::Ok if !reconciliation.unchecked_invariants.is_empty() => ExitStatus::Partial,
         ExitStatus::Ok => status,
         status => status,
@@ -121,12 +126,18 @@ fn print_warnings(context: &mut Context<'_>, reconciliation: &Reconciliation) {
     {
         let outcome = &repaired.outcome;
         for warning in &outcome.warnings {
-            context.console.warn(&format!(
-                "{}: {}",
-                outcome.requested_id,
-                as_clause(&warning.about_one.to_string())
-            ));
+            let clause = as_clause(&warning.about_one.to_string());
+            let text = format!("{}: {clause}", outcome.requested_id);
+            if warning.kind == WarningKind::Routine && context.is_runbook_step() {
+                context.console.note(&text);
+            } else {
+                context.console.warn(&text);
+            }
         }
+    }
+
+    if reconciliation.has_stopped {
+        context.console.warn(&as_clause(news::STOPPED));
     }
 }
 
@@ -143,6 +154,7 @@ fn print_next_steps(
         .count();
     // While an invariant cannot be checked, `--apply` would be refused.
     let can_apply = repair_count > 0
+        && !reconciliation.has_stopped
         && intent != RepairIntent::Refuse
         && reconciliation.unchecked_invariants.is_empty();
     let name = quote(&run.definition.name);

@@ -7,7 +7,7 @@ use crate::domain::alert::{Alert, AlertProblem};
 use crate::domain::check::CheckState;
 use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
-use crate::domain::runbook::{RunbookStep, StepOutput, StepResult};
+use crate::domain::runbook::{RunbookStep, StepNews, StepOutput, StepResult};
 use crate::invocation::shell::quote_argument;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::session::context::Context;
@@ -17,6 +17,11 @@ pub(super) fn build(context: &Context<'_>, run: &RunbookRun<'_>, reports: &[Step
     let database = &context.settings.target.database.value;
     let mut alert = Alert::new("runbook", format!("{} on {database}", run.runbook.name));
     for (step, report) in run.runbook.steps.iter().zip(reports) {
+        let news = report.output.as_ref().map(|output| &output.news);
+        alert
+            .receipts
+            .extend(news.and_then(|it| it.receipt.clone()));
+
         if report.result == StepResult::Failed {
             let problem = build_problem(step, report, &run.redactor, context.profile_name());
             alert.problems.push(problem);
@@ -24,19 +29,13 @@ pub(super) fn build(context: &Context<'_>, run: &RunbookRun<'_>, reports: &[Step
             alert.unchecked.push(unfinished_key(&report.name));
         } else if report.result == StepResult::NotRun {
             alert.unchecked.push(report.name.clone());
-        } else if let Some(unfinished) =
-            report.output.as_ref().and_then(|it| it.unfinished.as_ref())
+        } else if let Some(news) = news.filter(|it| !it.unfinished.is_empty())
             && step.access.makes_change
         {
-            let name = &report.name;
             let command = preview_command(step, &run.redactor).in_profile(context.profile_name());
-            let text = format!("Step `{name}` didn't finish its work. {unfinished}");
-            alert.problems.push(AlertProblem {
-                key: Some(unfinished_key(name)),
-                names: unfinished.subjects.clone(),
-                count: unfinished.count.cast_signed(),
-                ..AlertProblem::new(CheckState::Warning, text, Some(command.line()))
-            });
+            alert
+                .problems
+                .push(describe_unfinished(&report.name, news, &command));
         } else if has_acknowledged_checks(report) {
             let name = &report.name;
             alert.acknowledged.push(name.clone());
@@ -46,6 +45,24 @@ pub(super) fn build(context: &Context<'_>, run: &RunbookRun<'_>, reports: &[Step
         }
     }
     alert
+}
+
+fn describe_unfinished(name: &str, news: &StepNews, command: &SuggestedCommand) -> AlertProblem {
+    let state = if news.has_failures {
+        CheckState::Critical
+    } else {
+        CheckState::Warning
+    };
+    let default_text = || format!("Step `{name}` didn't finish its work.");
+    let text = news.headline.clone().unwrap_or_else(default_text);
+
+    AlertProblem {
+        key: Some(unfinished_key(name)),
+        details: news.unfinished.clone(),
+        names: news.subjects.clone(),
+        count: news.count.cast_signed(),
+        ..AlertProblem::new(state, text, Some(command.line()))
+    }
 }
 
 /// Unfinished work has a key of its own, so that it is news after a failure.
@@ -85,9 +102,10 @@ fn build_problem(
 
     // New matches are reported only once, so their problem gets no key to track it by.
     let is_only_new = found_matches && repeatable.args != step.args;
-    let unfinished = output.and_then(|output| output.unfinished.clone());
+    let news = output.map(|it| it.news.clone()).unwrap_or_default();
     AlertProblem {
-        names: unfinished.unwrap_or_default().subjects,
+        details: news.unfinished,
+        names: news.subjects,
         key: (!is_only_new).then(|| name.clone()),
         count,
         ..AlertProblem::new(CheckState::Critical, text, Some(command.line()))
@@ -103,11 +121,16 @@ fn describe_failure(report: &StepReport) -> String {
     };
 
     let failure = format!("Step `{name}` failed with exit code {}", output.exit_code);
-    match (&output.error, &output.unfinished) {
+    match &output.error {
         _ if message == Some(SKIPPED_MESSAGE) => format!("{failure}. {SKIPPED_MESSAGE}"),
-        (Some(error), _) => format!("{failure}: {error}."),
-        (None, Some(unfinished)) => format!("{failure}. {unfinished}"),
-        (None, None) => format!("{failure}. Run its command to see why:"),
+        Some(error) => format!("{failure}: {error}."),
+        None if output.news.unfinished.is_empty() => {
+            format!("{failure}. Run its command to see why:")
+        }
+        None => match &output.news.headline {
+            Some(headline) => format!("{headline} {failure}."),
+            None => format!("{failure}."),
+        },
     }
 }
 

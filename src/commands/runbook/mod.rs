@@ -11,6 +11,4 @@ mod screen;
 mod steps;
 
 pub use args::RunbookArgs;
-pub use process::{
-    inherited_flags, is_step, report_to_parent, report_unfinished_step, stop_with_parent,
-};
+pub use process::{inherited_flags, is_step, report_news, report_to_parent, stop_with_parent};

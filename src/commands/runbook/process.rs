@@ -14,7 +14,7 @@ use tokio::process::{Child, Command};
 use crate::base::duration;
 use crate::base::text::{first_chars, first_line};
 use crate::changes::HANDED_OVER;
-use crate::domain::runbook::{RunbookStep, StepOutput, UnfinishedStep};
+use crate::domain::runbook::{RunbookStep, StepNews, StepOutput};
 use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{ConnectionFlags, program_name};
@@ -32,8 +32,8 @@ const MAX_OUTPUT_BYTES: u64 = 16 * 1024 * 1024;
 /// Starts the last line of a step's output if the step has failed. Its standard error can't be read
 /// instead, because that has to remain the user's terminal.
 const ERROR_PREFIX: &str = "whizbang-step-error: ";
-/// Starts the line before that, or else the last, if the step has left work unfinished.
-const UNFINISHED_PREFIX: &str = "whizbang-step-unfinished: ";
+/// Starts the line before that, or else the last, if the step has news for the team.
+const NEWS_PREFIX: &str = "whizbang-step-news: ";
 const MAX_ERROR_CHARS: usize = 300;
 
 /// The result of a step's process.
@@ -170,11 +170,13 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
         .unwrap_or(ExitStatus::Failed as u8);
     let text = String::from_utf8_lossy(stdout);
     let (stdout, error) = split_last_line(&text, ERROR_PREFIX);
-    let (stdout, unfinished) = split_last_line(stdout, UNFINISHED_PREFIX);
+    let (stdout, news) = split_last_line(stdout, NEWS_PREFIX);
     let mut output = StepOutput {
         exit_code: exit,
         error: error.filter(|_| exit != 0),
-        unfinished: unfinished.and_then(|json| serde_json::from_str(&json).ok()),
+        news: news
+            .and_then(|json| serde_json::from_str(&json).ok())
+            .unwrap_or_default(),
         was_killed: status.code().is_none(),
         ..StepOutput::default()
     };
@@ -239,12 +241,12 @@ pub fn report_to_parent(console: &mut Console, error: &Error) {
     let _ = console.print(&format!("{ERROR_PREFIX}{line}\n"));
 }
 
-/// Tells the runbook what this step has left unfinished, if it is a step. This must follow its report.
-pub fn report_unfinished_step(context: &mut Context<'_>, work: &UnfinishedStep) {
-    if is_step(&context.env) && !work.sentences.is_empty() {
+/// Passes news to the runbook, if this process is one of its steps. This must follow its report.
+pub fn report_news(context: &mut Context<'_>, news: &StepNews) {
+    if is_step(&context.env) && *news != StepNews::default() {
         let _ = context
             .console
-            .print(&format!("{UNFINISHED_PREFIX}{}\n", json!(work)));
+            .print(&format!("{NEWS_PREFIX}{}\n", json!(news)));
     }
 }
 

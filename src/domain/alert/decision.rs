@@ -53,6 +53,8 @@ pub fn decide(history: &AlertHistory, findings: &Alert, time: Instant) -> PostDe
     let mut history = history.upgraded(now);
     let mut alert = findings.clone();
     add_unsent(&mut alert, std::mem::take(&mut history.unsent));
+    let unsent_receipts = std::mem::take(&mut history.unsent_receipts);
+    alert.receipts.extend(unsent_receipts.iter().cloned());
 
     let sightings = Sighting::by_key(&alert);
     mark_news(&mut alert, &history, &sightings, now);
@@ -61,7 +63,8 @@ pub fn decide(history: &AlertHistory, findings: &Alert, time: Instant) -> PostDe
 
     let cleared = find_cleared(&history, &alert, now);
     let event = choose_event(&history, &alert, &sightings, &cleared)
-        .or_else(|| is_reminder_due(&history, &sightings, now).then_some(AlertEvent::Reminder));
+        .or_else(|| is_reminder_due(&history, &sightings, now).then_some(AlertEvent::Reminder))
+        .or((!alert.receipts.is_empty()).then_some(AlertEvent::Report));
 
     let mut history_if_unsent = history.clone();
     history_if_unsent.unsent = alert
@@ -71,6 +74,14 @@ pub fn decide(history: &AlertHistory, findings: &Alert, time: Instant) -> PostDe
         .take(MAX_UNSENT_PROBLEMS)
         .map(|problem| UnsentProblem::new(problem, time))
         .collect();
+    let date = |text| {
+        format!(
+            "This could not be posted at {}: {text}",
+            time.rfc3339_seconds()
+        )
+    };
+    let receipts = findings.receipts.iter().map(date).chain(unsent_receipts);
+    history_if_unsent.unsent_receipts = receipts.take(MAX_UNSENT_PROBLEMS).collect();
 
     if event.is_some() {
         for problem in cleared.iter().filter_map(|key| history.tracked.remove(key)) {

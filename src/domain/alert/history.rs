@@ -23,6 +23,9 @@ pub struct AlertHistory {
     pub(super) last_post: Option<UnixTime>,
     /// The problems of the posts that the webhook didn't accept.
     pub(super) unsent: Vec<UnsentProblem>,
+    /// The receipts of those posts.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) unsent_receipts: Vec<String>,
     /// The Unix time, in seconds, until which the webhook asked us to wait.
     pub not_before: Option<i64>,
 
@@ -139,7 +142,7 @@ impl UnsentProblem {
             key: problem.key.clone(),
             state: problem.state,
             count: problem.count,
-            text: shorten(&problem.text),
+            text: shorten(&problem.full_text()),
             // A part of a command might select other messages.
             command: problem
                 .command

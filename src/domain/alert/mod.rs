@@ -44,6 +44,8 @@ pub struct Alert {
     /// Tenants with their number of unrecovered dead letters.
     pub tenants: Vec<(String, i64)>,
     pub notes: Vec<String>,
+    /// What the run has paid. This is always posted, and needs no all-clear.
+    pub receipts: Vec<String>,
 }
 
 /// Where the problems are. Staging and production usually have the same subject.
@@ -83,6 +85,8 @@ pub struct AlertProblem {
     /// The names of what is affected, if each further one is news, as a paused type is.
     pub names: Vec<String>,
     pub text: String,
+    /// Further sentences, each of which gets a line of its own.
+    pub details: Vec<String>,
     /// A command that helps to investigate or fix the problem.
     pub command: Option<String>,
     /// Where to find the causes, if the problem is a number of failed messages.
@@ -146,6 +150,7 @@ impl AlertProblem {
             count: 0,
             names: Vec::new(),
             text,
+            details: Vec::new(),
             command,
             cause_search: None,
             causes: None,
@@ -156,6 +161,12 @@ impl AlertProblem {
     pub fn headline(&self) -> Cow<'_, str> {
         let sentence = self.text.split(". ").next().unwrap_or_default();
         truncate_width(sentence.trim_end_matches('.'), MAX_HEADLINE_WIDTH)
+    }
+
+    /// The text and its details in one paragraph.
+    pub fn full_text(&self) -> String {
+        let sentences = std::iter::once(&self.text).chain(&self.details);
+        Vec::from_iter(sentences.map(String::as_str)).join(" ")
     }
 
     pub fn has_new_cause(&self) -> bool {
@@ -202,8 +213,8 @@ impl Alert {
             if let Some(command) = &mut problem.command {
                 *command = redactor.redact_text(command);
             }
-            for name in &mut problem.names {
-                *name = redactor.redact_text(name);
+            for text in problem.names.iter_mut().chain(&mut problem.details) {
+                *text = redactor.redact_text(text);
             }
             for cause in problem.causes.iter_mut().flatten() {
                 for (name, _) in cause.message_types.iter_mut().chain(&mut cause.tenants) {
@@ -214,7 +225,7 @@ impl Alert {
         for (tenant, _) in &mut self.tenants {
             *tenant = redactor.redact_text(tenant);
         }
-        for note in &mut self.notes {
+        for note in self.notes.iter_mut().chain(&mut self.receipts) {
             *note = redactor.redact_text(note);
         }
         self.subject = redactor.redact_text(&self.subject);

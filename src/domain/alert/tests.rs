@@ -327,6 +327,23 @@ fn a_page_that_the_webhook_refused_is_sent_later_even_if_its_problem_has_gone() 
 }
 
 #[test]
+fn a_receipt_is_posted_once_even_if_the_webhook_refused_it_at_first() {
+    let mut job = Job::new();
+    let paid = Alert {
+        receipts: vec!["Refunded 40 EUR.".to_owned()],
+        ..Alert::default()
+    };
+
+    job.is_webhook_down = true;
+    job.run(&paid);
+    job.run(&found([]));
+    job.is_webhook_down = false;
+
+    assert_eq!(job.run_for(60, &found([])), [AlertEvent::Report]);
+    assert!(matches!(&job.last_post.receipts[..], [only] if only.ends_with("40 EUR.")));
+}
+
+#[test]
 fn an_acknowledged_problem_is_resolved_only_when_it_clears() {
     type Keys = &'static [&'static str];
 

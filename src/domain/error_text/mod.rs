@@ -164,7 +164,7 @@ pub(super) fn mention_other_errors(count: usize) -> String {
 }
 
 /// The last part of a type's name, without generic parameters.
-pub(super) fn simple_name(type_name: &str) -> &str {
+pub fn simple_name(type_name: &str) -> &str {
     let last = type_name.rsplit(['.', '+']).next().unwrap_or(type_name);
     last.split('`').next().unwrap_or(last)
 }

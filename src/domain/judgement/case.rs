@@ -146,6 +146,14 @@ impl<'a> FailureCase<'a> {
         })
     }
 
+    /// The words that show that the request was declined, as the error spells them.
+    pub fn quote_rejection(&self) -> Option<&'a str> {
+        let phrase = self.find_phrase(super::phrases::DECLINED)?;
+        let error = self.error?;
+        let start = error.to_ascii_lowercase().find(phrase)?;
+        error.get(start..start + phrase.len())
+    }
+
     /// Finds the SQLSTATE of a PostgreSQL error, if it matches one of these states or classes.
     pub(super) fn find_sqlstate(&self, prefixes: &[&str]) -> Option<&'a str> {
         self.sqlstate

@@ -234,6 +234,8 @@ pub enum WarningKind {
     Ordinary,
     /// Only scripts get it.
     Minor,
+    /// It is what the change normally does, so a job has no reason to mail it.
+    Routine,
     /// It questions the whole command, so a preview begins with it, and doesn't list it.
     Foremost,
     /// The item's order is unknown, and the configuration accepts that for its type.

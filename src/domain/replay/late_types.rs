@@ -19,7 +19,8 @@ impl LateTypes {
     /// projection always needs its events in order.
     pub fn allow(&self, letter: &DeadLetter) -> Option<Warning> {
         let name = MessageType::new(&letter.message_type);
-        let is_listed = self.0.iter().any(|pattern| name.matches(pattern));
+        let mut patterns = self.0.iter().flat_map(Glob::with_qualified_variants);
+        let is_listed = patterns.any(|pattern| name.matches(&pattern));
         if !is_listed || letter.source_table == WorkTable::Perspective.wh_name() {
             return None;
         }

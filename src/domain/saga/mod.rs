@@ -41,6 +41,8 @@ pub struct SagaDefinition {
     pub query: String,
     /// The timeout of each query. `None` uses the general statement timeout.
     pub timeout: Option<Duration>,
+    /// The states of a saga that is making its way. If it is empty, all other states count.
+    pub running: Vec<String>,
     /// The states in which a saga has ended.
     pub terminal: Vec<String>,
     /// The terminal states that mean success. Empty if that is unknown.
@@ -172,6 +174,26 @@ impl fmt::Display for SagaStatus {
     }
 }
 
+/// A saga's state that the configuration doesn't have. It is `None` if the row has no state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct UnlistedState<'s>(pub Option<&'s str>);
+
+impl UnlistedState<'_> {
+    /// Why the saga needs a decision, as a clause.
+    pub fn explain(self) -> String {
+        format!("the configuration doesn't list {self}")
+    }
+}
+
+impl fmt::Display for UnlistedState<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            Some(state) => write!(f, "the state {state}"),
+            None => f.write_str("a null state"),
+        }
+    }
+}
+
 impl SagaDefinition {
     /// Whether a probe is an external command, which may need keys that not everyone has.
     pub fn has_probe_commands(&self) -> bool {
@@ -187,6 +209,27 @@ impl SagaDefinition {
         let own = own.filter(|invariant| invariant.saga.as_ref() == Some(&self.name));
         let mut policies = own.map(|invariant| invariant.repair).chain(self.repair);
         self.compensate.is_some() && policies.any(|policy| policy != RepairPolicy::Human)
+    }
+
+    /// Whether its configuration has names of states, which a deploy could change.
+    pub fn names_states(&self) -> bool {
+        let has_lists = !self.terminal.is_empty() || !self.compensating.is_empty();
+        has_lists && !self.is_library_saga()
+    }
+
+    /// Says which state a saga is in if `running` is set and no list has that state. A deploy may
+    /// have renamed a final state, so such a saga must not be taken for an unfinished one.
+    pub fn find_unlisted_state<'s>(&self, saga: &'s Saga) -> Option<UnlistedState<'s>> {
+        let lists = [
+            &self.running,
+            &self.terminal,
+            &self.compensating,
+            &self.compensation_failed,
+            &self.dead_end,
+        ];
+        let mut listed = lists.into_iter().flatten();
+        let is_listed = listed.any(|state| Some(state) == saga.state.as_ref());
+        (!self.running.is_empty() && !is_listed).then_some(UnlistedState(saga.state.as_deref()))
     }
 
     /// Classifies a saga.
@@ -227,6 +270,7 @@ pub(super) fn checkout_definition() -> SagaDefinition {
         name: "checkout".to_owned(),
         query: String::new(),
         timeout: None,
+        running: Vec::new(),
         terminal: states(&["COMPLETED", "FAILED"]),
         succeeded: states(&["COMPLETED"]),
         inconclusive: Vec::new(),
@@ -310,6 +354,29 @@ mod tests {
             without_terminal_states.status(&saga(Some("COMPLETED"), Some(true))),
             SagaStatus::Ended
         );
+    }
+
+    #[test]
+    fn a_state_is_unlisted_only_if_the_running_ones_are_listed() {
+        let listing = SagaDefinition {
+            running: vec!["PAID".to_owned()],
+            ..checkout_definition()
+        };
+        for (state, terminal, is_unlisted) in [
+            (Some("PAID"), None, false),
+            (Some("FAILED"), None, false),
+            (Some("COMPENSATING"), None, false),
+            (Some("COMPENSATION_FAILED"), None, false),
+            (Some("ON_HOLD"), None, false),
+            (Some("paid"), None, true),
+            (Some("FULFILLED"), Some(true), true),
+            (None, Some(false), true),
+        ] {
+            let saga = saga(state, terminal);
+            let found = listing.find_unlisted_state(&saga);
+            assert_eq!(found.is_some(), is_unlisted, "{state:?}");
+            assert_eq!(checkout_definition().find_unlisted_state(&saga), None);
+        }
     }
 
     #[test]

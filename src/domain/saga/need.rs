@@ -86,6 +86,13 @@ impl SagaNeed {
         probed: Option<&ProbedSaga>,
         now: Instant,
     ) -> Self {
+        if let Some(state) = definition.find_unlisted_state(saga) {
+            return Self {
+                is_left_to_person: true,
+                ..Self::without_message(NeedKind::Decision, state.explain(), status)
+            };
+        }
+
         let dead_ticks = activity.ticks.iter();
         let dead_ticks =
             dead_ticks.filter(|tick| tick.dead_letter_id.is_some() && !tick.is_finished());
@@ -242,17 +249,26 @@ impl SagaNeed {
 
     /// The words that follow "it needs", as in `a fix: ShipOrder fails with JsonException`.
     pub fn summary(&self) -> String {
-        let reason = &self.reason;
-        match (self.kind, &self.message) {
-            (NeedKind::Replay, Some(message)) => format!("a replay of {}", message.name),
-            (NeedKind::Fix, _) => format!("a fix: {reason}"),
-            (NeedKind::Decision | NeedKind::Replay, _) => format!("a decision: {reason}"),
-            (NeedKind::Refund, _) => format!("a refund: {reason}"),
-            (NeedKind::Compensation, _) => format!("a refund, if paid: {reason}"),
-            (NeedKind::Cancellation, _) => format!("a cancellation: {reason}"),
-            (NeedKind::Completion, _) => format!("a completion: {reason}"),
-            (NeedKind::Time, _) => format!("time: {reason}"),
-        }
+        self.describe(": ")
+    }
+
+    /// Like [`summary`](Self::summary), for a text that has room for "because".
+    pub fn explanation(&self) -> String {
+        self.describe(", because ")
+    }
+
+    fn describe(&self, separator: &str) -> String {
+        let remedy = match (self.kind, &self.message) {
+            (NeedKind::Replay, Some(message)) => return format!("a replay of {}", message.name),
+            (NeedKind::Fix, _) => "a fix",
+            (NeedKind::Decision | NeedKind::Replay, _) => "a decision",
+            (NeedKind::Refund, _) => "a refund",
+            (NeedKind::Compensation, _) => "a refund, if paid",
+            (NeedKind::Cancellation, _) => "a cancellation",
+            (NeedKind::Completion, _) => "a completion",
+            (NeedKind::Time, _) => "time",
+        };
+        format!("{remedy}{separator}{}", self.reason)
     }
 
     pub fn sentence(&self) -> String {

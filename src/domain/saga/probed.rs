@@ -69,6 +69,11 @@ impl ProbedSaga {
         self.repair.is_some() && !self.is_held_up
     }
 
+    /// Whether a probe has reported a captured sum.
+    pub fn is_paid(&self) -> bool {
+        self.is_paid == Some(true)
+    }
+
     /// Whether the answers show that no customer is waiting for money.
     pub fn is_unpaid(&self) -> bool {
         self.silent_probe.is_none() && (self.steps_done.is_empty() || self.is_paid == Some(false))
@@ -96,7 +101,7 @@ impl ProbedSaga {
             (NeedKind::Decision, steps)
         } else if self.steps_done.is_empty() {
             (NeedKind::Cancellation, steps)
-        } else if self.is_paid == Some(true) {
+        } else if self.is_paid() {
             let reason = "it was paid, and nothing is queued for it";
             (NeedKind::Refund, reason.to_owned())
         } else if self.is_unpaid() {

@@ -69,7 +69,9 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         return Ok(reading);
     }
 
-    reading = reading.with_advice(summary, None);
+    // Each is a customer who is owed money, so each is news, even if the count hasn't grown.
+    let ids = failed.keys().map(|(_, id)| id.clone());
+    reading = reading.with_advice(summary, None).with_names(ids);
     if sagas.listed_count == total {
         reading = reading.with_short_command("saga stuck");
     }

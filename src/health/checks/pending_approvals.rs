@@ -4,9 +4,12 @@ use uuid::Uuid;
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
+use crate::domain::saga::SagaDefinition;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::checks::{self, ApprovalCounts};
+use crate::store::operator::repairs;
+use crate::store::service::sagas;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "pending-approvals",
@@ -25,13 +28,13 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
             "Operations that skipped approval in the last day.",
         ),
     ],
-    prefetch: |tx, _| vec![checks::approvals_query(tx)],
+    prefetch: |tx, _| vec![checks::approvals_query(tx, Vec::new())],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
-    let approvals = checks::count_approvals(tx).await?;
+    let approvals = count_approvals(tx, cache).await?;
     if let Some(pause) = approvals.requested_pause {
         return Ok(report_pause(&approvals, pause));
     }
@@ -83,6 +86,47 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
 
     let values = [approvals.waiting, approvals.broken].map(MeasuredValue::from_count);
     Ok(CheckReading::new(values, message, command).with_advice(advice, None))
+}
+
+/// Reads the sagas only if something waits, which is rare.
+async fn count_approvals(tx: &mut ReadTx<'_>, cache: &ServiceCache) -> Result<ApprovalCounts> {
+    let approvals = checks::count_approvals(tx, Vec::new()).await?;
+    if approvals.waiting == 0 || !tx.capabilities().has_repairs {
+        return Ok(approvals);
+    }
+
+    let mut outdated = Vec::new();
+    for definition in cache.options.saga_definitions.get().into_iter().flatten() {
+        outdated.extend(find_outdated_plans(tx, definition).await?);
+    }
+    if outdated.is_empty() {
+        return Ok(approvals);
+    }
+    checks::count_approvals(tx, outdated).await
+}
+
+/// Finds the plans of repairs whose sagas have changed since, so that applying them is refused.
+async fn find_outdated_plans(
+    tx: &mut ReadTx<'_>,
+    definition: &SagaDefinition,
+) -> Result<Vec<Uuid>> {
+    let mut plans = repairs::list_open_operations(tx, &definition.name, None, None).await?;
+    plans.retain(|plan| plan.awaits && !plan.has_begun);
+    if plans.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    // If its saga can't be read, a plan may still be able to run.
+    let ids = Vec::from_iter(plans.iter().map(|plan| plan.saga_id.clone()));
+    let sagas = sagas::find_in_savepoint(tx, definition, &ids).await?;
+    let sagas = sagas.unwrap_or_default();
+    plans.retain(|plan| {
+        let planned = plan.parameters["revision"].as_str();
+        let saga = sagas.iter().find(|saga| saga.saga_id == plan.saga_id);
+        saga.zip(planned)
+            .is_some_and(|(saga, planned)| saga.revision() != planned)
+    });
+    Ok(plans.iter().map(|plan| plan.operation_id).collect())
 }
 
 /// Reports a circuit breaker's request before any others, because it can't wait.

@@ -3,16 +3,19 @@
 use serde_json::{Value, json};
 
 use super::{
-    MAX_LIST_CHARS, MAX_LISTED, MessageLimits, count_omitted, format_title, to_line, to_short_line,
+    MAX_ENTRIES, MAX_LIST_CHARS, MAX_LISTED, MessageLimits, count_omitted, format_title, to_line,
+    to_short_line,
 };
 use crate::domain::alert::{Alert, AlertCause, AlertEvent};
 
 pub(super) fn render_json(alert: &Alert, event: AlertEvent, limits: MessageLimits) -> Value {
     let problems = alert.problems.iter().take(limits.entries).map(|problem| {
         let causes = limits.causes_of(problem).iter().map(cause_to_json);
+        let details = problem.details.iter().take(MAX_ENTRIES);
         json!({
             "state": problem.state.json_name(),
-            "text": to_short_line(&problem.text),
+            "text": to_short_line(&problem.full_text()),
+            "details": details.map(|line| to_short_line(line)).collect::<Vec<_>>(),
             "command": problem.command.as_deref().map(to_short_line),
             "causes": causes.collect::<Vec<_>>(),
             "omitted_causes": limits.omitted_causes(problem),
@@ -29,10 +32,9 @@ pub(super) fn render_json(alert: &Alert, event: AlertEvent, limits: MessageLimit
         .iter()
         .take(MAX_LISTED)
         .map(|(name, count)| json!({"tenant": to_short_line(name), "dead_letters": count}));
-    let notes = alert
-        .notes
-        .iter()
-        .take(limits.entries)
+    let notes = [&alert.receipts, &alert.notes]
+        .into_iter()
+        .flat_map(|notes| notes.iter().take(limits.entries))
         .map(|note| to_short_line(note));
 
     json!({

@@ -115,7 +115,13 @@ fn format_title(alert: &Alert, event: AlertEvent) -> String {
         AlertEvent::Resolved => {
             format!("Resolved: whizbang {source} reports only acknowledged problems in {subject}")
         }
-        AlertEvent::Report => format!("Report on {subject}: {problems} open"),
+        AlertEvent::Report => match (alert.receipts.first(), alert.problems.first()) {
+            (Some(receipt), None) => format!("{subject}: {receipt}"),
+            (Some(receipt), Some(problem)) => {
+                format!("{subject}: {receipt} Still open: {}", problem.headline())
+            }
+            (None, _) => format!("Report on {subject}: {problems} open"),
+        },
     };
 
     // The title is all that a phone's notification shows.
@@ -170,7 +176,8 @@ fn to_line(text: &str, max_chars: usize) -> String {
 }
 
 fn build_blocks(alert: &Alert, limits: MessageLimits) -> Vec<MessageBlock> {
-    let mut blocks = Vec::new();
+    let receipts = alert.receipts.iter().take(limits.entries);
+    let mut blocks = Vec::from_iter(receipts.map(|it| MessageBlock::Text(to_short_line(it))));
     for problem in alert.problems.iter().take(limits.entries) {
         blocks.extend(problem_blocks(problem, limits));
     }
@@ -206,6 +213,12 @@ fn build_blocks(alert: &Alert, limits: MessageLimits) -> Vec<MessageBlock> {
 fn problem_blocks(problem: &AlertProblem, limits: MessageLimits) -> Vec<MessageBlock> {
     let text = format!("{}: {}", problem.state.name(), problem.text);
     let mut blocks = vec![MessageBlock::Text(to_short_line(&text))];
+    let details = problem.details.iter().take(MAX_ENTRIES);
+    blocks.extend(details.map(|line| MessageBlock::Text(to_short_line(line))));
+    if problem.details.len() > MAX_ENTRIES {
+        let omitted = problem.details.len() - MAX_ENTRIES;
+        blocks.push(MessageBlock::Text(format!("{omitted} more not shown.")));
+    }
     if let Some(time) = problem.unsent_since {
         blocks.push(MessageBlock::Text(format!(
             "This was found at {}, when it couldn't be posted. It may have passed.",
@@ -276,7 +289,15 @@ fn format_place(place: &AlertPlace) -> Option<String> {
 }
 
 fn count_omitted(alert: &Alert, max_entries: usize) -> usize {
-    alert.problems.len().saturating_sub(max_entries) + alert.notes.len().saturating_sub(max_entries)
+    let counts = [
+        alert.problems.len(),
+        alert.receipts.len(),
+        alert.notes.len(),
+    ];
+    counts
+        .map(|count| count.saturating_sub(max_entries))
+        .iter()
+        .sum()
 }
 
 #[cfg(test)]
@@ -306,12 +327,14 @@ mod tests {
             };
             let problem = AlertProblem {
                 causes: Some(vec![cause; 4]),
+                details: vec![text.clone(); 30],
                 ..AlertProblem::new(CheckState::Warning, text.clone(), Some(text.clone()))
             };
 
             let alert = Alert {
                 problems: vec![problem; 60],
                 notes: vec![text.clone(); 60],
+                receipts: vec![text.clone(); 20],
                 tenants,
                 ..Alert::new("check", text)
             };

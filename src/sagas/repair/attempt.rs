@@ -2,7 +2,6 @@
 
 use uuid::Uuid;
 
-use super::RepairReport;
 use super::effect;
 use super::history::{RepairHistory, RepairOperation};
 use super::hold;
@@ -11,10 +10,13 @@ use super::result::AttemptResult;
 use super::stop::RepairStop;
 use super::task::RepairTask;
 use super::unheld::UnheldMessages;
+use super::{CallOutcome, RepairReport};
 use crate::base::instant::Instant;
 use crate::base::sentences::as_clause;
 use crate::changes::engine::bulk::attribution;
-use crate::domain::saga::repair::{NextRepairStep, RepairEffect, RepairKey, SagaRepair};
+use crate::domain::saga::repair::{
+    NextRepairStep, RepairEffect, RepairKey, RepairState, SagaRepair,
+};
 use crate::error::Result;
 use crate::sagas::probe::Prober;
 use crate::session::context::Context;
@@ -93,6 +95,14 @@ impl RepairSession<'_> {
             Ok((effect, started_at)) => {
                 self.judge_effect(context, &effect, started_at, &mut result, prober)
                     .await?;
+                let has_succeeded =
+                    effect == RepairEffect::Made || result.state() == Some(RepairState::Done);
+                result.call = Some(if has_succeeded {
+                    CallOutcome::Succeeded
+                } else {
+                    CallOutcome::Failed
+                });
+
                 // The effect must be recorded, even if this search fails.
                 let unheld = UnheldMessages::find(context, self.task, &[]).await;
                 result.unheld_warning = unheld.unwrap_or_default().warning();

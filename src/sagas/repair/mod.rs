@@ -53,6 +53,16 @@ pub struct RepairReport {
     pub outcome: ItemOutcome,
     /// Whether the operation is still open, so that it can be continued.
     pub is_open: bool,
+    /// `None` unless this attempt ran the statement or command.
+    pub call: Option<CallOutcome>,
+}
+
+#[derive(Clone, Copy)]
+pub enum CallOutcome {
+    /// It reported success, or the probes show that it took effect.
+    Succeeded,
+    /// It reported a failure, or timed out.
+    Failed,
 }
 
 /// Makes an attempt at the repair of operation `spec`, which is stored first if it is new.

@@ -222,7 +222,13 @@ pub fn find_warnings(
     activity: &SagaActivity,
     answers: &[ParticipantAnswer],
 ) -> Vec<String> {
-    let mut warnings = Vec::new();
+    let unlisted = task.definition.find_unlisted_state(task.saga);
+    let mut warnings = Vec::from_iter(unlisted.map(|state| {
+        format!(
+            "The configuration doesn't list {state}, so the saga may have ended, or the \
+                 service may be compensating it."
+        )
+    }));
     if task.repair == SagaRepair::Compensate {
         warnings.extend(
             describe_irreversible_step(answers)

@@ -12,7 +12,7 @@ use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::domain::audit_record::{AroundEffect, RepairRecord};
 use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::objection::Warning;
+use crate::domain::objection::{Warning, WarningKind};
 use crate::domain::saga::Saga;
 use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
 use crate::domain::saga::repair::{
@@ -149,6 +149,7 @@ impl AttemptResult {
             state: self.state(),
             outcome: build_outcome(task, key, self),
             is_open: false,
+            call: self.call,
         }
     }
 
@@ -159,9 +160,13 @@ impl AttemptResult {
                  unparking it needs {INCLUDE_CLOSED_SAGAS}"
             )
         });
-        let texts = self.held.warnings().into_iter().chain(parked);
-        let texts = texts.chain(self.unheld_warning.clone());
-        texts.map(Warning::general).collect()
+        let routine = self.held.warnings().into_iter().chain(parked);
+        let routine = routine.map(|text| Warning {
+            kind: WarningKind::Routine,
+            ..Warning::general(text)
+        });
+        let unheld = self.unheld_warning.clone().map(Warning::general);
+        routine.chain(unheld).collect()
     }
 }
 

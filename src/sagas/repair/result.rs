@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use super::CallOutcome;
 use super::hold::HeldSagaMessages;
 use crate::domain::saga::repair::{ParticipantAnswer, RepairResult, RepairState, StepFacts};
 use crate::store::operator::repairs::RepairRefusal;
@@ -13,6 +14,7 @@ pub(super) struct AttemptResult {
     pub refusal: Option<RepairRefusal>,
     /// Whether this attempt began a try.
     pub has_started: bool,
+    pub call: Option<CallOutcome>,
     /// The actor and operation that made the repair, if this operation only asked about it.
     pub made_by: Option<(String, Uuid)>,
     /// Whether the participants have been inconclusive for so long that the operation ends anyway.

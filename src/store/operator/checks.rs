@@ -92,17 +92,21 @@ pub struct ApprovalCounts {
     pub approved_for_job: Option<Uuid>,
 }
 
-pub async fn count_approvals(tx: &mut ReadTx<'_>) -> Result<ApprovalCounts> {
+/// Leaves out `outdated_plans`, which the caller knows can no longer run.
+pub async fn count_approvals(
+    tx: &mut ReadTx<'_>,
+    outdated_plans: Vec<Uuid>,
+) -> Result<ApprovalCounts> {
     require_readable_audit_log(tx)?;
     tx.capabilities().require_approvals()?;
-    let query = approvals_query(tx);
+    let query = approvals_query(tx, outdated_plans);
     fetch_single_row(tx, "look for approvals", query).await
 }
 
 /// The query of [`count_approvals`], for prefetching.
-pub fn approvals_query(tx: &ReadTx<'_>) -> Statement {
-    if tx.capabilities().has_approvals {
-        service_query(tx, APPROVALS)
+pub fn approvals_query(tx: &ReadTx<'_>, outdated_plans: Vec<Uuid>) -> Statement {
+    if tx.capabilities().has_approvals && tx.capabilities().operations_readable {
+        service_query(tx, APPROVALS).param("outdated_plans", outdated_plans)
     } else {
         statement(NOTHING)
     }

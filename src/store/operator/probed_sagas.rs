@@ -17,7 +17,7 @@ queries! {
         SELECT coalesce(f.saga_id, f.key), f.probed
         FROM whizbang_operator.findings AS f
         WHERE f.service = $service AND f.saga = $saga AND f.state = 'open' AND f.probed IS NOT NULL
-          AND coalesce(f.saga_id, f.key) = ANY ($saga_ids)"];
+          AND ($saga_ids::text[] IS NULL OR coalesce(f.saga_id, f.key) = ANY ($saga_ids))"];
 
     RECORD = ["
         UPDATE whizbang_operator.findings AS f
@@ -27,11 +27,12 @@ queries! {
           AND coalesce(f.saga_id, f.key) = seen.saga_id"];
 }
 
-/// Fetches the last answers for those of the sagas that have some, by id.
+/// Fetches the last answers for those of the sagas that have some, by id. Without `ids`, it does
+/// that for all sagas of the kind.
 pub async fn fetch(
     tx: &mut ReadTx<'_>,
     saga: &str,
-    ids: Vec<String>,
+    ids: Option<Vec<String>>,
 ) -> Result<BTreeMap<String, ProbedSaga>> {
     if !tx.capabilities().has_probed_sagas || tx.capabilities().is_audit_log_hidden() {
         return Ok(BTreeMap::new());

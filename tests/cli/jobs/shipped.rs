@@ -77,7 +77,7 @@ async fn each_crontab_line_is_silent_on_a_healthy_service() {
     }
 
     let check = Whizbang::new(&db).args(["check", "jobs"]).run();
-    check.assert_stdout_contains("5 jobs are watched");
+    check.assert_stdout_contains("6 jobs are watched");
 
     // A problem neither fails the monitor nor blocks the deploy of its fix.
     let poison = Row::outbox().attempts(7).failed("ValidationException: no");

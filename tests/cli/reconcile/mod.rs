@@ -15,6 +15,7 @@ mod aftermath;
 mod chaos;
 mod guesses;
 mod ledger;
+mod listed;
 mod posts;
 mod quiet;
 mod scenarios;

@@ -13,26 +13,29 @@ use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
-struct Team<'d> {
+pub(super) struct Team<'d> {
     db: &'d TestDatabase,
-    webhook: Webhook,
+    pub webhook: Webhook,
+    /// The posts of the last command.
+    pub posts: Vec<Value>,
     screens: Screens,
     /// Has the runbook, whose path identifies the job.
     folder: tempfile::TempDir,
 }
 
 impl<'d> Team<'d> {
-    fn new(db: &'d TestDatabase) -> Self {
+    pub fn new(db: &'d TestDatabase) -> Self {
         Self {
             db,
             webhook: Webhook::start(),
+            posts: Vec::new(),
             screens: Screens::new(),
             folder: tempfile::tempdir().unwrap(),
         }
     }
 
     /// Runs a command, and returns the problems that it posts.
-    fn run(&mut self, label: &str, config: &str, args: &[&str]) -> Vec<Value> {
+    pub fn run(&mut self, label: &str, config: &str, args: &[&str]) -> Vec<Value> {
         let program = Whizbang::new(self.db).config(config);
         let (_, posts) = self.webhook.run(program, "json", args);
         let problems = posts.iter().flat_map(|post| post["problems"].as_array());
@@ -40,27 +43,37 @@ impl<'d> Team<'d> {
 
         let describe = |problem: &Value| {
             let field = |name| problem[name].as_str().unwrap();
+            let details = list_lines(&problem["details"]);
+            let text = field("text");
+            let first_detail = details.lines().next();
+            let end = first_detail.and_then(|line| text.find(line));
+            let summary = text[..end.unwrap_or(text.len())].trim_end();
             format!(
-                "{}: {}\n{}\n",
+                "{}: {summary}\n{details}{}\n",
                 field("state"),
-                field("text"),
                 field("command")
             )
         };
         let events = posts
             .iter()
-            .map(|post| format!("event {}\n", post["event"]));
+            .map(|post| format!("event {}\n{}", post["event"], list_lines(&post["notes"])));
         let text = String::from_iter(events.chain(problems.iter().map(describe)));
+        self.posts = posts;
         self.screens.add_text(label, text);
         problems
     }
 
-    fn run_job(&mut self, label: &str, config: &str, step: &str) -> Vec<Value> {
+    pub fn run_job(&mut self, label: &str, config: &str, step: &str) -> Vec<Value> {
         let path = self.folder.path().join("nightly.toml");
         let runbook = format!("reason = 'r'\nyes = true\n[[step]]\n{step}");
         std::fs::write(&path, runbook).unwrap();
         self.run(label, config, &["runbook", path.to_str().unwrap()])
     }
+}
+
+fn list_lines(lines: &Value) -> String {
+    let lines = lines.as_array().into_iter().flatten();
+    String::from_iter(lines.map(|line| format!("{}\n", line.as_str().unwrap())))
 }
 
 #[suite::test(era(EPlus))]
@@ -97,8 +110,9 @@ async fn a_job_says_why_it_failed_and_what_is_left(db: TestDatabase) {
 
     team.run_job("an outage", &silent_for(&sagas), repair);
     team.run_job("the next night", &silent_for(&[silent]), repair);
-    let problems = team.run_job("less is left", &silent_for(&[silent]), repair);
-    assert!(problems.is_empty());
+    team.run_job("the last refund", &silent_for(&[silent]), repair);
+    team.run_job("nothing is new", &silent_for(&[silent]), repair);
+    assert!(team.posts.is_empty());
 
     let invariants = r#"
         [[invariant]]
@@ -156,11 +170,12 @@ const ONE_REPAIR: &str = "name = 'repair'\nallow = [3]\n\
                           run = ['reconcile', 'checkout', '--apply', '--max-repairs', '1']";
 
 #[suite::test(era(EPlus))]
-async fn a_customer_who_has_to_wait_is_news_after_a_post_about_carts(db: TestDatabase) {
+async fn a_customer_who_has_to_wait_is_news_but_a_cart_is_not(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<2>(&db).await;
     db.execute("DELETE FROM captures").await;
     team.run_job("only carts", &prompt_config(), ONE_REPAIR);
+    assert!(team.posts.is_empty());
 
     for number in [3, 4] {
         insert_captured_checkout(&db, number, "PAID").await;
@@ -170,10 +185,8 @@ async fn a_customer_who_has_to_wait_is_news_after_a_post_about_carts(db: TestDat
     assert_eq!(problems.len(), 1);
 
     insert_captured_checkout(&db, 5, "PAID").await;
-    assert!(
-        team.run_job("as many are left", &prompt_config(), ONE_REPAIR)
-            .is_empty()
-    );
+    team.run_job("as many are left", &prompt_config(), ONE_REPAIR);
+    assert_eq!(team.posts[0]["event"], "report");
 }
 
 #[suite::test(era(EPlus))]

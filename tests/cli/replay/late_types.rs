@@ -103,7 +103,7 @@ async fn the_prompt_says_who_knows_and_is_not_suggested_again(db: TestDatabase) 
     terminal.expect("The team behind shop.mail");
     terminal.expect("[n]one?");
     terminal.send_line("?");
-    terminal.expect("# \"CapturePayment\",");
+    terminal.expect("# \"Shop.CapturePayment\",");
     terminal.expect("[n]one?");
     terminal.send_line("o");
     terminal.finish().expect_status(3);
@@ -140,4 +140,16 @@ async fn the_listed_types_are_shown_among_the_settings(db: TestDatabase) {
         .args(["config", "show", "-o", "csv"]);
     show.run()
         .assert_stdout_contains("may_arrive_late,SendReceipt,");
+}
+
+#[suite::test(era(EPlus))]
+async fn a_name_with_part_of_its_namespace_allows_only_that_type(db: TestDatabase) {
+    db.insert(letter("Mail.StatusChanged")).await;
+    db.insert(letter("Payments.StatusChanged")).await;
+    let config = "[[may_arrive_late]]\nmessage_type = 'Mail.StatusChanged'";
+
+    let replay = change(&db, config, "replay --all --yes").run();
+
+    replay.expect_status(3);
+    assert_eq!(requeued_types(&db).await, ["Shop.Mail.StatusChanged, Shop"]);
 }

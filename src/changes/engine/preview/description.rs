@@ -186,6 +186,15 @@ impl ChangeDescription {
             .collect()
     }
 
+    /// Lists the types of the items that may be late, with their namespaces.
+    pub fn types_at_risk(&self) -> Vec<String> {
+        let counts = self.count_by(|subject, prospect| {
+            let name = MessageType::new(&subject.name).without_assemblies();
+            (prospect == ItemProspect::AtRisk && !name.is_empty()).then_some(name)
+        });
+        counts.into_iter().map(|(name, _)| name).collect()
+    }
+
     /// Lists the destinations of the items that may be late. It is empty unless each has one.
     pub fn destinations_at_risk(&self) -> Vec<String> {
         let cases = self.cases.iter();

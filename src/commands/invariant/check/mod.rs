@@ -14,11 +14,11 @@ use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::base::time_input::parse_duration;
-use crate::commands::runbook::report_unfinished_step;
+use crate::commands::runbook::report_news;
 use crate::domain::invariant::{
     Invariant, InvariantQuery, InvariantVerdict, Violation, ViolationRemedy,
 };
-use crate::domain::runbook::UnfinishedStep;
+use crate::domain::runbook::StepNews;
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::format::{Cell, Column, ReportKind, ReportShape, Summary};
 use crate::sagas::findings::FindingScope;
@@ -494,7 +494,7 @@ fn print_results(
         context.console.note(&screen::headline(results));
     }
     context.console.suggest(screen::next_steps(results));
-    report_unfinished_step(context, &describe_for_post(results));
+    report_news(context, &describe_for_post(results));
 
     Ok(match (unresolved_count, unknown) {
         (0, 0) => ExitStatus::Ok,
@@ -504,7 +504,7 @@ fn print_results(
 }
 
 /// Names the invariants that are violated or could not be checked.
-fn describe_for_post(results: &[InvariantResult]) -> UnfinishedStep {
+fn describe_for_post(results: &[InvariantResult]) -> StepNews {
     let describe = |result: &InvariantResult| {
         let name = &result.invariant.name;
         let Some(error) = &result.error else {

@@ -5,13 +5,13 @@
 
 pub mod screen;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
 
-use self::screen::{StuckTotals, TABLE};
+use self::screen::{LastProbes, StuckTotals, TABLE};
 use super::columns::unreadable_values_cell;
 use super::pages::{PageCollector, SagaSortKey};
 use super::short_ids::SagaIdCollector;
@@ -22,7 +22,7 @@ use crate::commands::dlq;
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::stuck::{SagaJudgement, StuckCriterion};
-use crate::domain::saga::{Saga, SagaDefinition, SagaStatus, library};
+use crate::domain::saga::{Saga, SagaDefinition, SagaKey, SagaStatus, library};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{
@@ -31,6 +31,8 @@ use crate::output::format::{
 use crate::reporting::listing::PageArgs;
 use crate::sagas::needs;
 use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::repairs;
 
 /// How many dead letters fit into a suggested command.
 const MAX_SUGGESTED_IDS: usize = 5;
@@ -84,6 +86,8 @@ impl SagaStuckArgs {
         let mut ids = SagaIdCollector::start(context.console, scans_every_kind);
         let mut counts = StuckCounts::default();
         let mut totals = StuckTotals::default();
+        let mut stuck_keys = BTreeSet::new();
+        let last_probes = LastProbes::fetch(context, &definitions).await?;
         let query_status =
             sources::for_each_saga(context, &definitions, |definition, saga, now| {
                 ids.add(&saga);
@@ -97,8 +101,15 @@ impl SagaStuckArgs {
 
                 let row = StuckSaga::new(definition, saga, judgement);
                 counts.unreadable += u64::from(!row.saga.problems.is_empty());
-                totals.add(&row);
-                collector.add(sort_key(&row, puts_worst_first), row);
+                stuck_keys.insert((row.kind.clone(), row.saga.saga_id.clone()));
+                let probed = last_probes.find(&row);
+                totals.add(&row, probed);
+                let tier = if puts_worst_first {
+                    row.severity_tier(probed)
+                } else {
+                    0
+                };
+                collector.add(sort_key(&row, tier), row);
             })
             .await?;
         ids.finish(context.console, query_status);
@@ -128,6 +139,7 @@ impl SagaStuckArgs {
             context.console.note(&note);
         }
         sources::note_unreadable(context, counts.unreadable);
+        note_failed_refunds(context, &definitions, &stuck_keys).await?;
 
         Ok(if query_status == ExitStatus::Ok {
             self.page.exit_status(context, shown_count)
@@ -172,6 +184,32 @@ pub async fn add_needs(
     let needs = needs::find(context, definition, &sagas).await?;
     for (row, need) in rows.into_iter().zip(needs) {
         row.need = Some(need);
+    }
+    Ok(())
+}
+
+/// Mentions the refunds that never arrived for sagas that aren't listed, usually because the
+/// compensation has ended them. An empty list would otherwise say that nobody is owed money.
+async fn note_failed_refunds(
+    context: &mut Context<'_>,
+    definitions: &[SagaDefinition],
+    listed: &BTreeSet<SagaKey>,
+) -> Result<()> {
+    if !context.console.layout().shows_screen() {
+        return Ok(());
+    }
+
+    for SagaDefinition { name, .. } in definitions.iter().filter(|it| it.compensate.is_some()) {
+        let read = async |tx: &mut ReadTx<'_>| repairs::find_failed_compensations(tx, name).await;
+        let mut ids = context.store.read(read).await?;
+        ids.retain(|id| !listed.contains(&(name.clone(), id.clone())));
+        if !ids.is_empty() {
+            let sagas = counted(ids.len(), "saga that isn't", "sagas that aren't");
+            let reconcile = command!("reconcile {} --dry-run", quote(name));
+            context.console.warn(&format!(
+                "the compensation of {sagas} listed here has failed. See {reconcile}"
+            ));
+        }
     }
     Ok(())
 }
@@ -246,14 +284,10 @@ fn suggest_for_page(
 }
 
 /// Sorts the longest stuck first. Sagas that are stuck for an unknown time come last.
-fn sort_key(row: &StuckSaga, puts_worst_first: bool) -> SagaSortKey {
+fn sort_key(row: &StuckSaga, tier: u8) -> SagaSortKey {
     SagaSortKey {
         order: "stuck".to_owned(),
-        tier: if puts_worst_first {
-            row.severity_tier()
-        } else {
-            0
-        },
+        tier,
         rank: row
             .judgement
             .stuck_since()

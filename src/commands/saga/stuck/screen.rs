@@ -1,13 +1,20 @@
 //! The table of stuck sagas, and the sentence above it.
 
+use std::collections::BTreeMap;
+
 use super::StuckSaga;
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::commands::saga::columns::{AMOUNT, ID, id_cell};
-use crate::domain::saga::SagaStatus;
 use crate::domain::saga::money::MoneyTotals;
+use crate::domain::saga::probed::ProbedSaga;
 use crate::domain::saga::stuck::{StuckCriterion, StuckReason};
+use crate::domain::saga::{SagaDefinition, SagaStatus};
+use crate::error::Result;
 use crate::output::format::{Cell, Column, ColumnLookup, Field, Tone};
+use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::probed_sagas;
 
 pub(super) const TABLE: &[Field<StuckSaga>] = &[
     ID.with_cell(|row| id_cell(&row.saga)),
@@ -29,13 +36,39 @@ impl StuckSaga {
         reasons.iter().find(|reason| reason.criterion == criterion)
     }
 
-    /// Ranks failed compensations first, then the other states that a saga can't leave by itself.
-    pub(super) fn severity_tier(&self) -> u8 {
+    /// Ranks failed compensations first, then paid sagas, then the other states that a saga can't
+    /// leave by itself. Unpaid sagas come last.
+    pub(super) fn severity_tier(&self, probed: Option<&ProbedSaga>) -> u8 {
         match self.reason(StuckCriterion::State) {
             Some(_) if self.status == SagaStatus::CompensationFailed => 0,
-            Some(_) => 1,
-            None => 2,
+            _ if probed.is_some_and(ProbedSaga::is_paid) => 1,
+            Some(_) => 2,
+            None if probed.is_some_and(ProbedSaga::is_unpaid) => 4,
+            None => 3,
         }
+    }
+}
+
+/// What the probes last said about the sagas, by kind and id.
+pub(super) struct LastProbes(BTreeMap<String, BTreeMap<String, ProbedSaga>>);
+
+impl LastProbes {
+    /// They affect only the screen, so nothing is read for other formats.
+    pub async fn fetch(context: &mut Context<'_>, definitions: &[SagaDefinition]) -> Result<Self> {
+        let mut by_kind = BTreeMap::new();
+        for SagaDefinition { name, probes, .. } in definitions {
+            if !probes.is_empty() && context.console.layout().shows_screen() {
+                let read = async |tx: &mut ReadTx<'_>| probed_sagas::fetch(tx, name, None).await;
+                by_kind.insert(name.clone(), context.store.read(read).await?);
+            }
+        }
+        Ok(Self(by_kind))
+    }
+
+    /// Returns `None` if the saga has changed since.
+    pub fn find(&self, row: &StuckSaga) -> Option<&ProbedSaga> {
+        let probed = self.0.get(&row.kind)?.get(&row.saga.saga_id)?;
+        (probed.revision == row.saga.revision()).then_some(probed)
     }
 }
 
@@ -56,21 +89,30 @@ pub fn need_cell(row: &StuckSaga) -> Cell {
 pub(super) struct StuckTotals {
     count: u64,
     failed_compensations: u64,
+    unpaid_count: u64,
     money: MoneyTotals,
 }
 
 impl StuckTotals {
-    pub fn add(&mut self, row: &StuckSaga) {
+    pub fn add(&mut self, row: &StuckSaga, probed: Option<&ProbedSaga>) {
         self.count += 1;
         if row.status == SagaStatus::CompensationFailed {
             self.failed_compensations += 1;
         }
-        self.money
-            .add(row.saga.amount, row.saga.currency.as_deref());
+        if row.saga.amount.is_some() && probed.is_some_and(ProbedSaga::is_unpaid) {
+            self.unpaid_count += 1;
+        } else {
+            self.money
+                .add(row.saga.amount, row.saga.currency.as_deref());
+        }
     }
 
     pub fn describe(&self) -> String {
         let mut sentences = vec![self.describe_counts()];
+        if self.unpaid_count > 0 {
+            let unpaid = counted(self.unpaid_count, "was", "were");
+            sentences.push(format!("{unpaid} unpaid when last probed."));
+        }
         if self.money.has_amounts() {
             sentences.push(format!("The money at risk is {}.", self.money));
         }

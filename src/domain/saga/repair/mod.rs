@@ -415,6 +415,10 @@ impl SagaDefinition {
         is_overdue: bool,
         answers: &[ParticipantAnswer],
     ) -> RepairProposal {
+        if let Some(state) = self.find_unlisted_state(saga) {
+            return RepairProposal::Human(state.explain());
+        }
+
         let proposal = self.propose_by_steps(policy, self.status(saga), is_overdue, answers);
         if proposal == RepairProposal::Make(SagaRepair::Compensate)
             && let Some(excess) = RepairFacts::new(saga, answers).describe_excess()

@@ -14,6 +14,7 @@ FROM (
     SELECT count(*), min(o.started_at) AS since, (array_agg(o.operation_id ORDER BY o.started_at))[1] AS first
     FROM whizbang_operator.operations AS o
     WHERE o.service = $service AND o.settled_at IS NULL AND whizbang_operator.is_approved(o) IS FALSE
+      AND o.operation_id <> ALL ($outdated_plans)
       -- Nobody should renew the approval of a plan that can no longer run. Its time has passed, or its saga's findings were
       -- closed since, or a job would no longer make its repair. An older schema lacks the column `probed`.
       AND NOT (

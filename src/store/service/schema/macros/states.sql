@@ -121,10 +121,12 @@ was_requeued_by_service($letter) :=
     AND (notes_without_remarks($letter) ~ 'recovery (did not complete|cannot re-enter)') IS NOT TRUE;
 
 -- The service marks some dead letters as recovered although their messages never ran. Maintenance does that if the
--- stream is gone (facts §1.17), and the recovery worker if the message's subsystem is switched off.
+-- stream is gone (facts §1.17), and the recovery worker if the message's subsystem is switched off. An application can
+-- do it too, with any note. Only a recovery sets last_recovery_at, so the notes matter only after an earlier attempt.
 was_closed_without_running($letter) :=
-    (strpos($letter.operator_notes COLLATE "C", 'auto-') + strpos($letter.operator_notes COLLATE "C", 'discarded:') > 0
-     AND notes_without_remarks($letter) ~ '(?n)^auto-settled by maintenance|auto-discarded|^discarded:') IS TRUE;
+    ($letter.recovered_at IS NOT NULL AND $letter.last_recovery_at IS NULL)
+    OR (strpos($letter.operator_notes COLLATE "C", 'auto-') + strpos($letter.operator_notes COLLATE "C", 'discarded:') > 0
+        AND notes_without_remarks($letter) ~ '(?n)^auto-settled by maintenance|auto-discarded|^discarded:') IS TRUE;
 
 -- Whether the service itself has recovered this outbox dead letter. A replay leaves the same values in the row, so only
 -- the audit log tells the two apart.
