@@ -3,6 +3,7 @@
 use super::ClassificationRow;
 use crate::domain::error_text::simple_name;
 use crate::domain::judgement::{ErrorCause, Judgement};
+use crate::domain::signature::normalize_error;
 use crate::domain::tables::WorkTable;
 use crate::output::format::{Layout, Screen, Text, short_type};
 use crate::reporting::error_excerpt;
@@ -57,6 +58,12 @@ fn draw_rule(row: &ClassificationRow) -> Option<Screen> {
                 format!("signature = \"{signature}\""),
                 r#"verdict = "retry"  # or "quarantine" if it needs a fix"#.to_owned(),
             ]);
+            // The signature masks quoted text, which may be all that tells a refusal from an outage.
+            if row.error.as_deref().is_some_and(has_quoted_text) {
+                let placeholder =
+                    r#"error_contains = "REASON"  # the quoted words that give the cause"#;
+                lines.push(placeholder.to_owned());
+            }
             "Once you know the cause, add a rule to your team's configuration file:"
         }
         // A signature masks the provider's reason, so it would also match a timeout.
@@ -65,7 +72,9 @@ fn draw_rule(row: &ClassificationRow) -> Option<Screen> {
             let name = phrase.to_lowercase().replace([' ', '_'], "-");
             lines.push(format!("name = \"{name}\""));
             lines.push(r#"verdict = "compensate""#.to_owned());
-            let exception = row.exceptions.last().map(|name| simple_name(name));
+            let message_type = row.message_type.as_deref().map(short_type);
+            lines.extend(message_type.map(|name| format!("message_type = \"{name}\"")));
+            let exception = row.exceptions.first().map(|name| simple_name(name));
             lines.extend(exception.map(|name| format!("exception = \"{name}\"")));
             lines.push(format!("error_contains = \"{phrase}\""));
             "If this error is always final, a rule in your team's configuration file lets a job \
@@ -80,6 +89,11 @@ fn draw_rule(row: &ClassificationRow) -> Option<Screen> {
         rule.lines(lines.into_iter().map(Text::data));
     });
     Some(screen)
+}
+
+fn has_quoted_text(error: &str) -> bool {
+    let masked = normalize_error(error);
+    masked.contains("<quoted>") || masked.contains("<json>")
 }
 
 /// Names a stored message and says where it is. An error on standard input has no message.

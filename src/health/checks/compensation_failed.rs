@@ -60,7 +60,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         }
         Some(_) => "finding list --state open".to_owned(),
     };
-    let mut reading = saga_reading(sagas, count, message, command);
+    let mut reading = saga_reading(sagas, count, message.clone(), command);
     if count > 0 && tx.capabilities().is_audit_log_hidden() {
         reading.values = vec![MeasuredValue::at_least(count)];
     }
@@ -71,7 +71,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     // Each is a customer who is owed money, so each is news, even if the count hasn't grown.
     let ids = failed.keys().map(|(_, id)| id.clone());
-    reading = reading.with_advice(summary, None).with_names(ids);
+    reading = reading
+        .with_advice(summary, None)
+        .with_alert_text(message)
+        .with_names(ids);
     if sagas.listed_count == total {
         reading = reading.with_short_command("saga stuck");
     }

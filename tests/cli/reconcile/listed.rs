@@ -121,6 +121,33 @@ async fn the_offered_rule_does_not_refund_a_timeout_of_the_same_form(db: TestDat
     }
 }
 
+#[suite::test(era(EPlus))]
+async fn an_offered_rule_is_about_one_type_and_one_reason(db: TestDatabase) {
+    let [wrapped, plain, other_type, unknown, refused] = insert_sagas(&db).await;
+    let fail = async |saga, name: &str, error: &str| {
+        let letter = undecided(saga).message_type(&format!("Shop.{name}, Shop"));
+        db.insert(letter.error(error)).await
+    };
+    let decline = "Shop.BankException: Insufficient funds";
+    let wrapper = format!("System.AggregateException: One or more errors occurred. ---> {decline}");
+    let answer = |reason| format!(r#"BankException: It answered {{"reason":"{reason}"}}"#);
+    let declined = fail(wrapped, "Capture", &wrapper).await;
+    fail(plain, "Capture", decline).await;
+    fail(other_type, "BuyLabel", &wrapper).await;
+    let unknown = fail(unknown, "Capture", &answer("Acquirer Error")).await;
+    let refused = fail(refused, "Capture", &answer("FRAUD")).await;
+
+    let mut config = prompt_config();
+    for letter in [declined, unknown] {
+        let advice = run(&db, &prompt_config(), &format!("classify {letter}")).stdout;
+        config += &advice[advice.find("[[classify]]").unwrap()..];
+    }
+
+    assert_eq!(run_job(&db, &config).await, [wrapped, plain]);
+    let report = run(&db, &config, &format!("classify {refused} -o json"));
+    assert_eq!(rows(&report)[0]["cause"], "unknown");
+}
+
 #[suite::test(any_era(C, EPlus))]
 async fn a_message_that_was_discarded_with_any_note_never_ran(db: TestDatabase) {
     let [discarded, requeued] = insert_sagas(&db).await;
