@@ -9,11 +9,14 @@
 //! substituted as written, so it may be a row's alias, and may be evaluated several times. The
 //! macros that take their values from Rust are in [`built_in`].
 //!
+//! A definition is expanded once for each kind of schema, with marks in place of its arguments. A
+//! built-in macro therefore can't take a status or another quoted name from a parameter.
+//!
 //! A call with the wrong arguments stays in the text, so that the server rejects the statement.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use super::capabilities::Capabilities;
 use crate::domain::backoff::{MAX_DELAY, MAX_RETRY_WAIT, REPEATED_FAILURE};
@@ -51,6 +54,34 @@ static DEFINITIONS: LazyLock<BTreeMap<String, Definition>> = LazyLock::new(|| {
 struct Definition {
     parameters: Vec<String>,
     body: String,
+    /// The body without macros, for each kind of schema that has needed it.
+    templates: Mutex<BTreeMap<SchemaTraits, Arc<str>>>,
+}
+
+/// Surrounds the index of an argument in a template. SQL can't contain it.
+const MARK: char = '\0';
+
+/// Everything about a schema on which an expansion depends.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct SchemaTraits {
+    recovery_follows_message: bool,
+    sweep_keeps_held: bool,
+    reveals_damaging_retries: bool,
+    has_commit_sequences: bool,
+    orders_by_version: bool,
+}
+
+impl SchemaTraits {
+    fn of(schema: &Capabilities) -> Self {
+        let rules = schema.recovery_rules();
+        Self {
+            recovery_follows_message: rules.follows_message,
+            sweep_keeps_held: rules.sweep_keeps_held,
+            reveals_damaging_retries: schema.reveals_damaging_retries(),
+            has_commit_sequences: schema.has_column("wh_event_store", "commit_sequence"),
+            orders_by_version: schema.orders_by_version(),
+        }
+    }
 }
 
 impl Definition {
@@ -68,21 +99,48 @@ impl Definition {
         } else {
             format!("({})", body.trim())
         };
-        Some((name.to_owned(), Self { parameters, body }))
+        let definition = Self {
+            parameters,
+            body,
+            templates: Mutex::default(),
+        };
+        Some((name.to_owned(), definition))
     }
 
-    fn apply(&self, arguments: &[&str]) -> Option<String> {
-        let argument_for = |name: &str| {
-            let index = self.parameters.iter().position(|known| known == name)?;
-            Some(arguments[index].to_owned())
-        };
+    fn apply(&self, arguments: &[&str], schema: SchemaTraits) -> Option<String> {
+        if arguments.len() != self.parameters.len() {
+            return None;
+        }
 
-        (arguments.len() == self.parameters.len())
-            .then(|| replace_parameters(&self.body, argument_for))
+        let template = self.template(schema);
+        let mut sql = String::with_capacity(template.len());
+        let mut parts = template.split(MARK);
+        while let Some(text) = parts.next() {
+            sql.push_str(text);
+            if let Some(index) = parts.next() {
+                sql.push_str(arguments[index.parse::<usize>().ok()?]);
+            }
+        }
+        Some(sql)
+    }
+
+    /// No macro calls itself, so holding the lock during the expansion can't deadlock.
+    fn template(&self, schema: SchemaTraits) -> Arc<str> {
+        let mark = |name: &str| {
+            let index = self.parameters.iter().position(|known| known == name)?;
+            Some(format!("{MARK}{index}{MARK}"))
+        };
+        let build = || expand_for(&replace_parameters(&self.body, mark), schema).into();
+
+        let mut templates = self
+            .templates
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        templates.entry(schema).or_insert_with(build).clone()
     }
 }
 
-type BuiltIn = fn(&[&str], &Capabilities) -> Option<String>;
+type BuiltIn = fn(&[&str], SchemaTraits) -> Option<String>;
 
 /// Returns the function that expands the built-in macro `name`.
 ///
@@ -114,23 +172,11 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "hold_instance" => |_, _| Some(format!("uuid '{HOLD_INSTANCE}'")),
         "aside_hold_instance" => |_, _| Some(format!("uuid '{ASIDE_HOLD_INSTANCE}'")),
         "aside_mark" => |_, _| Some(format!("timestamptz '{}'", SET_ASIDE_MARK.rfc3339())),
-        "recovery_follows_message" => {
-            |_, schema| Some(schema.recovery_rules().follows_message.to_string())
-        }
-        "reveals_damaging_retries" => {
-            |_, schema| Some(schema.reveals_damaging_retries().to_string())
-        }
-        "has_commit_sequences" => |_, schema| {
-            Some(
-                schema
-                    .has_column("wh_event_store", "commit_sequence")
-                    .to_string(),
-            )
-        },
-        "orders_by_version" => |_, schema| Some(schema.orders_by_version().to_string()),
-        "sweep_keeps_held" => {
-            |_, schema| Some(schema.recovery_rules().sweep_keeps_held.to_string())
-        }
+        "recovery_follows_message" => |_, it| Some(it.recovery_follows_message.to_string()),
+        "reveals_damaging_retries" => |_, it| Some(it.reveals_damaging_retries.to_string()),
+        "has_commit_sequences" => |_, it| Some(it.has_commit_sequences.to_string()),
+        "orders_by_version" => |_, it| Some(it.orders_by_version.to_string()),
+        "sweep_keeps_held" => |_, it| Some(it.sweep_keeps_held.to_string()),
         _ => return None,
     })
 }
@@ -172,6 +218,10 @@ fn max_recoveries(reason: &str) -> Option<String> {
 
 /// Expands the macros in SQL that has no comments.
 pub(super) fn expand(sql: &str, schema: &Capabilities) -> String {
+    expand_for(sql, SchemaTraits::of(schema))
+}
+
+fn expand_for(sql: &str, schema: SchemaTraits) -> String {
     let is_in_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
     let mut expanded = String::with_capacity(sql.len());
 
@@ -179,7 +229,7 @@ pub(super) fn expand(sql: &str, schema: &Capabilities) -> String {
     while let Some((before, after)) = rest.split_once('(') {
         let (before_name, name) = before.split_at(before.trim_end_matches(is_in_name).len());
         if let Some((replacement, after_call)) = substitute_call(name, after, schema) {
-            expanded.extend([before_name, &expand(&replacement, schema)]);
+            expanded.extend([before_name, &replacement]);
             rest = after_call;
         } else {
             expanded.extend([before, "("]);
@@ -195,16 +245,21 @@ pub(super) fn expand(sql: &str, schema: &Capabilities) -> String {
 fn substitute_call<'s>(
     name: &str,
     sql: &'s str,
-    schema: &Capabilities,
+    schema: SchemaTraits,
 ) -> Option<(String, &'s str)> {
-    if let Some(definition) = DEFINITIONS.get(name) {
-        let (arguments, rest) = split_arguments(sql)?;
-        return Some((definition.apply(&arguments)?, rest));
+    let (definition, built_in) = (DEFINITIONS.get(name), built_in(name));
+    if definition.is_none() && built_in.is_none() {
+        return None;
     }
 
-    let built_in = built_in(name)?;
     let (arguments, rest) = split_arguments(sql)?;
-    Some((built_in(&arguments, schema)?, rest))
+    let arguments = Vec::from_iter(arguments.iter().map(|it| expand_for(it, schema)));
+    let arguments = Vec::from_iter(arguments.iter().map(String::as_str));
+    let replacement = match definition {
+        Some(definition) => definition.apply(&arguments, schema),
+        None => built_in?(&arguments, schema),
+    };
+    Some((replacement?, rest))
 }
 
 /// Splits the SQL after an opening parenthesis into the arguments and what follows the closing one.
@@ -262,6 +317,18 @@ mod tests {
             expanded("has_status(d, 'recovered', 'given-up')"),
             "(d.recovery_status IN (3, 4))"
         );
+    }
+
+    #[test]
+    fn each_kind_of_schema_gets_its_own_expansion() {
+        let column = "recovered_from_dead_letter_id".to_owned();
+        let newer = Capabilities {
+            tables: [("wh_outbox".to_owned(), [column].into())].into(),
+            ..Capabilities::default()
+        };
+
+        assert!(expanded("is_back_in_queue(a)").starts_with("(false AND (a."));
+        assert!(expand("is_back_in_queue(b)", &newer).starts_with("(true AND (b."));
     }
 
     #[test]
