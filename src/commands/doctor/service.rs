@@ -40,6 +40,13 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Docto
         service,
         findings: Vec::new(),
     };
+    // Every other check would fail with the same error.
+    if let Err(error) = checker.read(async |_| Ok(())).await
+        && error.status() == ExitStatus::Schema
+    {
+        return recover_from_error("era", Err(error));
+    }
+
     checker.check_version().await?;
     checker.check_setup(&configured).await?;
     checker.check_roles().await?;

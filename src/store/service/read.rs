@@ -138,7 +138,7 @@ pub(in crate::store) fn require_service(
     }
 
     if !capabilities.service.is_empty() {
-        return Ok(());
+        return capabilities.require_library_tables();
     }
 
     if capabilities.services.is_empty() {

@@ -89,3 +89,27 @@ async fn an_empty_histogram_mentions_candidates_that_are_not_marked_as_failed() 
         .await;
     screens.add(&read(&db, "poison histogram").expect_status(0));
 }
+
+#[suite::test]
+async fn tables_that_were_created_by_hand_get_one_error() {
+    let db = TestDatabase::empty().await;
+    db.execute(
+        "CREATE TABLE public.wh_outbox (message_id uuid PRIMARY KEY, attempts int, error text);
+         CREATE TABLE public.wh_dead_letters (id uuid PRIMARY KEY, error_text text)",
+    )
+    .await;
+
+    let mut screens = Screens::new();
+    let overview = run_as_owner(&db, "overview").expect_status(7);
+    screens.add(&overview);
+    for line in ["dlq list", "poison list", "replay --all --dry-run"] {
+        let output = run_as_owner(&db, line).expect_status(7);
+        assert_eq!(output.stderr, overview.stderr);
+    }
+
+    let doctor = run_as_owner(&db, "doctor -o json").json();
+    let findings = doctor["data"].as_array().unwrap().iter();
+    let problems = Vec::from_iter(findings.filter(|finding| finding["status"] == "problem"));
+    assert_eq!(problems.len(), 1, "{doctor}");
+    assert!(problems[0].to_string().contains("--stand-alone"));
+}

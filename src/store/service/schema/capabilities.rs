@@ -57,6 +57,38 @@ const REQUEUE_COLUMNS: [(&str, &[&str]); 3] = [
     ),
 ];
 
+/// Some of the columns that every version of these tables has, and that a hand-made one often lacks.
+const CORE_COLUMNS: [(&str, &[&str]); 2] = [
+    (
+        "wh_outbox",
+        &[
+            "message_id",
+            "stream_id",
+            "status",
+            "attempts",
+            "error",
+            "failure_reason",
+            "scheduled_for",
+            "instance_id",
+            "lease_expiry",
+            "partition_number",
+        ],
+    ),
+    (
+        "wh_dead_letters",
+        &[
+            "dead_letter_id",
+            "source_table",
+            "source_id",
+            "envelope",
+            "failure_reason",
+            "dead_lettered_at",
+            "recovery_status",
+            "operator_disposition",
+        ],
+    ),
+];
+
 impl Capabilities {
     pub fn has_table(&self, table: &str) -> bool {
         assert_probed(table);
@@ -245,6 +277,36 @@ impl Capabilities {
             "run {} and {}, which work without dead letters",
             command!("poison list"),
             command!("stream blocked")
+        )))
+    }
+
+    /// Fails if someone has created tables with the library's names by hand. Each command would
+    /// otherwise report one missing column, and the next try another.
+    ///
+    /// Every version of the library registers its instances and stores events, so a schema with
+    /// both tables may be that of a newer one.
+    pub fn require_library_tables(&self) -> Result<()> {
+        if self.has_table("wh_service_instances") && self.has_table("wh_event_store") {
+            return Ok(());
+        }
+
+        let lacking = CORE_COLUMNS.iter().find_map(|(table, columns)| {
+            let missing = columns.iter().filter(|it| !self.has_column(table, it));
+            let missing = Vec::from_iter(missing.copied());
+            (self.has_table(table) && !missing.is_empty()).then_some((table, missing))
+        });
+        let Some((table, missing)) = lacking else {
+            return Ok(());
+        };
+
+        Err(Error::schema(format!(
+            "the tables in schema '{}' aren't those of the Whizbang library: {table} lacks {}",
+            self.service,
+            missing.join(", ")
+        ))
+        .hint(format!(
+            "to create the library's tables, run {} in an empty database",
+            command!("migrate run --stand-alone")
         )))
     }
 
