@@ -13,7 +13,6 @@ use crate::output::format::{Entry, Mark, NextStep, Screen, Text, Tone};
 use crate::session::context::Context;
 use crate::store::operator::lock_holders::LockWaiter;
 use crate::store::operator::migrate::{self, MigrationStatus, StandAlonePlan, StandAloneTask};
-use crate::store::service::schema::privileges;
 use crate::store::{OperationResult, Store};
 
 #[derive(Args, Clone, Debug)]
@@ -153,19 +152,18 @@ pub(super) fn note_missing_service(context: &mut Context<'_>, status: &Migration
     }
 }
 
-/// Adds hints about the grant that a failed migration lacked, or the sessions that blocked it.
+/// Says who should run a migration that was denied, or which sessions blocked it.
+///
+/// It doesn't suggest a grant. The role that creates our schema owns the audit log, and no approval
+/// rule applies to it.
 async fn explain_failure(store: &mut Store, error: Error) -> Error {
-    if error.status() != ExitStatus::Forbidden {
-        return store.with_lock_holders(LockWaiter::Migration, error).await;
+    if error.status() == ExitStatus::Forbidden {
+        return error.hint(
+            "or run it as the owner of the service's schema, and not as an on-call role, which \
+             would then own the audit log",
+        );
     }
-
-    let grant = store
-        .read_without_service(async |tx| privileges::fetch_missing_create_grant(tx).await)
-        .await;
-    match grant {
-        Ok(Some(grant)) => error.hint(format!("or ask the database's owner to run `{grant}`")),
-        Ok(None) | Err(_) => error,
-    }
+    store.with_lock_holders(LockWaiter::Migration, error).await
 }
 
 /// Fails if `pending` differs from `--expect`, if this role can't alter our schema, or if the

@@ -91,7 +91,7 @@ fn the_documented_steps_need_no_superuser() {
     server
         .shell("orders_owner", "whizbang migrate run --reason x --yes")
         .expect_status(9)
-        .assert_stderr_contains("GRANT CREATE ON DATABASE orders TO orders_owner;");
+        .assert_stderr_contains("the owner of the service's schema");
 
     server.follow_the_page();
 

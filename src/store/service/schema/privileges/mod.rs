@@ -27,12 +27,6 @@ queries! {
 
     // The current role, to name in suggested GRANT statements.
     ROLE = ["SELECT current_user::text AS role"];
-
-    // The grant that the current role needs to create our schema, if it needs one.
-    MISSING_CREATE_GRANT = ["
-        SELECT format('GRANT CREATE ON DATABASE %I TO %I', current_database(), current_user) AS sql
-        WHERE to_regnamespace('whizbang_operator') IS NULL
-          AND NOT has_database_privilege(current_database(), 'CREATE')"];
 }
 
 /// A privilege that a verb needs on an existing object.
@@ -529,19 +523,6 @@ pub async fn fetch_current_role(tx: &mut ReadTx<'_>) -> Result<String> {
         .fetch_one("read the current role", statement(ROLE))
         .await?;
     Ok(row.role)
-}
-
-#[derive(FromRow)]
-struct CreateGrantRow {
-    sql: String,
-}
-
-/// Returns the GRANT statement that the session's role needs to create our schema, if any.
-pub async fn fetch_missing_create_grant(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
-    let mut rows: Vec<CreateGrantRow> = tx
-        .fetch_all("read the privileges", statement(MISSING_CREATE_GRANT))
-        .await?;
-    Ok(rows.pop().map(|row| format!("{};", row.sql)))
 }
 
 /// Returns the GRANT statements that the session's role still needs for a verb.
