@@ -78,7 +78,8 @@ fn draw_rule(row: &ClassificationRow) -> Option<Screen> {
             lines.extend(exception.map(|name| format!("exception = \"{name}\"")));
             lines.push(format!("error_contains = \"{phrase}\""));
             "If this error is always final, a rule in your team's configuration file lets a job \
-             refund such sagas:"
+             refund such sagas. It matches every error with these words, even one that goes on \
+             with \"try again later\", so include the provider's reason:"
         }
         _ => return None,
     };

@@ -192,10 +192,7 @@ impl ReconcileArgs {
             .await?;
         if is_outage {
             report::print(context, &run, &result, prober, RepairIntent::Refuse)?;
-            let outage = describe_outage(&result, prober, limits);
-            context.console.warn(&outage);
-            report_news(context, &StepNews::from_iter([as_sentence(&outage)]));
-            return Ok(ExitStatus::Failed);
+            return Ok(report_outage(context, &result, prober, limits));
         }
 
         check_expected(result.proposed_count(), self.change.expect)?;
@@ -282,6 +279,18 @@ impl ReconcileArgs {
             max_cases: usize::try_from(self.limit).unwrap_or(usize::MAX),
         }
     }
+}
+
+fn report_outage(
+    context: &mut Context<'_>,
+    result: &Reconciliation,
+    prober: Prober,
+    limits: ReconcileLimits,
+) -> ExitStatus {
+    let outage = describe_outage(result, prober, limits);
+    context.console.warn(&outage);
+    report_news(context, &StepNews::from_iter([as_sentence(&outage)]));
+    ExitStatus::Failed
 }
 
 fn describe_outage(result: &Reconciliation, prober: Prober, limits: ReconcileLimits) -> String {

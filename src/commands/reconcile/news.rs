@@ -13,7 +13,9 @@ use crate::domain::change::ItemResult;
 use crate::domain::runbook::StepNews;
 use crate::domain::saga::money::{MoneyTotals, format_money};
 use crate::domain::saga::need::{NeedKind, UNFINISHED_COMPENSATION};
-use crate::domain::saga::repair::{NextRepairStep, RepairProposal, RepairState};
+use crate::domain::saga::repair::{
+    NextRepairStep, RepairProposal, RepairState, is_nothing_captured,
+};
 use crate::domain::saga::{SagaDefinition, UnlistedState};
 
 const MAX_NAMED_SAGAS: usize = 5;
@@ -74,13 +76,8 @@ fn describe_unlisted(kind: &str, state: UnlistedState<'_>, mut cases: Vec<&SagaC
 
 /// Sums up the refunds that this run has made, by what the probes reported just before.
 pub(super) fn describe_payments(kind: &str, cases: &[SagaCase]) -> Option<String> {
-    let sum_up = |states: &[RepairState]| {
-        let was_paid = |case: &&SagaCase| {
-            let state = case.repair_report.as_ref().and_then(|report| report.state);
-            case.is_compensation_proposed()
-                && case.may_be_paid()
-                && state.is_some_and(|state| states.contains(&state))
-        };
+    let sum_up = |wanted: RefundProgress| {
+        let was_paid = |case: &&SagaCase| RefundProgress::of(case) == Some(wanted);
         let paid = Vec::from_iter(cases.iter().filter(was_paid).filter_map(SagaCase::facts));
 
         let mut total = MoneyTotals::default();
@@ -95,14 +92,14 @@ pub(super) fn describe_payments(kind: &str, cases: &[SagaCase]) -> Option<String
         (!paid.is_empty()).then_some((total, sagas))
     };
 
-    let confirmed = sum_up(&[RepairState::Done]).map(|(total, sagas)| {
+    let confirmed = sum_up(RefundProgress::Confirmed).map(|(total, sagas)| {
         if total.has_amounts() {
             format!("Refunded {total} for {sagas}.")
         } else {
             format!("Compensated {sagas}, for which no probe reports a sum.")
         }
     });
-    let pending = sum_up(&[RepairState::Made, RepairState::Unknown]).map(|(total, sagas)| {
+    let pending = sum_up(RefundProgress::Requested).map(|(total, sagas)| {
         if total.has_amounts() {
             format!("Asked to refund {total} for {sagas}, which is not confirmed yet.")
         } else {
@@ -112,6 +109,29 @@ pub(super) fn describe_payments(kind: &str, cases: &[SagaCase]) -> Option<String
 
     let sentences = Vec::from_iter(confirmed.into_iter().chain(pending));
     (!sentences.is_empty()).then(|| sentences.join(" "))
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RefundProgress {
+    Requested,
+    Confirmed,
+}
+
+impl RefundProgress {
+    /// This goes by the money, which can be back although the repair as a whole has failed.
+    fn of(case: &SagaCase) -> Option<Self> {
+        if !case.is_compensation_proposed() || !case.may_be_paid() {
+            return None;
+        }
+
+        let report = case.repair_report.as_ref()?;
+        match report.state? {
+            RepairState::Done => Some(Self::Confirmed),
+            _ if report.is_nothing_captured => Some(Self::Confirmed),
+            RepairState::Made | RepairState::Unknown => Some(Self::Requested),
+            _ => None,
+        }
+    }
 }
 
 /// Names the sagas with the most money, and counts the others.
@@ -188,6 +208,8 @@ fn compare_money(a: &SagaCase, b: &SagaCase) -> Ordering {
 #[derive(strum::IntoStaticStr)]
 enum Setback {
     Failed,
+    /// The repair has failed, but the customer is owed nothing.
+    FailedWithoutDebt,
     Refused,
     SilentProbe(String),
     /// What it needs because of one of its messages, and why.
@@ -198,11 +220,19 @@ enum Setback {
 impl Setback {
     fn of(case: &SagaCase) -> Option<Self> {
         let next_step = case.open_repair.as_ref().map(|it| it.next_step());
+        let report = case.repair_report.as_ref();
+        let is_settled = report.is_some_and(|it| it.is_nothing_captured);
+        let failed = if is_settled || is_nothing_captured(&case.answers) {
+            Self::FailedWithoutDebt
+        } else {
+            Self::Failed
+        };
+
         match &case.repair_report {
             // `check` reports the repairs that await approval, and the findings of ended sagas.
             Some(report) if report.outcome.result == ItemResult::Done || report.is_open => None,
-            Some(report) if report.outcome.result == ItemResult::Failed => Some(Self::Failed),
-            None if next_step == Some(NextRepairStep::Human) => Some(Self::Failed),
+            Some(report) if report.outcome.result == ItemResult::Failed => Some(failed),
+            None if next_step == Some(NextRepairStep::Human) => Some(failed),
             _ if !case.may_be_paid() => None,
             Some(_) => Some(Self::Refused),
             None if case.is_only_watched() => None,
@@ -233,6 +263,10 @@ impl Setback {
         match self {
             Self::Failed => {
                 "a decision, because its repair has failed, and no job will retry it".to_owned()
+            }
+            Self::FailedWithoutDebt => {
+                "a decision, because its repair is incomplete. No money is left to refund"
+                    .to_owned()
             }
             Self::Refused => "a decision, because its repair was refused".to_owned(),
             Self::SilentProbe(probe) => {

@@ -60,16 +60,17 @@ pub(super) const OTHER_FORMAT: &[&str] = &[
     "dtd is prohibited",
 ];
 
-/// The other side declined the request for a business reason.
+/// The other side declined the request for a business reason. The phrases that give that reason
+/// come first, because they are the better evidence.
 pub(super) const DECLINED: &[&str] = &[
-    "card declined",
-    "card was declined",
-    "payment declined",
-    "payment was declined",
     "insufficient funds",
     "insufficient_funds",
     "do not honor",
     "do_not_honor",
+    "card declined",
+    "card was declined",
+    "payment declined",
+    "payment was declined",
 ];
 
 /// The message is too large for its broker, or a stored document can't be read, so retrying cannot

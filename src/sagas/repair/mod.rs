@@ -55,6 +55,8 @@ pub struct RepairReport {
     pub is_open: bool,
     /// `None` unless this attempt ran the statement or command.
     pub call: Option<CallOutcome>,
+    /// Whether the probes afterwards showed that no money is left, even if another step remains.
+    pub is_nothing_captured: bool,
 }
 
 #[derive(Clone, Copy)]

@@ -17,7 +17,7 @@ use crate::domain::saga::Saga;
 use crate::domain::saga::closed::INCLUDE_CLOSED_SAGAS;
 use crate::domain::saga::repair::{
     ParticipantAnswer, RepairFacts, RepairKey, RepairPreview, RepairResult, RepairState,
-    SagaRepair, StepFacts,
+    SagaRepair, StepFacts, is_nothing_captured,
 };
 use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::{command, quote};
@@ -150,6 +150,7 @@ impl AttemptResult {
             outcome: build_outcome(task, key, self),
             is_open: false,
             call: self.call,
+            is_nothing_captured: is_nothing_captured(&self.after),
         }
     }
 

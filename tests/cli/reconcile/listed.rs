@@ -5,7 +5,7 @@ use uuid::Uuid;
 
 use super::guesses::prompt_config;
 use super::posts::Team;
-use super::quiet::{insert_sagas, run_job, undecided};
+use super::quiet::{insert_sagas, run_job, ship, undecided};
 use super::{APPLY, reconcile};
 use crate::saga::repair::{REFUND, insert_captured_checkout};
 use crate::saga::{rows, saga_with};
@@ -123,16 +123,22 @@ async fn the_offered_rule_does_not_refund_a_timeout_of_the_same_form(db: TestDat
 
 #[suite::test(era(EPlus))]
 async fn an_offered_rule_is_about_one_type_and_one_reason(db: TestDatabase) {
-    let [wrapped, plain, other_type, unknown, refused] = insert_sagas(&db).await;
+    let [wrapped, plain, other_type, unknown, refused, later] = insert_sagas(&db).await;
     let fail = async |saga, name: &str, error: &str| {
         let letter = undecided(saga).message_type(&format!("Shop.{name}, Shop"));
         db.insert(letter.error(error)).await
     };
-    let decline = "Shop.BankException: Insufficient funds";
+    let decline = "Shop.BankException: Payment declined: Insufficient funds";
     let wrapper = format!("System.AggregateException: One or more errors occurred. ---> {decline}");
     let answer = |reason| format!(r#"BankException: It answered {{"reason":"{reason}"}}"#);
     let declined = fail(wrapped, "Capture", &wrapper).await;
     fail(plain, "Capture", decline).await;
+    fail(
+        later,
+        "Capture",
+        "Shop.BankException: Payment declined: try again later",
+    )
+    .await;
     fail(other_type, "BuyLabel", &wrapper).await;
     let unknown = fail(unknown, "Capture", &answer("Acquirer Error")).await;
     let refused = fail(refused, "Capture", &answer("FRAUD")).await;
@@ -199,6 +205,22 @@ async fn the_post_has_the_refunds_and_the_largest_paid_sagas(db: TestDatabase) {
     stuck.assert_stdout_contains("952.50");
     let last = stuck.stdout.lines().rfind(|line| line.starts_with("ID "));
     assert!(last.unwrap().ends_with(&cart.to_string()), "{last:?}");
+}
+
+#[suite::test(era(EPlus))]
+async fn a_refund_that_was_paid_is_posted_although_another_step_remains(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    let [saga] = insert_sagas(&db).await;
+    ship(&db, saga).await;
+    let config = prompt_config().replace("irreversible = true", "").replace(
+        "sum(amount) AS captured",
+        "coalesce(sum(amount), 0) AS captured",
+    );
+
+    let problems = team.run_job("the parcel remains", &config, JOB);
+
+    assert!(team.posts[0]["notes"][0].to_string().contains("Refunded"));
+    assert!(details(&problems[0])[0].contains("No money"));
 }
 
 #[suite::test(era(EPlus))]

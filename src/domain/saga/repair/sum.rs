@@ -21,6 +21,12 @@ impl ParticipantAnswer {
     }
 }
 
+/// Whether the participants report sums, and none of them holds any money.
+pub fn is_nothing_captured(answers: &[ParticipantAnswer]) -> bool {
+    let sums = answers.iter().filter_map(ParticipantAnswer::captured);
+    sums.map(Amount::is_positive).max() == Some(false)
+}
+
 impl RepairFacts {
     /// The sum of the steps that are done, or `None` if no probe reports one.
     ///
