@@ -42,6 +42,8 @@ struct ServiceShare {
 struct ProfileGroups {
     rows: Vec<InService<ErrorLine>>,
     steps: Vec<NextStep>,
+    /// The command that shows this database's groups, with those suggestions.
+    own_screen: NextStep,
 }
 
 impl DlqGroupsArgs {
@@ -74,10 +76,15 @@ impl DlqGroupsArgs {
                 context.console.note(&note);
             }
             partial_reads::warn(context);
-            Ok(ProfileGroups { rows, steps })
+            let own_screen = command!("dlq groups{}", self.filter.format_flags(&[]));
+            Ok(ProfileGroups {
+                rows,
+                steps,
+                own_screen: NextStep::new(&own_screen, "see what to do in this service"),
+            })
         });
 
-        let mut steps = choose_steps(&answers);
+        let mut steps = choose_steps(&answers, self.groups.limit() as usize);
         let mut groups = merge_by_signature(answers);
         let group_count = groups.len();
         let total = groups.iter().map(FleetGroup::count).sum::<i64>();
@@ -126,8 +133,12 @@ impl DlqGroupsArgs {
 
 /// Takes the suggestions of the database with the most decisions to make. It skips a database if
 /// one of its errors looks quiet there but still occurs elsewhere.
-fn choose_steps(answers: &[FleetAnswer<ProfileGroups>]) -> Vec<NextStep> {
+///
+/// If `limit` cuts the table, they could change groups that aren't shown, so it only points to that
+/// database's own screen.
+fn choose_steps(answers: &[FleetAnswer<ProfileGroups>], limit: usize) -> Vec<NextStep> {
     let all_lines = answers.iter().flat_map(|answer| &answer.value.rows);
+    let is_cut = BTreeSet::from_iter(all_lines.clone().map(|line| line.signature)).len() > limit;
     let failing = all_lines.filter(|line| line.activity().calls_for_waiting());
     let failing = BTreeSet::from_iter(failing.map(|line| line.signature));
     let is_informed = |line: &InService<ErrorLine>| {
@@ -144,7 +155,13 @@ fn choose_steps(answers: &[FleetAnswer<ProfileGroups>]) -> Vec<NextStep> {
                 .map(|line| line.needs_decision())
                 .sum::<i64>()
         })
-        .map_or_else(Vec::new, |profile| profile.steps.clone())
+        .map_or_else(Vec::new, |profile| {
+            if is_cut {
+                vec![profile.own_screen.clone()]
+            } else {
+                profile.steps.clone()
+            }
+        })
 }
 
 /// Merges the groups of all services by signature, largest first.
