@@ -81,9 +81,7 @@ impl TourStep {
         database: &DemoDatabase,
         can_prompt: bool,
     ) -> Result<Vec<String>> {
-        let words = ["--profile", "demo"].into_iter();
-        let words = words.chain(self.command.split(' '));
-        let mut args: Vec<String> = words.map(str::to_owned).collect();
+        let mut args: Vec<String> = self.command.split(' ').map(str::to_owned).collect();
 
         if let Some(subject) = self.subject {
             let id = incident::fetch_id(database, subject).await?;

@@ -23,6 +23,8 @@ use crate::platform::signals::SignalListener;
 /// database.
 const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
 
+const PROFILE_VARIABLE: &str = "WHIZBANG_PROFILE";
+
 const WATCH: &str = "--profile demo watch";
 
 /// Runs the tour. However it ends, the demo keeps running with the changes made so far.
@@ -63,11 +65,14 @@ async fn run_steps(
             ));
         }
 
-        let args = tokio::select! {
+        let mut args = tokio::select! {
             biased;
             _ = interrupt.recv() => return Err(interrupted_error()),
             args = step.fetch_args(database, console.is_interactive()) => args?,
         };
+        if !is_demo_selected() {
+            args.splice(..0, ["--profile", "demo"].map(str::to_owned));
+        }
         let title = format!("[{number}/{}] {}", STEPS.len(), step.explanation);
         console.show(Screen::with_headline(title).line(format_as_typed(&args)))?;
 
@@ -93,6 +98,12 @@ async fn run_steps(
     }
 
     offer_triage(console).await
+}
+
+/// Whether the user's shell selects the demo. Otherwise the lines of the tour need `--profile`, so
+/// that pasting one can't change another database.
+pub(super) fn is_demo_selected() -> bool {
+    env::var_os(PROFILE_VARIABLE).is_some_and(|profile| profile == "demo")
 }
 
 fn wants_to_continue(console: &mut Console) -> Result<bool> {
@@ -124,6 +135,9 @@ fn spawn(console: &Console, args: &[impl AsRef<str>]) -> Result<Child> {
         if is_setting && !INHERITED_VARIABLES.contains(&text.as_ref()) {
             command.env_remove(&name);
         }
+    }
+    if is_demo_selected() {
+        command.env(PROFILE_VARIABLE, "demo");
     }
 
     Ok(command.spawn().context("could not run whizbang")?)

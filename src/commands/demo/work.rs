@@ -87,7 +87,11 @@ pub(super) async fn run(
         console.emit(&KIND, &[tally], None, &Map::new())?;
     }
 
-    let overview = command!("overview --profile demo");
+    let overview = if super::tour::is_demo_selected() {
+        command!("overview")
+    } else {
+        command!("overview --profile demo")
+    };
     console.suggest([NextStep::new(&overview, "see what is left")]);
     Ok(ExitStatus::Ok)
 }

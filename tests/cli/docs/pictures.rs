@@ -69,19 +69,21 @@ fn film_tour(demo: &Demo) -> Vec<Scene> {
 
     // The first screen begins with the tour, and not with the start of the server.
     let program = demo.command(&["demo", "--quiet"]);
+    let program = program.env("WHIZBANG_PROFILE", "demo");
     let mut tour = program.spawn_on_terminal_with_size(30, 100);
 
+    // Each scene lasts about as long as it takes to read its new lines.
     let mut scenes = Vec::new();
     for (prompt, seconds, keys) in [
-        (PAUSE, 4.0, "\r"),
-        (PAUSE, 3.5, "\r"),
+        (PAUSE, 15.0, "\r"),
+        (PAUSE, 12.0, "\r"),
         ("Reason", 0.0, "the broker is back\r"),
-        ("? explains]", 6.0, "o\r"),
-        (PAUSE, 3.5, "\r"),
+        ("? explains]", 18.0, "o\r"),
+        (PAUSE, 10.0, "\r"),
+        (PAUSE, 18.0, "\r"),
+        (PAUSE, 10.0, "\r"),
         (PAUSE, 6.0, "\r"),
-        (PAUSE, 3.5, "\r"),
-        (PAUSE, 2.0, "\r"),
-        ("[y/N]", 7.0, "n\r"),
+        ("[y/N]", 12.0, "n\r"),
     ] {
         tour.expect(prompt);
         tour.wait_for_raw_mode();
