@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 use regex_lite::Regex;
 use uuid::Uuid;
 
-use crate::demo::Demo;
+use super::stage::Stage;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::redact::{for_comparison, number_ids};
@@ -30,10 +30,15 @@ fn read_pages() -> Vec<(PathBuf, String)> {
         .flatten()
         .map(|entry| entry.unwrap().path());
     let pages = docs.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
-    let all = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md"]
-        .map(|name| root().join(name))
-        .into_iter()
-        .chain(pages);
+    let all = [
+        "README.md",
+        "CONTRIBUTING.md",
+        "CHANGELOG.md",
+        "SECURITY.md",
+    ]
+    .map(|name| root().join(name))
+    .into_iter()
+    .chain(pages);
 
     all.map(|path| (path.clone(), std::fs::read_to_string(path).unwrap()))
         .collect()
@@ -104,7 +109,7 @@ fn split_command(command: &str) -> Vec<String> {
 }
 
 /// Returns what follows the prompt in a line, if it has one.
-fn find_answer(line: &str) -> Option<&str> {
+pub(super) fn find_answer(line: &str) -> Option<&str> {
     let prompts = ["Reason:", "[y/N]", "? explains]"];
     let (_, answer) = prompts.iter().find_map(|it| line.split_once(it))?;
     Some(answer.trim())
@@ -114,7 +119,7 @@ fn find_answer(line: &str) -> Option<&str> {
 /// output.
 fn run_example(program: Whizbang, command: &str, shown: &str) -> String {
     let program = program
-        .env("WHIZBANG_ACTOR", "maria@oncall-2")
+        .env("WHIZBANG_ACTOR", "you@laptop")
         .env("NO_COLOR", "1");
     let words = split_command(command);
     assert_eq!(words[0], "whizbang", "{command}");
@@ -122,7 +127,9 @@ fn run_example(program: Whizbang, command: &str, shown: &str) -> String {
     let is_whole_id = |word: &String| Uuid::parse_str(word).is_ok();
     assert!(!words.iter().any(is_whole_id), "ids differ in each demo");
 
-    let mut terminal = program.args(&words[1..]).spawn_on_terminal();
+    // Dropping the program would delete its folder.
+    let program = program.args(&words[1..]);
+    let mut terminal = program.spawn_on_terminal();
     let mut answers = shown.lines().filter_map(find_answer);
     while let Some(prompt) = terminal.wait_for_last_line(|line| find_answer(line) == Some("")) {
         terminal.send_line(answers.next().expect(&prompt));
@@ -163,27 +170,49 @@ fn normalizing_removes_only_ids_and_times() {
 }
 
 /// Runs the examples of a page on an incident of their own.
-fn check_on_demo(name: &str) {
-    let demo = Demo::new();
-    demo.run(&["demo", "start"]).expect_status(0);
+fn check_on_demo(name: &str) -> Stage {
+    let stage = Stage::for_page(name);
     check_examples(
         name,
-        || demo.command(&[]).env("WHIZBANG_PROFILE", "demo"),
+        || stage.program(),
         |_| {},
+        |text| stage.generalize(text),
     );
+    stage
 }
 
+/// Keeps as many paragraphs as the page shows, if it ends the output with [`ELLIPSIS`].
+fn cut_like(shown: &str, printed: String) -> String {
+    let Some(kept) = shown.strip_suffix(ELLIPSIS) else {
+        return printed;
+    };
+    let paragraphs = printed.split_inclusive("\n\n");
+    String::from_iter(paragraphs.take(kept.matches("\n\n").count())) + ELLIPSIS
+}
+
+const ELLIPSIS: &str = "[…]\n";
 const INSTALLATION: &str = "docs/install.md";
 
 #[suite::test]
 async fn the_walk_from_an_empty_database_is_true() {
     let db = TestDatabase::empty().await;
     let run_sql = |sql: &str| drop(db.psql(sql).expect_status(0));
-    check_examples(INSTALLATION, || Whizbang::new(&db).by_owner(), run_sql);
+    check_examples(
+        INSTALLATION,
+        || Whizbang::new(&db).by_owner(),
+        run_sql,
+        str::to_owned,
+    );
 }
 
-/// Runs the commands and the SQL of a page one after the other.
-fn check_examples(name: &str, program: impl Fn() -> Whizbang, run_sql: impl Fn(&str)) {
+/// Runs the commands and the SQL of a page one after the other. `generalize` removes from an output
+/// what is true only of the test's server.
+fn check_examples(
+    name: &str,
+    program: impl Fn() -> Whizbang,
+    run_sql: impl Fn(&str),
+    generalize: impl Fn(&str) -> String,
+) {
     let path = root().join(name);
     let text = std::fs::read_to_string(&path).unwrap();
 
@@ -207,7 +236,8 @@ fn check_examples(name: &str, program: impl Fn() -> Whizbang, run_sql: impl Fn(&
             }
 
             let command = &command[2..];
-            let printed = run_example(program(), command, &shown);
+            let printed = generalize(&run_example(program(), command, &shown));
+            let printed = cut_like(&shown, printed);
             if normalize(&shown) != normalize(&printed) {
                 different.push(format!(
                     "$ {command}\n{printed}--- but the page has\n{shown}"
@@ -231,7 +261,7 @@ fn check_examples(name: &str, program: impl Fn() -> Whizbang, run_sql: impl Fn(&
 /// The pages that have examples, each with its test. Paths are relative to the repository.
 macro_rules! examples {
     ($($tier:ident $test:ident $page:literal)+) => {
-        const WITH_EXAMPLES: &[&str] = &[INSTALLATION, $($page),+];
+        const WITH_EXAMPLES: &[&str] = &[INSTALLATION, ALERTS, $($page),+];
         $(
             #[suite::test($tier)]
             fn $test() {
@@ -244,10 +274,35 @@ macro_rules! examples {
 examples! {
     quick the_examples_of_the_readme_are_true "README.md"
     standard the_examples_of_the_guide_are_true "docs/guide.md"
+    standard the_examples_of_access_are_true "docs/tasks/access.md"
     standard the_examples_of_approvals_are_true "docs/tasks/approve.md"
+    standard the_examples_of_assistants_are_true "docs/tasks/assistants.md"
+    standard the_examples_of_the_audit_log_are_true "docs/tasks/audit.md"
+    standard the_examples_of_automation_are_true "docs/tasks/automate.md"
     standard the_examples_of_changes_are_true "docs/tasks/change.md"
+    standard the_examples_of_connections_are_true "docs/tasks/connect.md"
+    standard the_examples_of_fleets_are_true "docs/tasks/fleets.md"
     standard the_examples_of_monitoring_are_true "docs/tasks/monitor.md"
+    standard the_examples_of_replays_are_true "docs/tasks/replay.md"
+    standard the_examples_of_reports_are_true "docs/tasks/report.md"
     standard the_examples_of_sagas_are_true "docs/tasks/sagas.md"
+    standard the_examples_of_searches_are_true "docs/tasks/search.md"
+}
+
+const ALERTS: &str = "docs/tasks/notify.md";
+
+#[suite::test]
+fn the_examples_of_alerts_are_true() {
+    let stage = check_on_demo(ALERTS);
+
+    let page = std::fs::read_to_string(root().join(ALERTS)).unwrap();
+    let (_, shown) = page.split_once("```text\n").unwrap();
+    let (shown, _) = shown.split_once("```").unwrap();
+    let posted = stage.read_post();
+    assert!(
+        normalize(&posted).starts_with(&normalize(shown)),
+        "{posted}"
+    );
 }
 
 #[suite::test(quick)]

@@ -3,3 +3,5 @@
 pub mod generated;
 mod manual;
 mod pictures;
+mod stage;
+mod walk;
