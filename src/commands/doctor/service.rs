@@ -44,7 +44,8 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Docto
     if let Err(error) = checker.read(async |_| Ok(())).await
         && error.status() == ExitStatus::Schema
     {
-        return recover_from_error("era", Err(error));
+        let finding = DoctorFinding::problem("era", error.message_with_causes());
+        return Ok(vec![finding.with_remedies(error.hints())]);
     }
 
     checker.check_version().await?;

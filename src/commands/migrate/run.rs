@@ -57,6 +57,7 @@ impl MigrateRunArgs {
             .map(|migration| migration.version)
             .collect();
 
+        warn_about_owner(context, &status);
         let installation = Installation::of(&status, stand_alone.as_ref());
         if let Some(installation) = &installation {
             change = change.screen(installation.draw_preview(flags.dry_run));
@@ -137,6 +138,18 @@ impl Installation {
     }
 }
 
+/// The role that creates our schema owns the audit log, and can remove any approval rule.
+fn warn_about_owner(context: &mut Context<'_>, status: &MigrationStatus) {
+    if let Some(owner) = &status.service_owner
+        && !status.schema_exists
+    {
+        context.console.warn(&format!(
+            "this role would own the audit log, and could bypass approvals. If it is an on-call \
+             role, run this as {owner} instead, who owns the service's tables"
+        ));
+    }
+}
+
 /// Says so if the database has no service, because every other command would then fail.
 pub(super) fn note_missing_service(context: &mut Context<'_>, status: &MigrationStatus) {
     if !status.whizbang_tables.is_empty() {
@@ -154,14 +167,14 @@ pub(super) fn note_missing_service(context: &mut Context<'_>, status: &Migration
 
 /// Says who should run a migration that was denied, or which sessions blocked it.
 ///
-/// It doesn't suggest a grant. The role that creates our schema owns the audit log, and no approval
-/// rule applies to it.
+/// It suggests no grant, because that would make this role the owner of the audit log.
 async fn explain_failure(store: &mut Store, error: Error) -> Error {
     if error.status() == ExitStatus::Forbidden {
-        return error.hint(
-            "or run it as the owner of the service's schema, and not as an on-call role, which \
-             would then own the audit log",
-        );
+        return error.without_hints().hint(format!(
+            "run it as the owner of the service's schema, who needs CREATE on the database, or \
+             give a DBA the output of {}",
+            command!("migrate plan")
+        ));
     }
     store.with_lock_holders(LockWaiter::Migration, error).await
 }

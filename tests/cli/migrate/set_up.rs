@@ -116,6 +116,20 @@ fn the_documented_steps_need_no_superuser() {
 }
 
 #[suite::test]
+fn only_a_role_that_does_not_own_the_service_is_warned_before_it_owns_the_audit_log() {
+    let server = ManagedServer::start();
+
+    for (role, is_warned) in [("database_owner", true), ("orders_owner", false)] {
+        let preview = server.shell(role, "whizbang migrate run --dry-run").stderr;
+        assert_eq!(
+            preview.contains("would own the audit log"),
+            is_warned,
+            "{preview}"
+        );
+    }
+}
+
+#[suite::test]
 fn the_grants_pipe_fails_unless_the_role_gets_every_privilege() {
     const PIPE: &str = "whizbang migrate grants --role ada | psql -1 -v ON_ERROR_STOP=1";
     const SCRIPT_FAILED: i32 = 3;

@@ -18,7 +18,7 @@ use super::operations;
 use crate::base::instant::Instant;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::operation::OperationState;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::catalog::Capabilities;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
@@ -108,6 +108,8 @@ pub struct MigrationStatus {
     pub schema_exists: bool,
     /// The role that owns its tables, unless this role has its privileges.
     pub other_owner: Option<String>,
+    /// The role that owns a service's outbox, unless this role has the privileges of such an owner.
+    pub service_owner: Option<String>,
     /// Whether row-level security is enabled on the audit log's items.
     pub has_row_security: bool,
     /// All migrations that whizbang or the database has, in their order.
@@ -221,6 +223,7 @@ pub async fn fetch_status(tx: &mut ReadTx<'_>) -> Result<MigrationStatus> {
     Ok(MigrationStatus {
         schema_exists: schemas.schema_exists,
         other_owner: schemas.other_owner,
+        service_owner: schemas.service_owner,
         has_row_security: schemas.has_row_security,
         migrations,
         whizbang_tables: schemas.whizbang_tables,
@@ -232,6 +235,7 @@ struct ExistingSchemas {
     schema_exists: bool,
     bookkeeping_exists: bool,
     other_owner: Option<String>,
+    service_owner: Option<String>,
     has_row_security: bool,
     whizbang_tables: Vec<String>,
 }
@@ -394,9 +398,7 @@ impl Store {
             None
         };
 
-        let outcomes = apply_pending(&mut transaction, &status, stand_alone.as_ref())
-            .await
-            .map_err(with_dba_hint)?;
+        let outcomes = apply_pending(&mut transaction, &status, stand_alone.as_ref()).await?;
         let result = OperationResult {
             operation_id: spec.operation_id,
             outcomes,
@@ -550,17 +552,5 @@ fn skipped_outcome(migration: &Migration) -> ItemOutcome {
         code: Some("stand-alone-refused".to_owned()),
         message: "not applied, because --stand-alone was refused".to_owned(),
         ..applied_outcome(migration)
-    }
-}
-
-fn with_dba_hint(error: Error) -> Error {
-    match error.status() {
-        ExitStatus::Forbidden => {
-            let plan = command!("migrate plan");
-            error.hint(format!(
-                "give a DBA the output of {plan}, which needs no privileges"
-            ))
-        }
-        _ => error,
     }
 }

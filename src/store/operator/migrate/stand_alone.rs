@@ -108,8 +108,8 @@ fn refuse_foreign_tables(tables: &[String]) -> StandAloneTask {
     StandAloneTask::Refuse {
         code: "whizbang-tables-exist",
         why: format!(
-            "this database has Whizbang tables that whizbang did not create in this schema \
-             ({first} and {} more)",
+            "this database has wh_* tables that whizbang did not create in this schema \
+             ({first} and {} more), so use an empty one",
             tables.len().saturating_sub(1)
         ),
     }
