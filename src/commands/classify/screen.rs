@@ -69,10 +69,13 @@ fn draw_rule(row: &ClassificationRow) -> Option<Screen> {
         // A signature masks the provider's reason, so it would also match a timeout.
         ErrorCause::Rejected => {
             let phrase = row.rejection.as_deref()?;
-            let name = phrase.to_lowercase().replace([' ', '_'], "-");
-            lines.push(format!("name = \"{name}\""));
-            lines.push(r#"verdict = "compensate""#.to_owned());
             let message_type = row.message_type.as_deref().map(short_type);
+            // Names must be unique, and a team may need this rule for several types.
+            let name = format!("{} {phrase}", message_type.as_deref().unwrap_or_default());
+            let words = name.split(|c: char| !c.is_ascii_alphanumeric());
+            let name = Vec::from_iter(words.filter(|word| !word.is_empty())).join("-");
+            lines.push(format!("name = \"{}\"", name.to_lowercase()));
+            lines.push(r#"verdict = "compensate""#.to_owned());
             lines.extend(message_type.map(|name| format!("message_type = \"{name}\"")));
             let exception = row.exceptions.first().map(|name| simple_name(name));
             lines.extend(exception.map(|name| format!("exception = \"{name}\"")));

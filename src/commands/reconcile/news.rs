@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use super::cases::{Reconciliation, SagaCase, describe_refunds, sum_amounts};
 use crate::base::amount::Amount;
 use crate::base::text::counted;
+use crate::domain::alert::MAX_TRACKED_NAMES;
 use crate::domain::change::ItemResult;
 use crate::domain::runbook::StepNews;
 use crate::domain::saga::money::{MoneyTotals, format_money};
@@ -55,8 +56,13 @@ pub(super) fn describe(definition: &SagaDefinition, reconciliation: &Reconciliat
 
     add_setbacks(&mut news, setbacks);
     for (state, cases) in unlisted {
-        news.unfinished.push(describe_unlisted(kind, state, cases));
+        // A renamed final state gets new orders every day, so they aren't news one by one.
+        let paid_count = cases.iter().filter(|case| !case.is_known_unpaid()).count();
+        news.count += paid_count as u64;
         news.subjects.push(state.to_string());
+        news.subjects
+            .extend((paid_count > 0).then(|| format!("{state} paid")));
+        news.unfinished.push(describe_unlisted(kind, state, cases));
     }
     add_backlog(&mut news, definition, reconciliation);
     news
@@ -124,7 +130,8 @@ impl RefundProgress {
             return None;
         }
 
-        let report = case.repair_report.as_ref()?;
+        // A run may also only verify what another has paid.
+        let report = case.repair_report.as_ref().filter(|it| it.call.is_some())?;
         match report.state? {
             RepairState::Done => Some(Self::Confirmed),
             _ if report.is_nothing_captured => Some(Self::Confirmed),
@@ -138,8 +145,8 @@ impl RefundProgress {
 fn add_setbacks(news: &mut StepNews, mut setbacks: Vec<(&SagaCase, Setback)>) {
     setbacks.sort_by(|(a, _), (b, _)| compare_money(b, a));
     for (case, setback) in setbacks.iter().take(MAX_NAMED_SAGAS) {
-        let currency = case.saga.as_ref().and_then(|it| it.currency.as_deref());
-        let money = money_at_stake(case).map(|sum| format!(" ({})", format_money(sum, currency)));
+        let money = money_at_stake(case).map(|sum| format_money(sum, currency_of(case)));
+        let money = money.map(|money| format!(" ({money})"));
         news.unfinished.push(format!(
             "Saga {}{} needs {}.",
             case.saga_id,
@@ -151,7 +158,11 @@ fn add_setbacks(news: &mut StepNews, mut setbacks: Vec<(&SagaCase, Setback)>) {
     let others = Vec::from_iter(setbacks.iter().skip(MAX_NAMED_SAGAS).map(|(case, _)| *case));
     if !others.is_empty() {
         let sagas = counted(others.len(), "more saga", "more sagas");
-        let worth = sum_amounts(&others).worth();
+        let mut total = MoneyTotals::default();
+        for case in others {
+            total.add(money_at_stake(case), currency_of(case));
+        }
+        let worth = total.worth();
         news.unfinished
             .push(format!("The command below also lists {sagas}{worth}."));
     }
@@ -159,7 +170,8 @@ fn add_setbacks(news: &mut StepNews, mut setbacks: Vec<(&SagaCase, Setback)>) {
     let identify = |(case, setback): &(&SagaCase, Setback)| {
         format!("{} {}", case.saga_id, <&str>::from(setback))
     };
-    news.subjects.extend(setbacks.iter().map(identify));
+    news.subjects
+        .extend(setbacks.iter().take(MAX_TRACKED_NAMES).map(identify));
 }
 
 /// Counts the sagas that a later run can repair, or that this one had no room for.
@@ -198,6 +210,10 @@ fn money_at_stake(case: &SagaCase) -> Option<Amount> {
     captured.or(case.saga.as_ref()?.amount)
 }
 
+fn currency_of(case: &SagaCase) -> Option<&str> {
+    case.saga.as_ref()?.currency.as_deref()
+}
+
 /// No exchange rates are known, so this compares the bare numbers.
 fn compare_money(a: &SagaCase, b: &SagaCase) -> Ordering {
     let [a, b] = [a, b].map(|case| money_at_stake(case).unwrap_or(Amount::ZERO));
@@ -210,6 +226,8 @@ enum Setback {
     Failed,
     /// The repair has failed, but the customer is owed nothing.
     FailedWithoutDebt,
+    /// It has been made, but the probes have been inconclusive for too long.
+    Unconfirmed,
     Refused,
     SilentProbe(String),
     /// What it needs because of one of its messages, and why.
@@ -234,6 +252,7 @@ impl Setback {
             Some(report) if report.outcome.result == ItemResult::Failed => Some(failed),
             None if next_step == Some(NextRepairStep::Human) => Some(failed),
             _ if !case.may_be_paid() => None,
+            Some(report) if report.outcome.result == ItemResult::Pending => Some(Self::Unconfirmed),
             Some(_) => Some(Self::Refused),
             None if case.is_only_watched() => None,
             None => Self::of_unattempted(case),
@@ -266,6 +285,10 @@ impl Setback {
             }
             Self::FailedWithoutDebt => {
                 "a decision, because its repair is incomplete. No money is left to refund"
+                    .to_owned()
+            }
+            Self::Unconfirmed => {
+                "a decision, because its repair may have taken effect, but isn't confirmed"
                     .to_owned()
             }
             Self::Refused => "a decision, because its repair was refused".to_owned(),

@@ -29,7 +29,7 @@ pub(super) fn build(context: &Context<'_>, run: &RunbookRun<'_>, reports: &[Step
             alert.unchecked.push(unfinished_key(&report.name));
         } else if report.result == StepResult::NotRun {
             alert.unchecked.push(report.name.clone());
-        } else if let Some(news) = news.filter(|it| !it.unfinished.is_empty())
+        } else if let Some(news) = news.filter(|it| it.has_failures || !it.unfinished.is_empty())
             && step.access.makes_change
         {
             let command = preview_command(step, &run.redactor).in_profile(context.profile_name());

@@ -20,6 +20,8 @@ use crate::base::text::truncate_width;
 
 /// The key of the problem that the command itself has failed.
 pub const COMMAND_FAILED: &str = "error";
+/// How many names one problem may have. If the history has no room for them, every run posts.
+pub const MAX_TRACKED_NAMES: usize = 200;
 const MAX_HEADLINE_WIDTH: usize = 120;
 
 /// The problems that one run of a command found.

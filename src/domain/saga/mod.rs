@@ -41,7 +41,7 @@ pub struct SagaDefinition {
     pub query: String,
     /// The timeout of each query. `None` uses the general statement timeout.
     pub timeout: Option<Duration>,
-    /// The states of a saga that is making its way. If it is empty, all other states count.
+    /// The states in which a job may repair a saga. If it is empty, any unlisted state is one.
     pub running: Vec<String>,
     /// The states in which a saga has ended.
     pub terminal: Vec<String>,

@@ -4,8 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Saga;
 use super::need::NeedKind;
-use super::repair::{ParticipantAnswer, RepairProposal, SagaRepair, steps_done};
-use crate::base::amount::Amount;
+use super::repair::{ParticipantAnswer, RepairProposal, SagaRepair, holds_money, steps_done};
 use crate::base::instant::Instant;
 use crate::base::sentences::list_in_prose;
 
@@ -47,7 +46,6 @@ impl ProbedSaga {
         let mut silent = answers
             .iter()
             .filter(|it| it.answer.unknown_reason().is_some());
-        let sums = answers.iter().filter_map(ParticipantAnswer::captured);
         Some(Self {
             at,
             revision: saga.revision(),
@@ -56,7 +54,7 @@ impl ProbedSaga {
                 _ => None,
             },
             steps_done: steps_done(answers).into_iter().map(str::to_owned).collect(),
-            is_paid: sums.map(Amount::is_positive).max(),
+            is_paid: holds_money(answers),
             silent_probe: silent.next().map(|reply| reply.probe.clone()),
             anomaly,
             is_held_up: false,
@@ -69,7 +67,7 @@ impl ProbedSaga {
         self.repair.is_some() && !self.is_held_up
     }
 
-    /// Whether a probe has reported a captured sum.
+    /// Whether a probe has reported a positive sum.
     pub fn is_paid(&self) -> bool {
         self.is_paid == Some(true)
     }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted, saga_reading};
 use crate::base::amount::Amount;
+use crate::domain::alert::MAX_TRACKED_NAMES;
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::invocation::suggest::quote;
@@ -70,7 +71,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     }
 
     // Each is a customer who is owed money, so each is news, even if the count hasn't grown.
-    let ids = failed.keys().map(|(_, id)| id.clone());
+    let ids = failed
+        .keys()
+        .take(MAX_TRACKED_NAMES)
+        .map(|(_, id)| id.clone());
     reading = reading
         .with_advice(summary, None)
         .with_alert_text(message)

@@ -61,7 +61,7 @@ pub(super) enum RetryPolicy {
 impl RetryPolicy {
     pub(super) fn for_alert(alert: &Alert, event: AlertEvent) -> Self {
         let is_reported_once = alert.problems.iter().any(|problem| problem.key.is_none());
-        if event == AlertEvent::Report || is_reported_once {
+        if event == AlertEvent::Report || is_reported_once || !alert.receipts.is_empty() {
             Self::InThisRun
         } else {
             Self::InNextRun

@@ -362,3 +362,16 @@ async fn the_healing_job_leaves_old_messages_to_a_person(db: TestDatabase) {
 
     assert_eq!(rows(&program.run())[0]["summary"]["matched"], 1);
 }
+
+#[suite::test(era(EPlus))]
+async fn a_paid_order_in_an_unlisted_state_is_news_after_a_cart(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    insert_sagas::<0>(&db).await;
+    insert_captured_checkout(&db, 1, "PAYING").await;
+    db.execute("DELETE FROM captures").await;
+    team.run_job("a cart", &with_running(), JOB);
+
+    insert_captured_checkout(&db, 2, "PAYING").await;
+
+    assert_eq!(team.run_job("a paid order", &with_running(), JOB).len(), 1);
+}

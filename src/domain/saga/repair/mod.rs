@@ -18,7 +18,7 @@ use uuid::Uuid;
 pub use self::details::ProbeDetail;
 pub use self::facts::{RepairFacts, StepAnswer, StepFacts};
 pub use self::rejection::{RepairRejection, SagaPosition};
-pub use self::sum::{CAPTURED, is_nothing_captured};
+pub use self::sum::{CAPTURED, holds_money, is_nothing_captured};
 use super::call::ProbeAnswer;
 use super::stuck::StuckCriterion;
 use super::{Saga, SagaDefinition, SagaStatus};

@@ -21,10 +21,16 @@ impl ParticipantAnswer {
     }
 }
 
-/// Whether the participants report sums, and none of them holds any money.
-pub fn is_nothing_captured(answers: &[ParticipantAnswer]) -> bool {
+/// Whether any participant holds money, or `None` if none of them reports a sum.
+pub fn holds_money(answers: &[ParticipantAnswer]) -> Option<bool> {
     let sums = answers.iter().filter_map(ParticipantAnswer::captured);
-    sums.map(Amount::is_positive).max() == Some(false)
+    sums.map(Amount::is_positive).max()
+}
+
+/// Whether the answers prove that no money is left. A silent participant may still hold some.
+pub fn is_nothing_captured(answers: &[ParticipantAnswer]) -> bool {
+    let is_known = |reply: &ParticipantAnswer| reply.answer.unknown_reason().is_none();
+    holds_money(answers) == Some(false) && answers.iter().all(is_known)
 }
 
 impl RepairFacts {
