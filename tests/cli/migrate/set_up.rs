@@ -130,6 +130,25 @@ fn only_a_role_that_does_not_own_the_service_is_warned_before_it_owns_the_audit_
 }
 
 #[suite::test]
+fn the_owner_learns_how_to_take_the_audit_log_back() {
+    let server = ManagedServer::start();
+    let allow = "psql -c 'CREATE ROLE oncall LOGIN' -c 'GRANT CREATE ON DATABASE orders TO oncall'";
+    server.shell("postgres", allow).expect_status(0);
+    let migrate = "whizbang migrate run --reason x --yes";
+    server.shell("oncall", migrate).expect_status(0);
+
+    let denied = server.shell("orders_owner", migrate).expect_status(9);
+    denied.assert_stderr_contains("role oncall owns the audit log");
+
+    let transfer = PAGE.lines().find(|line| line.starts_with("REASSIGN"));
+    let transfer = format!("psql -c '{}'", transfer.unwrap());
+    server.shell("postgres", &transfer).expect_status(0);
+    let grants = "whizbang migrate grants --role oncall | psql -1 -v ON_ERROR_STOP=1";
+    server.shell("orders_owner", grants).expect_status(0);
+    assert_eq!(server.findings("oncall", "privileges")[0]["status"], "ok");
+}
+
+#[suite::test]
 fn the_grants_pipe_fails_unless_the_role_gets_every_privilege() {
     const PIPE: &str = "whizbang migrate grants --role ada | psql -1 -v ON_ERROR_STOP=1";
     const SCRIPT_FAILED: i32 = 3;

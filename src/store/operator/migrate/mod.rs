@@ -18,7 +18,7 @@ use super::operations;
 use crate::base::instant::Instant;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::operation::OperationState;
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::catalog::Capabilities;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
@@ -187,7 +187,8 @@ pub async fn fetch_status(tx: &mut ReadTx<'_>) -> Result<MigrationStatus> {
     if schemas.bookkeeping_exists {
         let rows: Vec<AppliedMigration> = tx
             .fetch_all("read the applied migrations", statement(APPLIED_MIGRATIONS))
-            .await?;
+            .await
+            .map_err(|error| schemas.explain_wrong_owner(error))?;
         applied = rows.into_iter().map(|row| (row.version, row)).collect();
     }
 
@@ -238,6 +239,21 @@ struct ExistingSchemas {
     service_owner: Option<String>,
     has_row_security: bool,
     whizbang_tables: Vec<String>,
+}
+
+impl ExistingSchemas {
+    /// More grants don't help the service's owner if another role has created our schema.
+    fn explain_wrong_owner(&self, error: Error) -> Error {
+        let is_denied_to_owner =
+            error.status() == ExitStatus::Forbidden && self.service_owner.is_none();
+        match &self.other_owner {
+            Some(owner) if is_denied_to_owner => error.hint(format!(
+                "role {owner} owns the audit log. If that is an on-call role, transfer the \
+                 ownership, as docs/tasks/access.md describes"
+            )),
+            _ => error,
+        }
+    }
 }
 
 #[derive(FromRow)]
