@@ -145,9 +145,10 @@ const CASES: &[Case] = &[
     ),
 ];
 
-/// Every check, with thresholds that never alert.
+/// Every check. The sample data raises some alarms, which must not count as a failed run.
 pub const EVERY_CHECK: &[&str] = &[
     "check",
+    "--exit-zero",
     "-w=dead-letters=~:",
     "-c=dead-letters=~:",
     "-w=oldest=~:",
