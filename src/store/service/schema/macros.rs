@@ -247,7 +247,8 @@ fn substitute_call<'s>(
     sql: &'s str,
     schema: SchemaTraits,
 ) -> Option<(String, &'s str)> {
-    let (definition, built_in) = (DEFINITIONS.get(name), built_in(name));
+    let definition = DEFINITIONS.get(name);
+    let built_in = built_in(name);
     if definition.is_none() && built_in.is_none() {
         return None;
     }
