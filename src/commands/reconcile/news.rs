@@ -107,9 +107,9 @@ pub(super) fn describe_payments(kind: &str, cases: &[SagaCase]) -> Option<String
     });
     let pending = sum_up(RefundProgress::Requested).map(|(total, sagas)| {
         if total.has_amounts() {
-            format!("Asked to refund {total} for {sagas}, which is not confirmed yet.")
+            format!("Requested refunds of {total} for {sagas}. They are not confirmed yet.")
         } else {
-            format!("Asked to compensate {sagas}, which is not confirmed yet.")
+            format!("Requested the compensation of {sagas}. It is not confirmed yet.")
         }
     });
 

@@ -267,13 +267,32 @@ async fn failed_calls_that_alternate_with_good_ones_stop_nothing(db: TestDatabas
     assert_eq!(count_refunds(&db).await, 2);
 }
 
+/// A compensation that is accepted, but returns no money.
+fn with_refunds_that_never_arrive() -> String {
+    let only_asks = "UPDATE checkouts SET state = 'COMPENSATED' WHERE id = $1::uuid AND $2 <> ''";
+    prompt_config()
+        .replace(REFUND, only_asks)
+        .replace("settle = \"1ms\"", "settle = \"5m\"")
+}
+
+#[suite::test(era(EPlus))]
+async fn a_refund_that_is_not_confirmed_is_posted_as_requested(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    insert_sagas::<2>(&db).await;
+
+    team.run_job("no money yet", &with_refunds_that_never_arrive(), JOB);
+
+    let notes = team.posts[0]["notes"].to_string();
+    assert!(
+        notes.contains("EUR") && !notes.contains("Refunded"),
+        "{notes}"
+    );
+}
+
 #[suite::test(era(EPlus))]
 async fn the_second_job_notices_a_refund_that_never_arrives(db: TestDatabase) {
     insert_sagas::<2>(&db).await;
-    let only_asks = "UPDATE checkouts SET state = 'COMPENSATED' WHERE id = $1::uuid AND $2 <> ''";
-    let config = prompt_config()
-        .replace(REFUND, only_asks)
-        .replace("settle = \"1ms\"", "settle = \"5m\"");
+    let config = with_refunds_that_never_arrive();
     let one_repair = ["--apply", "--max-repairs", "1", "--reason", "r"];
     reconcile(&db, &config, &one_repair).expect_status(3);
     db.execute(
