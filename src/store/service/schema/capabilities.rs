@@ -432,9 +432,11 @@ impl ReadTx<'_> {
 }
 
 /// The hint that explains how to create or upgrade our schema.
+///
+/// It names the role, because whoever creates the schema owns the audit log.
 pub fn migration_hint() -> String {
     format!(
-        "run {}, or give a DBA the output of {}",
+        "run {} as the owner of the service's schema, or give a DBA the output of {}",
         command!("migrate run"),
         command!("migrate plan")
     )
