@@ -225,8 +225,8 @@ pub fn find_warnings(
     let unlisted = task.definition.find_unlisted_state(task.saga);
     let mut warnings = Vec::from_iter(unlisted.map(|state| {
         format!(
-            "The configuration doesn't list {state}, so the saga may have ended, or the \
-                 service may be compensating it."
+            "The configuration doesn't list {state}, so the saga may have ended, or the service \
+             may be compensating it."
         )
     }));
     if task.repair == SagaRepair::Compensate {
