@@ -147,8 +147,14 @@ impl<'a> ChangeRun<'a> {
             will_prompt: self.applies_now || self.previews_prompt(context),
             detail: self.choose_detail(context),
         };
+        let will_ask = self.applies_now && context.console.is_interactive();
         let progress = self.start_progress(context);
         let read = async |tx: &mut ReadTx<'_>| {
+            if will_ask {
+                // Otherwise the operator would learn of this only after confirming.
+                tx.capabilities().require_operator_schema()?;
+            }
+
             let mut canary = Vec::new();
             let mut preview = match items {
                 ListedItems::Named(ids) => {

@@ -115,7 +115,7 @@ fn check_services(services: &[String]) -> DoctorFinding {
             command!("config show --origin")
         ))
         .with_remedy(format!(
-            "run {} to create a Whizbang schema in an empty database",
+            "if no service will create its tables here, run {}",
             command!("migrate run --stand-alone")
         )),
         1 => DoctorFinding::ok("services", format!("one service: {list}")),

@@ -37,7 +37,13 @@ impl MigrateRunArgs {
 
         let (status, stand_alone) = fetch_status(context, self.stand_alone).await?;
         status.require_known()?;
-        let planned = planned_outcomes(&status, stand_alone.as_ref());
+        let mut planned = planned_outcomes(&status, stand_alone.as_ref());
+        let is_refused = stand_alone.as_ref().is_some_and(StandAlonePlan::is_refused);
+        if is_refused && context.console.layout().shows_screen() {
+            // The skipped migrations would push the reason for the refusal off the screen.
+            planned.truncate(1);
+        }
+
         let up_to_date = planned.is_empty();
         let precondition = if up_to_date {
             // Deploy scripts rerun the same command, so an unmet `--expect` is only a warning here.
@@ -47,6 +53,7 @@ impl MigrateRunArgs {
             context
                 .console
                 .note("The whizbang_operator schema is up to date.");
+            change = change.without_reason();
             Ok(())
         } else {
             check_preconditions(context, &status, planned.len() as u64, self.change.expect).await
@@ -77,7 +84,9 @@ impl MigrateRunArgs {
                 } else {
                     match context.store.migrate(spec, self.stand_alone).await {
                         Ok(result) => result,
-                        Err(error) => return Err(explain_failure(&mut context.store, error).await),
+                        Err(error) => {
+                            return Err(self.explain_failure(&mut context.store, error).await);
+                        }
                     }
                 };
 
@@ -95,6 +104,28 @@ impl MigrateRunArgs {
             note_missing_service(context, &status);
         }
         Ok(conclusion)
+    }
+
+    /// Says who should run a migration that was denied, or which sessions blocked it.
+    ///
+    /// It suggests no grant, because that would make this role the owner of the audit log.
+    async fn explain_failure(&self, store: &mut Store, error: Error) -> Error {
+        if error.status() != ExitStatus::Forbidden {
+            return store.with_lock_holders(LockWaiter::Migration, error).await;
+        }
+
+        error.without_hints().hint(if self.stand_alone {
+            format!(
+                "run it as the owner of the database, or give a DBA the output of {}",
+                command!("migrate plan --stand-alone")
+            )
+        } else {
+            format!(
+                "run it as the owner of the service's schema, who needs CREATE on the database, or \
+                 give a DBA the output of {}",
+                command!("migrate plan")
+            )
+        })
     }
 }
 
@@ -165,20 +196,6 @@ pub(super) fn note_missing_service(context: &mut Context<'_>, status: &Migration
     }
 }
 
-/// Says who should run a migration that was denied, or which sessions blocked it.
-///
-/// It suggests no grant, because that would make this role the owner of the audit log.
-async fn explain_failure(store: &mut Store, error: Error) -> Error {
-    if error.status() == ExitStatus::Forbidden {
-        return error.without_hints().hint(format!(
-            "run it as the owner of the service's schema, who needs CREATE on the database, or \
-             give a DBA the output of {}",
-            command!("migrate plan")
-        ));
-    }
-    store.with_lock_holders(LockWaiter::Migration, error).await
-}
-
 /// Fails if `pending` differs from `--expect`, if this role can't alter our schema, or if the
 /// connection goes through a pooler.
 async fn check_preconditions(
@@ -207,12 +224,7 @@ fn planned_outcomes(
     status: &MigrationStatus,
     stand_alone: Option<&StandAlonePlan>,
 ) -> Vec<ItemOutcome> {
-    let refused = stand_alone.is_some_and(StandAlonePlan::is_refused);
-    let result = if refused {
-        ItemResult::Skipped
-    } else {
-        ItemResult::Pending
-    };
+    let is_refused = stand_alone.is_some_and(StandAlonePlan::is_refused);
 
     let mut outcomes = Vec::new();
     if let Some(stand_alone) = stand_alone {
@@ -220,11 +232,12 @@ fn planned_outcomes(
         outcomes.extend(stand_alone.outcome(is_done));
     }
     for migration in status.pending() {
-        outcomes.push(ItemOutcome::new(
-            migrate::item_name(migration),
-            result,
-            "would be applied",
-        ));
+        outcomes.push(if is_refused {
+            migrate::skipped_outcome(migration)
+        } else {
+            let name = migrate::item_name(migration);
+            ItemOutcome::new(name, ItemResult::Pending, "would be applied")
+        });
     }
     outcomes
 }

@@ -166,7 +166,7 @@ fn no_service_error() -> Error {
         command!("config show --origin")
     ))
     .hint(format!(
-        "run {} to create a Whizbang schema in an empty database",
+        "if no service will create its tables here, run {}",
         command!("migrate run --stand-alone")
     ))
 }

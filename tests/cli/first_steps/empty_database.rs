@@ -5,6 +5,7 @@ use uuid::Uuid;
 use super::{change, id, insert_failing, insert_plain, read, stand_alone_database};
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 fn run_as_owner(db: &TestDatabase, line: &str) -> Output {
@@ -112,4 +113,32 @@ async fn tables_that_were_created_by_hand_get_one_error() {
     let problems = Vec::from_iter(findings.filter(|finding| finding["status"] == "problem"));
     assert_eq!(problems.len(), 1, "{doctor}");
     assert!(problems[0].to_string().contains("--stand-alone"));
+}
+
+#[suite::test]
+async fn a_refused_installation_shows_only_its_reason() {
+    let db = TestDatabase::empty().await;
+    db.execute("CREATE TABLE public.wh_dead_letters (id uuid PRIMARY KEY)")
+        .await;
+
+    let install = Whizbang::new(&db).by_owner();
+    let install = install.args(["migrate", "run", "--stand-alone"]);
+    let refused = install.run_on_terminal().expect_status(6);
+
+    assert!(refused.stdout.lines().count() < 10, "{}", refused.stdout);
+    Screens::new().add(&refused);
+}
+
+#[suite::test(any_era)]
+async fn nobody_is_asked_about_a_run_that_cannot_change_anything(db: TestDatabase) {
+    let run = |args: &[&str]| Whizbang::new(&db).by_owner().args(args).run_on_terminal();
+    let row = db.insert(Row::outbox()).await.to_string();
+
+    let up_to_date = run(&["migrate", "run"]).expect_status(0);
+    db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
+    let without_audit_log = run(&["park", &row]).expect_status(7);
+
+    for output in [up_to_date, without_audit_log] {
+        assert!(!output.stdout.contains("Reason:"), "{}", output.stdout);
+    }
 }

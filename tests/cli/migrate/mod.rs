@@ -408,13 +408,19 @@ async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome(db: TestData
 async fn run_without_the_privilege_names_the_plan() {
     let db = TestDatabase::empty().await;
     let (_, url) = db.create_role().await;
-    let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", url);
 
-    let output = program
-        .args(["migrate", "run", "--yes", "--reason", "x"])
-        .run()
-        .expect_status(9);
-    output.assert_stderr_contains("whizbang migrate plan");
+    for (flag, plan) in [
+        (None, "`whizbang migrate plan`"),
+        (
+            Some("--stand-alone"),
+            "`whizbang migrate plan --stand-alone`",
+        ),
+    ] {
+        let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", &url);
+        let program = program.args(["migrate", "run", "--yes", "--reason", "x"]);
+        let output = program.args(flag).run().expect_status(9);
+        output.assert_stderr_contains(plan);
+    }
 }
 
 #[suite::test(era(C))]

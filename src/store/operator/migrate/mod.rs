@@ -248,8 +248,9 @@ impl ExistingSchemas {
             error.status() == ExitStatus::Forbidden && self.service_owner.is_none();
         match &self.other_owner {
             Some(owner) if is_denied_to_owner => error.hint(format!(
-                "role {owner} owns the audit log. If that is an on-call role, transfer the \
-                 ownership, as docs/tasks/access.md describes"
+                "role {owner} owns the audit log, so run the migrations and the grants as that \
+                 role. But if it is an on-call role, transfer the ownership, as \
+                 docs/tasks/access.md describes"
             )),
             _ => error,
         }
@@ -562,7 +563,8 @@ fn applied_outcome(migration: &Migration) -> ItemOutcome {
     }
 }
 
-fn skipped_outcome(migration: &Migration) -> ItemOutcome {
+/// The outcome of a pending migration if the stand-alone schema is refused.
+pub fn skipped_outcome(migration: &Migration) -> ItemOutcome {
     ItemOutcome {
         result: ItemResult::Skipped,
         code: Some("stand-alone-refused".to_owned()),

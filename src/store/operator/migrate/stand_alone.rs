@@ -104,13 +104,12 @@ async fn task_for_existing(
 }
 
 fn refuse_foreign_tables(tables: &[String]) -> StandAloneTask {
-    let first = tables.first().map(String::as_str).unwrap_or_default();
+    let example = tables.first().map(String::as_str).unwrap_or_default();
     StandAloneTask::Refuse {
         code: "whizbang-tables-exist",
         why: format!(
-            "this database has wh_* tables that whizbang did not create in this schema \
-             ({first} and {} more), so use an empty one",
-            tables.len().saturating_sub(1)
+            "this database has wh_* tables that whizbang did not create in this schema, such as \
+             {example}, so use an empty database"
         ),
     }
 }
