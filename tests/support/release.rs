@@ -17,7 +17,8 @@ impl Release {
     pub const SIXTH: Self = Self("0fe407a");
     pub const SEVENTH: Self = Self("647c236");
     pub const EIGHTH: Self = Self("8c4fc21");
-    pub const ALL: [Self; 8] = [
+    pub const NINTH: Self = Self("43388ce");
+    pub const ALL: [Self; 9] = [
         Self::FIRST,
         Self::SECOND,
         Self::THIRD,
@@ -26,6 +27,7 @@ impl Release {
         Self::SIXTH,
         Self::SEVENTH,
         Self::EIGHTH,
+        Self::NINTH,
     ];
 
     pub fn commit(self) -> &'static str {
