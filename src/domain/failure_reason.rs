@@ -118,8 +118,6 @@ impl FailureReason {
     /// 29: a permission check set this message aside for review. The receptor keeps handling
     /// others.
     pub const RECEPTOR_QUARANTINED: Self = Self(29);
-    /// 30: no failure. A received event waits for an earlier one of its stream.
-    pub const AWAITING_STREAM_HEAD: Self = Self(30);
     /// 99: the column's default, which usually means that the message never failed.
     pub const UNKNOWN: Self = Self(99);
 }

@@ -9,7 +9,7 @@ use super::claim_window::SET_ASIDE_MARK;
 use super::error_text::is_lasting_rejection;
 use super::failure_reason::FailureReason;
 use super::status::MessageStatus;
-use super::stream_hold::ASIDE_HOLD_INSTANCE;
+use super::stream_hold::{ASIDE_HOLD_INSTANCE, HOLD_INSTANCE};
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
 
@@ -98,11 +98,10 @@ impl WorkRow {
     }
 
     /// Whether this is a received event that an instance holds but can't run until an earlier event
-    /// is stored.
+    /// is stored. A claim stores every other event that it leases (facts §20.3).
     pub fn awaits_stream_head(&self) -> bool {
-        self.is_unstored
-            && self.failure_reason == Some(FailureReason::AWAITING_STREAM_HEAD)
-            && self.instance_id.is_some()
+        let is_worker = |holder| ![HOLD_INSTANCE, ASIDE_HOLD_INSTANCE].contains(&holder);
+        self.is_unstored && self.instance_id.is_some_and(is_worker) && self.lease_expiry.is_some()
     }
 
     /// Whether this is a tick of a saga's watchdog that hasn't been tried yet.
