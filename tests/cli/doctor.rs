@@ -50,7 +50,7 @@ fn status(findings: &[Value], check: &str) -> String {
         .to_owned()
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_healthy_service_has_no_problem(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
 
@@ -87,7 +87,7 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
         Era::B => "June or July 2026",
         Era::C => "July to September 2026",
         Era::D => "September or October 2026",
-        Era::E => "October or November 2026",
+        Era::E | Era::S => "October or November 2026",
         Era::EPlus => "late November 2026 or later",
     };
     assert!(era.contains(&format!("from {period},")), "{era}");

@@ -21,7 +21,7 @@ async fn seed_generation(db: &TestDatabase) {
     db.insert(DeadLetter::outbox().status(4)).await;
 }
 
-#[suite::test(quick, any_era(B, C, D, E, EPlus))]
+#[suite::test(quick, any_era(B, C, D, S, EPlus))]
 async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -48,7 +48,7 @@ async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
     let id = db.insert(Row::outbox().failed("not sent")).await;
     db.insert(Row::inbox().id(id).failed("not handled")).await;
@@ -61,7 +61,7 @@ async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
     assert_eq!(errors, ["not handled", "not sent"]);
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -97,7 +97,7 @@ async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
     assert_ne!(elsewhere, follower);
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -176,7 +176,7 @@ async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
@@ -211,7 +211,7 @@ async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
     assert_eq!(worker.recover_due(10).await, []);
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn give_up_settles_the_dead_letter(db: TestDatabase) {
     seed_generation(&db).await;
     let id = db.insert(Row::outbox()).await;
@@ -227,7 +227,7 @@ async fn give_up_settles_the_dead_letter(db: TestDatabase) {
     assert!(kept);
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn let_service_recover_leaves_it_due_and_says_what_follows(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -249,7 +249,7 @@ async fn error_text(db: &TestDatabase, id: Uuid) -> Option<String> {
     .await
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -269,12 +269,12 @@ async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn an_error_with_a_backslash_is_promoted_and_undone_unchanged(db: TestDatabase) {
     const WITH_BACKSLASH: &str = r"cannot open C:\temp\x.json";
 
     seed_generation(&db).await;
-    if real_schema::script().is_none() {
+    if !real_schema::replaces(db.era()) {
         // Like version 2 of the library's fingerprint, this fails on the backslash (facts §18.7).
         db.execute(
             "CREATE OR REPLACE FUNCTION compute_dead_letter_fingerprint(p_error_text text)
@@ -301,7 +301,7 @@ async fn an_error_with_a_backslash_is_promoted_and_undone_unchanged(db: TestData
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDatabase) {
     seed_generation(&db).await;
 
@@ -312,7 +312,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
              DEFAULT 1"
         }
         // These eras split the inbox, so era B's behaviour is impossible.
-        Era::D | Era::E | Era::EPlus => return,
+        Era::D | Era::E | Era::S | Era::EPlus => return,
         _ => "ALTER TABLE wh_message_deduplication DROP COLUMN observation_count",
     })
     .await;
@@ -337,7 +337,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn the_reason_is_that_of_the_row_unless_it_is_at_the_cap(db: TestDatabase) {
     seed_generation(&db).await;
     let reason = async |row: Row, args: &[&str]| {
@@ -401,7 +401,7 @@ async fn generation_of(db: &TestDatabase, id: Uuid) -> String {
     .await
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     db.insert(DeadLetter::outbox().generation("0.9").at("0s"))
         .await;
@@ -422,7 +422,7 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     run_change(&db, 2, &["promote", &text(id), "--generation", " "]);
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_placeholder_is_never_taken_for_the_services_generation(db: TestDatabase) {
     let promote = async |by_id: bool| {
         let id = db.insert(Row::outbox()).await;
@@ -448,7 +448,7 @@ async fn a_placeholder_is_never_taken_for_the_services_generation(db: TestDataba
     assert_eq!(promote(true).await, "orders-7");
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: TestDatabase) {
     seed_generation(&db).await;
     let good = db.insert(Row::outbox()).await;
@@ -491,7 +491,7 @@ async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: Te
     );
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -566,7 +566,7 @@ async fn a_shared_table_still_gives_the_services_own_generation(db: TestDatabase
     assert_eq!(generation_of(&db, id).await, "own");
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -587,7 +587,7 @@ async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase) {
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
@@ -621,7 +621,7 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;

@@ -131,7 +131,7 @@ fn needs_attention(row: &Value) -> bool {
 }
 
 // These eras differ in where they keep dead letters, the inbox and the bodies of events.
-#[suite::test(each_era(B, C, EPlus))]
+#[suite::test(each_era(B, C, S, EPlus))]
 async fn dead_letters_are_counted_alike(db: TestDatabase) {
     let mut runner = TestRunner::deterministic();
     for _ in 0..ROWS {
@@ -216,7 +216,7 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
 }
 
 // These eras differ in where they keep dead letters, the inbox and the bodies of events.
-#[suite::test(each_era(B, C, EPlus))]
+#[suite::test(each_era(B, C, S, EPlus))]
 async fn work_rows_are_counted_alike(db: TestDatabase) {
     let mut runner = TestRunner::deterministic();
     for _ in 0..ROWS {

@@ -45,7 +45,7 @@ const PARK: &str = "park --accept-deletion";
 const TIMED_PARK: &str = "park --until +24h";
 
 /// These show that the model makes both kinds of prediction.
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, each_era(S, EPlus))]
 async fn chosen_predictions_come_true(db: TestDatabase) {
     assert!(run(db.era(), &[Step::Send(3)]).await.is_all_clear);
     assert!(!run(db.era(), &[Step::Set(Broker::Down)]).await.is_all_clear);
@@ -60,14 +60,14 @@ async fn chosen_predictions_come_true(db: TestDatabase) {
     assert!(stopped.will_not_run.len() > 12, "{stopped:?}");
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, E, S, EPlus))]
 async fn no_outage_gets_an_all_clear(db: TestDatabase) {
     for broker in [Broker::Failing, Broker::Down] {
         assert!(!run(db.era(), &[Step::Set(broker)]).await.is_all_clear);
     }
 }
 
-#[suite::test(each_era(C, D, EPlus))]
+#[suite::test(each_era)]
 async fn generated_predictions_come_true(db: TestDatabase) {
     for seed in seeds(RUNS) {
         run(

@@ -52,17 +52,17 @@ async fn outbox(db: TestDatabase) {
     no_message_is_lost_or_doubled(db, WorkTable::Outbox).await;
 }
 
-#[suite::test(each_era(B, C, D, E))]
+#[suite::test(each_era(B, C, D, E, S))]
 async fn outbox_in_older_eras(db: TestDatabase) {
     no_message_is_lost_or_doubled(db, WorkTable::Outbox).await;
 }
 
-#[suite::test(each_era(C, D, EPlus))]
+#[suite::test(each_era)]
 async fn inbox(db: TestDatabase) {
     no_message_is_lost_or_doubled(db, WorkTable::Inbox).await;
 }
 
-#[suite::test(each_era(C, D, EPlus))]
+#[suite::test(each_era)]
 async fn projections(db: TestDatabase) {
     no_message_is_lost_or_doubled(db, WorkTable::Perspective).await;
 }

@@ -11,7 +11,7 @@ use whizbang::testing::server::{ListenMode, LocalServer, ServerSpec};
 use crate::approvals::open_store;
 use crate::support::database::TestDatabase;
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_digest_covers_the_whole_item(db: TestDatabase) {
     db.execute(
         r#"INSERT INTO whizbang_operator.operations

@@ -110,7 +110,7 @@ fn catalog_columns(table: &Value) -> BTreeSet<Column> {
         .collect()
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_fixture_has_the_columns_of_its_era(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;
@@ -145,7 +145,7 @@ async fn era_e_has_only_columns_of_e_plus(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_fixture_has_the_triggers_of_its_era(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;
@@ -208,7 +208,7 @@ async fn words_reachable_from_store(db: &TestDatabase) -> BTreeSet<String> {
     reached
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;

@@ -15,7 +15,7 @@ use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::worker::{RowOutcome, Worker};
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db
@@ -40,7 +40,7 @@ async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
     );
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn every_kind_of_row_can_be_inserted(db: TestDatabase) {
     let mut connection = db.connect().await;
     let stream = Uuid::now_v7();
@@ -78,7 +78,7 @@ async fn every_kind_of_row_can_be_inserted(db: TestDatabase) {
     assert_eq!(state, (true, true));
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn a_change_shows_in_the_checksums(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     assert_eq!(before, db.checksum_wh_tables().await);
@@ -98,7 +98,7 @@ async fn a_change_shows_in_the_checksums(db: TestDatabase) {
     );
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
@@ -160,7 +160,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox()).await;

@@ -91,7 +91,7 @@ async fn explain(db: &TestDatabase, sql: &str, values: Values) -> String {
     lines.join("\n")
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: TestDatabase) {
     insert_work_rows(&db).await;
     let inbox_index = if db.era() >= Era::D {
@@ -145,7 +145,7 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
     }
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db: TestDatabase) {
     let plan = explain_query(&db, find_query("verdict_filter::WORK_ROWS"), values![]).await;
     assert!(
@@ -154,7 +154,7 @@ async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db:
     );
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
     insert_work_rows(&db).await;
 
@@ -200,7 +200,7 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase) {
     let schema_name = db.era().dead_letter_schema();
     db.execute(&format!(
@@ -228,7 +228,7 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
     }
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn failed_rows_are_counted_by_the_index_of_failed_rows(db: TestDatabase) {
     insert_work_rows(&db).await;
     let values = values!["group_by" => "reason"];
@@ -237,7 +237,7 @@ async fn failed_rows_are_counted_by_the_index_of_failed_rows(db: TestDatabase) {
     assert!(plan.contains("idx_outbox_failure_reason"), "{plan}");
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     insert_work_rows(&db).await;
     db.execute(
@@ -259,7 +259,7 @@ async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     );
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn the_oldest_message_is_found_without_reading_every_lease(db: TestDatabase) {
     insert_work_rows(&db).await;
     db.execute(
@@ -410,7 +410,7 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Va
 
 /// A chunk's queries must cost the same however much is stored or already done, even with stale
 /// statistics.
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     fill_for_an_operation(&db).await;
     let operation: Uuid = db
@@ -446,7 +446,7 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
 
 /// Reading all items of another operation for each message takes quadratic time. The planner likes
 /// to do that while it still takes the audit log for empty.
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn outcomes_look_up_the_other_changes_of_each_message(db: TestDatabase) {
     db.execute("ANALYZE whizbang_operator.operations, whizbang_operator.items")
         .await;

@@ -153,7 +153,7 @@ async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'stat
 #[suite::test(quick)]
 async fn every_query_prepares_on_every_era_that_has_what_it_needs() {
     let mut prepared = BTreeSet::new();
-    for era in [Era::A, Era::B, Era::C, Era::D, Era::E, Era::EPlus] {
+    for era in Era::ALL {
         let db = TestDatabase::new(era).await;
         // No fixture has these, so one database gets them.
         if era == Era::C {
@@ -250,7 +250,7 @@ fn no_statement_deletes_from_a_shape() {
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
     let available = list_objects(&db).await;
     let rows = [

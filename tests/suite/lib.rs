@@ -9,8 +9,8 @@ use syn::meta::ParseNestedMeta;
 use syn::parse::Parser;
 use syn::{Error, ItemFn, Result};
 
-/// The eras of a test that lists none. Era E is left out, because it is E+ without positions.
-const COMMON_ERAS: [&str; 4] = ["B", "C", "D", "EPlus"];
+/// The eras of a test that lists none. Era B had only alphas, and S is the last shape of E.
+const COMMON_ERAS: [&str; 4] = ["C", "D", "S", "EPlus"];
 
 /// Declares a test, which may be `async`.
 ///

@@ -77,10 +77,10 @@ pub async fn deploy(db: &TestDatabase, generation: &str) {
     }
 }
 
-/// Deletes finished rows, and the dead letters that were recovered more than a week ago. In era E+,
-/// the C# code first dead-letters the inbox rows that have used up their attempts (facts §6.35).
+/// Deletes finished rows, and the dead letters that were recovered more than a week ago. From era S
+/// on, the C# code first dead-letters the inbox rows that have no attempts left (facts §6.35).
 pub async fn run_maintenance(db: &TestDatabase) {
-    if db.era() == Era::EPlus {
+    if db.era() >= Era::S {
         db.execute(&format!(
             "SELECT move_to_dead_letters(gen_random_uuid(), 'wh_inbox', message_id, 5,
                  format('MaintenanceWorker dead-lettered an inbox row: attempts=%s > max=10',

@@ -1,8 +1,9 @@
 //! The service's inbox chain, which stores received events before they run (facts §4).
 //!
 //! The library calls it from `claim_work`, which the tests don't use, so the simulated worker does.
-//! Era E+ has the function. For the older eras, this module does its work.
+//! Eras S and E+ have the function. For the older eras, this module does its work.
 
+use chrono::{DateTime, Utc};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
@@ -24,6 +25,7 @@ pub enum ChainOutcome {
 struct UnstoredEvent {
     message_id: Uuid,
     stream_id: Uuid,
+    received_at: DateTime<Utc>,
     origin: Uuid,
     origin_sequence: i64,
 }
@@ -37,30 +39,28 @@ pub async fn run(
     claimed: &[Uuid],
 ) -> Vec<(Uuid, ChainOutcome)> {
     let unstored = fetch_unstored_events(connection, era).await;
-    if era == Era::EPlus {
+    if era >= Era::S {
         return call_function(connection, instance, claimed, &unstored).await;
     }
 
-    let mut held = Vec::new();
-    let mut blocked_streams = Vec::new();
-    for event in unstored {
-        if claimed.contains(&event.message_id) {
-            let must_wait = era >= Era::E && blocked_streams.contains(&event.stream_id);
-            held.push((event, must_wait));
-        } else {
-            blocked_streams.push(event.stream_id);
-        }
-    }
-
-    // The sender's sequence orders only the events of one claim.
-    held.sort_by_key(|(event, must_wait)| (*must_wait, event.origin_sequence));
+    let (held, others): (Vec<_>, Vec<_>) = unstored
+        .iter()
+        .partition(|event| claimed.contains(&event.message_id));
 
     let mut outcomes = Vec::new();
-    for (event, must_wait) in held {
-        let outcome = if must_wait {
-            mark_waiting(connection, &event).await
+    for event in &held {
+        let same_stream = held.iter().filter(|it| it.stream_id == event.stream_id);
+        let newest_held_at = same_stream.map(|it| it.received_at).max();
+        let is_blocked = others.iter().any(|other| {
+            other.stream_id == event.stream_id
+                && other.message_id < event.message_id
+                && Some(other.received_at) <= newest_held_at
+        });
+
+        let outcome = if era >= Era::E && is_blocked {
+            return_attempt(connection, event).await
         } else {
-            store(connection, era, &event).await
+            store(connection, era, event).await
         };
         outcomes.push((event.message_id, outcome));
     }
@@ -101,25 +101,16 @@ async fn call_function(
     states.into_iter().filter_map(outcome).collect()
 }
 
-fn state_table(era: Era) -> &'static str {
-    if era >= Era::D {
-        "wh_inbox_state"
-    } else {
-        "wh_inbox"
-    }
-}
-
-/// Fetches all unstored events, in the order in which they block each other.
+/// Fetches all unstored events by id, which is the order in which they are stored before era E+.
 async fn fetch_unstored_events(connection: &mut PgConnection, era: Era) -> Vec<UnstoredEvent> {
-    let arrival = if era >= Era::E { "i.received_at," } else { "" };
     let sql = format!(
-        "SELECT i.message_id, i.stream_id, i.source_service_id AS origin,
+        "SELECT i.message_id, i.stream_id, i.received_at, i.source_service_id AS origin,
            i.source_commit_sequence AS origin_sequence
          FROM wh_inbox AS i JOIN {} AS s USING (message_id)
          WHERE i.is_event AND i.stream_id IS NOT NULL AND s.processed_at IS NULL
            AND NOT EXISTS (SELECT FROM wh_event_store AS e WHERE e.event_id = i.message_id)
-         ORDER BY {arrival} i.source_commit_sequence, i.message_id",
-        state_table(era)
+         ORDER BY i.message_id",
+        era.inbox_states()
     );
 
     sqlx::query_as(sqlx::AssertSqlSafe(sql))
@@ -128,12 +119,9 @@ async fn fetch_unstored_events(connection: &mut PgConnection, era: Era) -> Vec<U
         .unwrap()
 }
 
-/// Marks an event as waiting for its stream's head. It keeps its lease and gets its attempt back.
-async fn mark_waiting(connection: &mut PgConnection, event: &UnstoredEvent) -> ChainOutcome {
-    let sql = "UPDATE wh_inbox_state
-                 SET failure_reason = 30, error = 'waiting for the stream head',
-                 attempts = attempts - 1
-               WHERE message_id = $1";
+/// A waiting event keeps its lease and gets its attempt back. Nothing else marks it.
+async fn return_attempt(connection: &mut PgConnection, event: &UnstoredEvent) -> ChainOutcome {
+    let sql = "UPDATE wh_inbox_state SET attempts = attempts - 1 WHERE message_id = $1";
     sqlx::query(sql)
         .bind(event.message_id)
         .execute(connection)

@@ -67,12 +67,7 @@ struct FetchedMessage {
 impl<'d> LivingService<'d> {
     /// Starts the service with one instance.
     pub async fn start(db: &'d TestDatabase) -> Self {
-        let functions = if real_schema::script().is_some() {
-            SCHEMA
-        } else {
-            db.execute(&stand_ins(db.era())).await;
-            "workers"
-        };
+        let functions = install_worker_functions(db).await;
 
         Self {
             db,
@@ -201,7 +196,11 @@ impl<'d> LivingService<'d> {
 
     /// Does what the outbox's worker does (facts §18.1, §18.2).
     async fn publish(&mut self, worker: &mut Worker, streams: &[Uuid]) -> usize {
-        let call = "fetch_outbox_batch_in_stream_order($1, $2)";
+        let call = if self.db.era() == Era::EPlus {
+            "fetch_outbox_batch_in_stream_order($1, $2)"
+        } else {
+            "fetch_outbox_batch($1, $2) ORDER BY stream_id, message_id"
+        };
         let fetched: Vec<FetchedMessage> = self.fetch(worker, "*", call, streams).await;
 
         if self.broker == Broker::Down && self.db.era() >= Era::E {
@@ -266,9 +265,12 @@ impl<'d> LivingService<'d> {
     /// Applies all due items of these streams, and moves their cursors (facts §18.4).
     async fn project(&mut self, worker: &mut Worker, streams: &[Uuid]) -> usize {
         let columns = "out_event_work_id, out_stream_id, out_perspective_name::text, out_event_id";
-        let items: Vec<(Uuid, Uuid, String, Uuid)> = self
+        let mut items: Vec<(Uuid, Uuid, String, Uuid)> = self
             .fetch(worker, columns, "get_stream_events($2, $1)", streams)
             .await;
+        if self.db.era() < Era::EPlus {
+            items.sort_by_key(|&(_, stream, _, event)| (stream, event));
+        }
 
         for (_, stream, projection, event) in &items {
             let advance = sqlx::query(
@@ -299,13 +301,22 @@ impl<'d> LivingService<'d> {
     }
 }
 
+/// Returns the schema of the functions that the workers call. A real schema has them already.
+pub async fn install_worker_functions(db: &TestDatabase) -> &'static str {
+    if real_schema::replaces(db.era()) {
+        return SCHEMA;
+    }
+    db.execute(&stand_ins(db.era())).await;
+    "workers"
+}
+
 fn stand_ins(era: Era) -> String {
     let run_arguments = if era >= Era::D {
         ", p_outbox_run_length, p_max_streams"
     } else {
         ""
     };
-    let is_runnable = if era == Era::EPlus {
+    let is_runnable = if era >= Era::S {
         "stream_id IS NOT NULL AND (NOT is_event OR chain_emitted_at IS NOT NULL)"
     } else {
         "true"

@@ -104,6 +104,16 @@ impl Message {
         std::array::from_fn(|_| Self::new(MessageKind::Event, stream, numbers.next().unwrap()))
     }
 
+    /// Like [`events`](Self::events), with derived ids. `numbers` lists the events from the lowest
+    /// id to the highest.
+    pub fn events_with_ids<const N: usize>(numbers: [i32; N]) -> [Self; N] {
+        Self::events().map(|event| {
+            let higher_ids = numbers.iter().rev().position(|&it| it == event.number);
+            let id = descending_id(event.stream, higher_ids.unwrap().try_into().unwrap());
+            Self { id, ..event }
+        })
+    }
+
     pub fn is_event(&self) -> bool {
         self.kind != MessageKind::Command
     }

@@ -1,7 +1,7 @@
 //! Runs the suite on the schema of a real service, instead of the one in `migrations/whizbang`.
 //!
-//! If `WHIZBANG_TEST_SCHEMA` names the output of `pg_dump --schema-only`, era E+ is built from that
-//! file, and the tests of other eras are skipped.
+//! If `WHIZBANG_TEST_SCHEMA` names the output of `pg_dump --schema-only`, its era, S or E+, is
+//! built from that file, and the tests of other eras are skipped.
 
 use std::fmt::Display;
 use std::fs;
@@ -15,8 +15,12 @@ use super::database::SCHEMA;
 use super::era::Era;
 use super::test_run::TestRun;
 
-/// The era that the dump replaces.
-pub const ERA: Era = Era::EPlus;
+#[derive(Debug)]
+struct Dump {
+    era: Era,
+    /// Creates the dump's service in the tests' schema.
+    script: String,
+}
 
 /// The dump's path, if the suite runs on one.
 pub fn dump_path() -> Option<PathBuf> {
@@ -24,20 +28,29 @@ pub fn dump_path() -> Option<PathBuf> {
     (!path.is_empty()).then(|| path.into())
 }
 
-/// Returns the script that creates the dump's service in the tests' schema, if there is a dump.
-pub fn script() -> Option<&'static str> {
-    static SCRIPT: OnceLock<Option<String>> = OnceLock::new();
+fn dump() -> Option<&'static Dump> {
+    static DUMP: OnceLock<Option<Dump>> = OnceLock::new();
 
     let load = || {
         let bytes = fs::read(dump_path()?).unwrap_or_else(|error| reject(error));
         Some(adapt(&bytes).unwrap_or_else(|error| reject(error)))
     };
-    SCRIPT.get_or_init(load).as_deref()
+    DUMP.get_or_init(load).as_ref()
+}
+
+/// Returns the script that creates the dump's service in the tests' schema, if there is a dump.
+pub fn script() -> Option<&'static str> {
+    Some(&dump()?.script)
+}
+
+/// Whether the databases of `era` are built from a dump.
+pub fn replaces(era: Era) -> bool {
+    dump().is_some_and(|dump| dump.era == era)
 }
 
 /// Whether tests run on `era` in this run.
 pub fn includes(era: Era) -> bool {
-    era == ERA || script().is_none()
+    dump().is_none_or(|dump| dump.era == era)
 }
 
 /// Reports the calling test as skipped if the suite runs on a dump. A test of something that only
@@ -82,12 +95,13 @@ fn print_uncaptured(line: &str) {
 /// Checks a dump, renames its schema, and removes the owners and privileges.
 ///
 /// `ALTER SCHEMA .. RENAME` isn't enough, because the bodies of the functions name their schema.
-fn adapt(dump: &[u8]) -> Result<String, String> {
+fn adapt(dump: &[u8]) -> Result<Dump, String> {
     let text = match str::from_utf8(dump) {
         Ok(text) if !text.contains('\0') => text.replace("\r\n", "\n"),
         _ => return Err("it is not a plain-text dump in UTF-8; use `--format=plain`".to_owned()),
     };
     let name = escape(check(&text)?);
+    let era = detect_era(&text)?;
 
     let qualifier = pattern(&format!(r#"(?:"{name}"|\b{name})\."#));
     let search_path = pattern(&format!(r"(?m)^(\s+SET search_path TO .*)'{name}'"));
@@ -103,12 +117,13 @@ fn adapt(dump: &[u8]) -> Result<String, String> {
     let text = qualifier.replace_all(&text, format!("{SCHEMA}."));
     let text = search_path.replace_all(&text, format!("${{1}}'{SCHEMA}'"));
     let text = extension_schema.replace_all(&text, format!("WITH SCHEMA {SCHEMA};"));
-    Ok(format!("CREATE SCHEMA {SCHEMA};\n{text}"))
+    let script = format!("CREATE SCHEMA {SCHEMA};\n{text}");
+    Ok(Dump { era, script })
 }
 
-/// Checks that a dump has the definitions of one service of the newest era. Returns its schema.
+/// Checks that a dump has the definitions of one service. Returns its schema.
 fn check(dump: &str) -> Result<&str, String> {
-    let outbox = pattern(r#"(?ms)^CREATE TABLE "?([^".]+)"?\."?wh_outbox"? \((.*?)^\)"#);
+    let outbox = pattern(r#"(?m)^CREATE TABLE "?([^".]+)"?\."?wh_outbox"? \("#);
     let outboxes: Vec<_> = outbox.captures_iter(dump).collect();
 
     let problem = match &outboxes[..] {
@@ -118,13 +133,23 @@ fn check(dump: &str) -> Result<&str, String> {
         _ if pattern(r#"(?m)^CREATE SCHEMA "?whizbang_operator"?;"#).is_match(dump) => {
             "it has the schema whizbang_operator; select the service with `pg_dump --schema=NAME`"
         }
-        [outbox] if !outbox[2].contains("emission_position") => {
-            "its service is older than era E+, because wh_outbox has no column emission_position; \
-             dump a service that runs the current version of the library"
-        }
         [outbox] => return Ok(outbox.get(1).unwrap().as_str()),
     };
     Err(problem.to_owned())
+}
+
+/// Tells the eras apart by their signs (facts §0).
+fn detect_era(dump: &str) -> Result<Era, &'static str> {
+    if pattern(r#"(?m)^\s+"?emission_position"? bigint"#).is_match(dump) {
+        Ok(Era::EPlus)
+    } else if pattern(r#"(?m)^CREATE TABLE [^.]+\."?wh_receptor_handled"? \("#).is_match(dump) {
+        Ok(Era::S)
+    } else {
+        Err(
+            "its service is older than Whizbang 0.4521.0, because it has no table \
+             wh_receptor_handled; the tests need that release or a later version",
+        )
+    }
 }
 
 fn pattern(text: &str) -> Regex {
@@ -144,16 +169,23 @@ CREATE TABLE shop.wh_outbox (
 GRANT SELECT ON TABLE shop.wh_outbox TO app;
 ";
 
-    let script = adapt(dump.as_bytes()).unwrap();
+    let Dump { era, script } = adapt(dump.as_bytes()).unwrap();
 
+    assert_eq!(era, Era::EPlus);
     assert_eq!(script.matches(SCHEMA).count(), 5, "{script}");
     assert!(script.contains("workshop.tools") && !script.contains("app"));
 }
 
 #[test]
+fn a_dump_of_the_newest_release_replaces_era_s() {
+    let dump = "CREATE TABLE shop.wh_outbox (\n);\nCREATE TABLE shop.wh_receptor_handled (\n);\n";
+    assert_eq!(adapt(dump.as_bytes()).unwrap().era, Era::S);
+}
+
+#[test]
 fn an_unsuitable_dump_is_rejected() {
     let service =
-        |schema| format!("CREATE TABLE {schema}.wh_outbox (\n emission_position int\n);\n");
+        |schema| format!("CREATE TABLE {schema}.wh_outbox (\n emission_position bigint\n);\n");
 
     for (dump, reason) in [
         ("PGDMP\0".to_owned(), "plain-text"),

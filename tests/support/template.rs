@@ -40,7 +40,7 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
 
     let schema = ensure_built(cluster, maintenance, era.letter(), async |url| {
         let mut connection = connect(url).await;
-        match real_schema::script().filter(|_| era == real_schema::ERA) {
+        match real_schema::script().filter(|_| real_schema::replaces(era)) {
             Some(dump) => create_real_schema(cluster, url, &mut connection, dump).await,
             None => create_era_schema(&mut connection, era).await,
         }

@@ -90,7 +90,7 @@ pub fn run_on(era: Era, path: &'static str, test: EraTest) {
     if real_schema::includes(era) {
         run.execute(&|| block_on(async { test(TestDatabase::new(era).await).await }));
     } else {
-        real_schema::report_skipped("it needs an older schema");
+        real_schema::report_skipped("it needs the schema of another era");
     }
 }
 

@@ -143,7 +143,7 @@ async fn on_two_services_that_share_their_dead_letters(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(E))]
+#[suite::test(era(S))]
 async fn no_suggested_replay_ends_a_colleagues_hold(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let letter = || {

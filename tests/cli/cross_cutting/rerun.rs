@@ -402,7 +402,7 @@ async fn lateness_is_judged_by_version(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestDatabase) {
     // These messages are commands, so the event store has no evidence of their order.
     let stream = Uuid::now_v7();
@@ -429,7 +429,7 @@ async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestData
     expect_done(&db, &["undo", &promoted, OUT_OF_ORDER]);
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let first = db.insert(Row::stored_event(stream, 1)).await;

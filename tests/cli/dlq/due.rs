@@ -13,7 +13,7 @@ use crate::support::screens::Screens;
 
 #[suite::test(quick, each_era)]
 async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
     let letter = DeadLetter::outbox;
     let later = db
         .insert(letter().column("next_recovery_at", time("2h")).reason(2))
@@ -119,7 +119,7 @@ async fn due_pages_by_time(db: TestDatabase) {
 
 #[suite::test(each_era)]
 async fn due_at_once_comes_before_due_never(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
     let never = db
         .insert(DeadLetter::inbox().column("next_recovery_at", "infinity"))
         .await;

@@ -357,16 +357,8 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
         .insert(DeadLetter::outbox().body(json!({"sku": "A-1"})))
         .await;
     let null = edit_from_stdin(&db, bare, "null", &[OUT_OF_ORDER, "--allow-lossy"]);
-    if db.era() == Era::E {
-        // The service's function treats a JSON null body as missing.
-        assert_eq!(
-            null.expect_status(6).json()["data"][0]["code"],
-            "server-refused"
-        );
-    } else {
-        let null = null.expect_status(0);
-        assert!(fetch_row(&db, "wh_outbox", new_message(&null)).await["event_data"].is_null());
-    }
+    let null = null.expect_status(0);
+    assert!(fetch_row(&db, "wh_outbox", new_message(&null)).await["event_data"].is_null());
 }
 
 #[suite::test(any_era)]
@@ -702,7 +694,7 @@ async fn the_copy_has_its_own_id_everywhere(db: TestDatabase) {
     assert_eq!(copy["metadata"], json!({"MessageId": message, "Hops": []}));
 }
 
-#[suite::test(each_era(C, D, E, EPlus))]
+#[suite::test(each_era)]
 async fn the_copy_keeps_its_place_if_the_followers_return_later(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let mut rows = Vec::new();

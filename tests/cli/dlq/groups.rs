@@ -330,7 +330,7 @@ async fn the_largest_groups_come_first_and_the_rest_is_counted(db: TestDatabase)
         .expect_status(4);
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn groups_of_several_services_stay_apart(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(DeadLetter::outbox().error(&timeout_error(1)))

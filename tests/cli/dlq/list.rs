@@ -196,7 +196,7 @@ async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
     dlq_list(&db, &["--after", "nonsense"]).expect_status(2);
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn oldest_first_reverses_the_list(db: TestDatabase) {
     let mut screens = Screens::new();
     add_billing_service(&db).await;
@@ -294,7 +294,7 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
 
 #[suite::test(each_era)]
 async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
     let deploy = if db.era() >= Era::D {
         "held-until-campaign"
     } else {
@@ -480,7 +480,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
 
 #[suite::test(quick, each_era)]
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
     let good = db.insert(DeadLetter::outbox()).await;
     let odd = db.insert(DeadLetter::inbox()).await;
     db.execute(&format!(
@@ -574,7 +574,7 @@ async fn the_list_takes_eight_round_trips_at_most(db: TestDatabase) {
     assert!((1..=8).contains(&trips), "{trips} round trips");
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn several_services_are_merged_newest_first(db: TestDatabase) {
     add_billing_service(&db).await;
     let shared = db.era() == Era::B;

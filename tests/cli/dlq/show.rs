@@ -85,7 +85,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
 
 #[suite::test(each_era)]
 async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
     let letter = |reason| {
         DeadLetter::outbox()
             .reason(reason)
@@ -191,7 +191,7 @@ async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
     run(&db, &["dlq", "show", "nonsense"]).expect_status(2);
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn copies_in_other_schemas_are_named(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C]);
     let id = db.insert(DeadLetter::outbox()).await.to_string();

@@ -62,7 +62,7 @@ fn group_by_status_column(list: &Output) -> BTreeMap<&'static str, BTreeSet<Stri
     words.map(|(word, status)| (status, ids_with(word))).into()
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn filters_counts_and_metrics_agree_with_the_status_column(db: TestDatabase) {
     insert_grid(&db).await;
     let list = run_line(&db, &format!("dlq list --limit {GRID_SIZE}")).expect_status(0);
@@ -116,7 +116,7 @@ async fn filters_counts_and_metrics_agree_with_the_status_column(db: TestDatabas
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn the_released_status_values_keep_their_meaning(db: TestDatabase) {
     insert_grid(&db).await;
     let follows_message = db.era() >= Era::E;

@@ -531,7 +531,7 @@ async fn built_in_invariants_know_their_eras(db: TestDatabase) {
         .collect();
 
     let expected: &[&str] = match db.era() {
-        Era::D | Era::E | Era::EPlus => &["dead-letter-in-two-places"],
+        Era::D | Era::E | Era::S | Era::EPlus => &["dead-letter-in-two-places"],
         _ => &["inbox-without-state", "dead-letter-in-two-places"],
     };
     assert_eq!(not_applicable, expected);

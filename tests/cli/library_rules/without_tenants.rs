@@ -27,7 +27,7 @@ async fn fetch_row(db: &TestDatabase, table: WorkTable) -> Value {
     db.scalar(&sql).await
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_message_goes_through_every_main_command(db: TestDatabase) {
     let sent = message(MessageKind::Event);
     let received = message(MessageKind::Event);
@@ -58,7 +58,7 @@ async fn a_message_goes_through_every_main_command(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_message_that_the_service_dead_lettered_is_replayed_and_edited(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let event = message(MessageKind::Event);
@@ -85,7 +85,7 @@ async fn a_message_that_the_service_dead_lettered_is_replayed_and_edited(db: Tes
     assert_eq!(db.scalar::<Vec<String>>(numbers).await, ["1", "2"]);
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn other_harmless_values_pass_the_result_check(db: TestDatabase) {
     for (column, value) in [
         ("scope", "NULL"),

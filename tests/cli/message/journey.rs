@@ -163,7 +163,7 @@ async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
 #[suite::test]
 async fn without_a_correlation_the_id_is_followed_and_an_old_event_proves_no_origin() {
     let mut screens = Screens::new();
-    let shop = Shop::new(Era::C, Era::E).await;
+    let shop = Shop::new(Era::C, Era::S).await;
     let id = shop.a.insert(event().at("-40d")).await;
     let dead = DeadLetter::inbox()
         .source(id)
@@ -183,7 +183,7 @@ async fn without_a_correlation_the_id_is_followed_and_an_old_event_proves_no_ori
 
 #[suite::test]
 async fn an_unknown_id_exits_6_and_bodies_are_refused() {
-    let shop = Shop::new(Era::B, Era::E).await;
+    let shop = Shop::new(Era::B, Era::S).await;
 
     shop.show(Uuid::now_v7(), &[]).expect_status(6);
     for flag in ["--payload", "--raw"] {

@@ -134,7 +134,7 @@ async fn a_large_table_without_an_index_is_skipped_with_a_warning(db: TestDataba
     assert!(!timeline(message).contains(&"schedule fired"), "{message}");
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
     add_billing_service(&db).await;
     let ours = db.insert(Row::outbox()).await;

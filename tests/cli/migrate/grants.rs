@@ -83,7 +83,7 @@ fn without_server_errors(text: &str) -> String {
         .join("\n")
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn read_only_commands_need_the_read_only_grants(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let id = Uuid::now_v7();
@@ -125,9 +125,9 @@ async fn read_only_commands_need_the_read_only_grants(db: TestDatabase) {
     read(&["message", "show", "ID"]).expect_status(0);
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::S]);
     let (_, url) = create_granted_role(&db, &["--read-only"]).await;
     for table in WorkTable::ALL {
         db.insert(table.row().failed("boom: 1").attempts(11).failures(11))
@@ -194,9 +194,9 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn a_reader_can_change_nothing(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::S]);
     let (_, url) = create_granted_role(&db, &["--read-only"]).await;
     let row = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
@@ -348,7 +348,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
     }
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
     let (role, url) = create_granted_role(&db, &[]).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {

@@ -200,7 +200,7 @@ async fn all_readers_agree_after_other_changes(db: TestDatabase) {
 #[suite::test(each_era(C, EPlus))]
 async fn a_canary_passes_only_if_nothing_speaks_against_it(db: TestDatabase) {
     // Only a newer service closes the dead letter when the message is finished.
-    let after_deletion = if db.era() == Era::EPlus { 3 } else { 0 };
+    let after_deletion = if db.era() >= Era::S { 3 } else { 0 };
 
     for (sql, status) in [
         (Some("UPDATE wh_outbox SET scheduled_for = 'infinity'"), 3),

@@ -64,7 +64,7 @@ async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn the_backlog_keeps_parked_rows_apart(db: TestDatabase) {
     let empty = || {
         Whizbang::new(&db)

@@ -10,7 +10,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: TestDatabase) {
     let row = |stream: Uuid, age: &str| Row::outbox().stream(stream).at(age);
     let blocked = Uuid::now_v7();

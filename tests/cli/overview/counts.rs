@@ -47,7 +47,7 @@ async fn insert_row_in_each_state(db: &TestDatabase, table: WorkTable) {
     }
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn each_table_is_counted_by_the_state_of_its_rows(db: TestDatabase) {
     for table in WorkTable::ALL {
         insert_row_in_each_state(&db, table).await;

@@ -116,7 +116,7 @@ async fn overview_watch_metrics_and_check_agree(db: TestDatabase) {
 
 #[suite::test(each_era)]
 async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::S]);
     db.insert(Row::live_instance()).await;
 
     // The service retries a throttled message.

@@ -11,7 +11,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn unpark_goes_back_to_the_schedule_from_before(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -37,7 +37,7 @@ async fn unpark_goes_back_to_the_schedule_from_before(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_row_that_others_parked_is_claimable_now(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
@@ -55,7 +55,7 @@ async fn a_row_that_others_parked_is_claimable_now(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
     for verb in ["retry", "unpark"] {
         for by_id in [true, false] {
@@ -81,7 +81,7 @@ async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_row_that_changed_since_our_park_does_not_count_as_parked(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     assert_eq!(
@@ -100,7 +100,7 @@ async fn a_row_that_changed_since_our_park_does_not_count_as_parked(db: TestData
     );
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
     let credited = |id: Uuid| {
         let lanes = Whizbang::new(&db)
@@ -178,7 +178,7 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn unpark_refuses_a_row_at_the_cap(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db

@@ -144,7 +144,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         let unreadable = db.insert(row(30)).await;
         let good = db.insert(row(20)).await;
         let state = match (db.era(), table) {
-            (Era::D | Era::E | Era::EPlus, WorkTable::Inbox) => "wh_inbox_state",
+            (Era::D | Era::E | Era::S | Era::EPlus, WorkTable::Inbox) => "wh_inbox_state",
             _ => table.name(),
         };
         let key = table.key_column();

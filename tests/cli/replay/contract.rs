@@ -71,13 +71,13 @@ fn expected_differences<'a>(db: &TestDatabase, lost: &[&'a str]) -> Vec<&'a str>
 /// The newest service doesn't read the hops of an old dead letter (facts §17.3).
 fn outbox_differences(db: &TestDatabase) -> Vec<&'static str> {
     let mut columns = expected_differences(db, &["envelope_type", "partition_number", "scope"]);
-    if db.era() == Era::EPlus {
+    if db.era() >= Era::S {
         columns.extend(["priority", "scope"]);
     }
     columns
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     // Avoid the first partition, which a recovered row gets anyway.
     let message = Uuid::now_v7();
@@ -149,7 +149,7 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     assert_same_dead_letter(&db, &other, id).await;
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
     let item = Uuid::now_v7();
     let stream = Uuid::now_v7();

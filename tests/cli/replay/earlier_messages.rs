@@ -165,7 +165,7 @@ async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     assert!(warnings.contains(&later), "{warnings}");
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
     let [first, ..] = insert_dead_lettered_stream(&db).await;
 

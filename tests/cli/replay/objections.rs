@@ -15,7 +15,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
     for table in WorkTable::ALL {
         let work = table.row();
@@ -36,7 +36,7 @@ async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -59,7 +59,7 @@ async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDat
     );
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -91,7 +91,7 @@ async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) 
     expect_refused_item(&db, letter, &[OUT_OF_ORDER], "event-missing");
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     for letter in [
         DeadLetter::outbox_without_stream().status(4),
@@ -103,7 +103,7 @@ async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_held_dead_letter_needs_no_flag(db: TestDatabase) {
     for letter in [
         DeadLetter::outbox_without_stream().status(2),
@@ -120,7 +120,7 @@ async fn a_held_dead_letter_needs_no_flag(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db
@@ -166,7 +166,7 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
     screens.add(&by_filter.run().expect_status(0));
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::E]);
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
@@ -186,7 +186,7 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
     screens.add_field(&output, "/data/0/message");
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox_without_stream().status(1))
@@ -209,7 +209,7 @@ async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
     expect_refused_item(&db, letter, &[], "unknown-status");
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn an_unknown_source_table_is_refused_by_name(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox_without_stream().column("source_table", "wh_archive"))
@@ -222,7 +222,7 @@ async fn an_unknown_source_table_is_refused_by_name(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
     for envelope in [json!({"metadata": {}}), json!("text"), json!([1])] {
         let letter = db
@@ -252,7 +252,7 @@ async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) {
     // The work tables limit the length of these columns, but the dead-letter table doesn't.
     let stream = Uuid::now_v7();
@@ -300,7 +300,7 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
     let letter =
         DeadLetter::outbox().metadata(json!({"scheduleId": "s-1", "deliveryGuarantee": 1}));
@@ -326,7 +326,7 @@ async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
     expect_done_item(&db, letter, &[OUT_OF_ORDER, "--break-at-most-once"]);
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox_without_stream().status(4))
@@ -353,7 +353,7 @@ async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn an_event_that_is_not_stamped_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();

@@ -39,7 +39,9 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
     let message = db.insert(table.row().stream(stream).event(event)).await;
     if schema == BILLING {
         let halves: &[&str] = match (table, db.era()) {
-            (WorkTable::Inbox, Era::D | Era::E | Era::EPlus) => &["wh_inbox_state", "wh_inbox"],
+            (WorkTable::Inbox, Era::D | Era::E | Era::S | Era::EPlus) => {
+                &["wh_inbox_state", "wh_inbox"]
+            }
             (table, _) => &[table.name()],
         };
 
@@ -90,7 +92,7 @@ async fn copy_dead_letter(db: &TestDatabase, letter: Uuid, from: &str, to: &str)
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
     add_service_with_functions(&db).await;
     for table in WorkTable::replayed_by_whizbang(db.era()) {
@@ -125,7 +127,7 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn what_we_promoted_is_ours_whoever_else_has_a_copy(db: TestDatabase) {
     add_service_with_functions(&db).await;
     for table in
@@ -158,7 +160,7 @@ async fn add_second_service(db: &TestDatabase) {
     .await;
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn another_services_dead_letter_is_refused(db: TestDatabase) {
     add_second_service(&db).await;
     let mover = Uuid::now_v7();
@@ -196,7 +198,7 @@ async fn a_message_that_only_another_service_received_is_refused(db: TestDatabas
     expect_refused_item(&db, letter, &["--assume-own"], "foreign");
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     add_second_service(&db).await;
@@ -227,7 +229,7 @@ async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
     assert_eq!(expect_done_item(&db, letter, &[])["after"]["owner"], "own");
 }
 
-#[suite::test(any_era(C, D, E, EPlus))]
+#[suite::test(any_era)]
 async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
@@ -242,7 +244,7 @@ async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     assert!(copy, "the copy is left alone");
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     add_second_service(&db).await;
     let message = Uuid::now_v7();

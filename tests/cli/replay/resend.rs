@@ -25,7 +25,7 @@ async fn count_queued(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_outbox").await
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn a_sent_message_is_queued_once_more_and_only_with_the_flag(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = insert_and_send(&db, DeadLetter::outbox(), &[]).await;

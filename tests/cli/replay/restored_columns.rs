@@ -15,7 +15,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     let original = Row::outbox()
         .failed("boom")
@@ -109,7 +109,7 @@ async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
     assert_eq!(after["status"], 3);
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -144,11 +144,6 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
             "partition_number",
             "recovered_from_dead_letter_id",
         ]);
-
-        // In E+, a trigger gave the original row its version too.
-        if db.era() == Era::E {
-            expected.push("stream_version");
-        }
     } else {
         assert_eq!(after["partition_number"], 17);
         if db.era() == Era::D {
@@ -161,7 +156,7 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     assert_eq!(after["status"], 1);
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     let original = Row::outbox().scheduled_in("1h").failed("boom");
     let original = if db.era() == Era::B {
@@ -179,7 +174,7 @@ async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     assert!(after["coalesce_group"].is_null(), "{after}");
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::E]);
     let mut kept = Vec::new();
@@ -224,7 +219,7 @@ async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: Te
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     for table in
         WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
@@ -250,8 +245,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
 
             // From era E on, the service's store function decides how to say "none".
             let (metadata, scope) = match db.era() {
-                Era::E => ("{}", None),
-                Era::EPlus => (metadata, Some("null")),
+                Era::S | Era::EPlus => (metadata, Some("null")),
                 _ => (metadata, scope),
             };
             let after: (String, Option<String>) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
@@ -285,10 +279,10 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
             "SELECT scope::text FROM wh_outbox WHERE message_id = '{message}'"
         ))
         .await;
-    assert_eq!(scope.as_deref(), (db.era() != Era::E).then_some("null"));
+    assert_eq!(scope.as_deref(), Some("null"));
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
@@ -357,7 +351,7 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
     }
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
     // A row that the service's recovery created must not count as evidence for its type.
     db.insert(
@@ -406,7 +400,7 @@ async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase)
     assert!(lost.contains("is_event"), "{lost}");
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
     for table in
         WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
@@ -464,7 +458,7 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn the_text_of_a_body_never_changes(db: TestDatabase) {
     let forty = "1234567890123456789012345678901234567890.1234567890";
     let bodies = [

@@ -39,7 +39,7 @@ async fn begin_outage(db: &TestDatabase) -> (LivingService<'_>, Vec<Uuid>) {
     (service, ids)
 }
 
-#[suite::test(quick, each_era(E, EPlus))]
+#[suite::test(quick, each_era(S, EPlus))]
 async fn a_silent_outage_is_reported_as_that(db: TestDatabase) {
     let (_service, ids) = begin_outage(&db).await;
 
@@ -81,7 +81,7 @@ async fn a_silent_outage_is_reported_as_that(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn messages_that_were_dead_lettered_unsent_point_to_the_broker(db: TestDatabase) {
     let (mut service, _) = begin_outage(&db).await;
 
@@ -97,7 +97,7 @@ async fn messages_that_were_dead_lettered_unsent_point_to_the_broker(db: TestDat
     assert_eq!(replayed.json()["summary"]["done"], 5);
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn every_main_command_works_after_three_hours_without_a_broker(db: TestDatabase) {
     let (mut service, mut ids) = begin_outage(&db).await;
 

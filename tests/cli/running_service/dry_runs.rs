@@ -40,7 +40,7 @@ fn dry_run(db: &TestDatabase, line: &str) -> Whizbang {
     change(db, &format!("{line} --dry-run"))
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_dry_run_locks_nothing_that_could_be_claimed(db: TestDatabase) {
     let WaitingStream { dead_letter, head } = WaitingStream::insert(&db).await;
     let lockers = fetch_last_lockers(&db, "wh_outbox").await;
@@ -61,7 +61,7 @@ async fn a_dry_run_locks_nothing_that_could_be_claimed(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_dry_run_without_a_trial_locks_no_dead_letter(db: TestDatabase) {
     let WaitingStream { dead_letter, .. } = WaitingStream::insert(&db).await;
     let lockers = fetch_last_lockers(&db, "wh_dead_letters").await;
@@ -75,7 +75,7 @@ async fn a_dry_run_without_a_trial_locks_no_dead_letter(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(each_era(S, EPlus))]
 async fn a_row_that_arrives_while_a_dry_run_waits_is_not_locked(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [dead] = send_stream(&db).await;
@@ -100,7 +100,7 @@ async fn a_row_that_arrives_while_a_dry_run_waits_is_not_locked(db: TestDatabase
     assert_eq!(fetch_last_lockers(&db, "wh_outbox").await, lockers);
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_preview_says_how_a_replay_would_leave_the_dead_letter(db: TestDatabase) {
     let WaitingStream { dead_letter, .. } = WaitingStream::insert(&db).await;
     let line = format!("replay {dead_letter}");

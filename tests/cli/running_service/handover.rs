@@ -14,7 +14,7 @@ fn first_item(db: &TestDatabase, line: &str, status: i32) -> Value {
     change(db, line).run().expect_status(status).json()["data"][0].clone()
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_second_handover_is_skipped(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox().status(2)).await;
@@ -28,7 +28,7 @@ async fn a_second_handover_is_skipped(db: TestDatabase) {
     assert!(worker.claim(WorkTable::Inbox).await.is_empty());
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_hold_warns_that_it_cancels_a_handover(db: TestDatabase) {
     let mut screens = Screens::new();
     let _worker = Worker::start(&db).await;
@@ -42,7 +42,7 @@ async fn a_hold_warns_that_it_cancels_a_handover(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn undo_says_that_a_pending_dead_letter_is_not_withdrawn(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
@@ -55,7 +55,7 @@ async fn undo_says_that_a_pending_dead_letter_is_not_withdrawn(db: TestDatabase)
     assert!(effect.contains("may still retry it"), "{effect}");
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_command_that_the_service_never_retries_can_be_replayed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let unheard = |letter: Row, reason| letter.reason(reason).message_type("Shop.Unheard, Shop");

@@ -65,7 +65,7 @@ async fn a_released_cohort_runs_in_order_and_undamaged(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
@@ -82,7 +82,7 @@ async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
     assert_eq!(db.scalar::<i32>(status_sql).await, 3);
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
@@ -120,7 +120,7 @@ async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: 
     read("check dead-letters detached-letters").expect_status(0);
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_dead_letter_that_is_swept_after_its_recovery_is_reported(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
@@ -142,7 +142,7 @@ async fn a_dead_letter_that_is_swept_after_its_recovery_is_reported(db: TestData
     assert!(worker.claim(WorkTable::Outbox).await.is_empty());
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;

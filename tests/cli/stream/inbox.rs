@@ -18,7 +18,7 @@ const AT_MOST_ONCE: i32 = 1;
 
 /// Facts §4: one waiting message without a stream and with an interactive priority starves the
 /// others.
-#[suite::test(any_era(D, E, EPlus))]
+#[suite::test(any_era(D, S, EPlus))]
 async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let other = db.insert(Row::inbox()).await.to_string();

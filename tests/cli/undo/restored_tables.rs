@@ -52,7 +52,7 @@ async fn assert_undo_restores_with(db: &TestDatabase, args: &[&str], input: &str
         .expect_status(0);
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let steps: [&[&str]; 6] = [
@@ -97,7 +97,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
     let message = db.insert(Row::inbox()).await;
     db.execute("DELETE FROM wh_message_deduplication").await;
@@ -213,7 +213,7 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
     .await;
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     let pending = db.insert(DeadLetter::outbox()).await.to_string();
     let held = db
@@ -263,7 +263,7 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
     const PENDING: i32 = 0;
     const RECOVERING: i32 = 1;
@@ -341,7 +341,7 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
     assert_undo_restores_with(&db, &[&args[..], &OVERRIDES[..]].concat(), BODY).await;
 }
 
-#[suite::test(each_era(B, C, D, E, EPlus))]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
     for table in WorkTable::ALL {
         db.insert(table.dead_letter().at("-1h")).await;

@@ -9,7 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
     let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;
@@ -53,7 +53,7 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
     assert_eq!(db.scalar::<i32>(&attempts_sql).await, 0);
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(each_era(S, EPlus))]
 async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     let plan = |operation: &str| {
@@ -99,7 +99,7 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
     }
 }
 
-#[suite::test(any_era(E, EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_requested_rewind_stays_and_that_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     for (version, later) in [(1, true), (3, false)] {

@@ -3,6 +3,7 @@
 
 mod claims;
 mod era_e_plus;
+mod era_s;
 mod library_rules;
 mod recovery;
 mod recovery_from_e;

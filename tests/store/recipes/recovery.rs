@@ -9,7 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
@@ -41,7 +41,7 @@ async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn a_message_that_is_already_queued_is_not_inserted_again(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -59,7 +59,7 @@ async fn a_message_that_is_already_queued_is_not_inserted_again(db: TestDatabase
     assert_eq!(scene.count_rows(WorkTable::Outbox).await, 1);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn an_inbox_message_comes_back_through_its_function_until_d(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Inbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Inbox, 1).await;
@@ -77,7 +77,7 @@ async fn an_inbox_message_comes_back_through_its_function_until_d(db: TestDataba
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let event = Uuid::now_v7();
@@ -115,7 +115,7 @@ async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
     assert_eq!(scene.count_rows(WorkTable::Perspective).await, 1);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn a_recovered_message_goes_to_the_end_of_its_stream(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 3).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -124,7 +124,7 @@ async fn a_recovered_message_goes_to_the_end_of_its_stream(db: TestDatabase) {
     assert_eq!(scene.outbox_order().await, [2, 3, 1]);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn a_held_dead_letter_has_to_be_scheduled_first(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -144,7 +144,7 @@ async fn a_held_dead_letter_has_to_be_scheduled_first(db: TestDatabase) {
     assert_eq!(scene.recover(letter).await, Ok(true));
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn the_next_build_releases_held_dead_letters_until_c(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -163,7 +163,7 @@ async fn the_next_build_releases_held_dead_letters_until_c(db: TestDatabase) {
     );
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn a_disposition_stops_the_fetch_but_not_a_direct_recovery(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -176,7 +176,7 @@ async fn a_disposition_stops_the_fetch_but_not_a_direct_recovery(db: TestDatabas
     assert_eq!(scene.recover(letter).await, Ok(true));
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let old = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -204,7 +204,7 @@ async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestData
     assert_eq!(attempts, i32::from(counted));
 }
 
-#[suite::test(quick, each_era(B, C, D, E, EPlus))]
+#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
 async fn a_message_that_must_run_only_once_comes_back_parked_from_e_on(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene

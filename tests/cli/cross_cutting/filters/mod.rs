@@ -314,7 +314,7 @@ fn list_poison(db: &TestDatabase, filter: &[&str]) -> Vec<Value> {
 }
 
 /// An inbox row without a state row is never claimed, and `retry` repairs it.
-#[suite::test(any_era(D, E, EPlus))]
+#[suite::test(any_era(D, S, EPlus))]
 async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let lost = || {

@@ -51,7 +51,7 @@ fn plan_and_apply(db: &TestDatabase, args: &[&str]) -> Output {
 #[suite::test(each_era)]
 async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     fill_work_rows(&db).await;
-    if db.era() == Era::EPlus {
+    if db.era() >= Era::S {
         // `park` refuses an inbox row that the service's maintenance would dead-letter.
         db.execute("UPDATE wh_inbox_state SET attempts = least(attempts, 3)")
             .await;

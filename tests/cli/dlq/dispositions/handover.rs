@@ -184,7 +184,7 @@ async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
     run(&db, &["retry-by-service", &last]).expect_status(0);
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase) {
     add_billing_service(&db).await;
     let mover = Uuid::now_v7();

@@ -137,7 +137,7 @@ async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
 
 #[suite::test(each_era)]
 async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
     let message = Uuid::now_v7();
     let other = db
         .insert(DeadLetter::inbox().source(message).at("-2h"))

@@ -9,7 +9,7 @@ use crate::support::services::add_billing_service;
 
 #[suite::test(each_era)]
 async fn unhold_warns_of_a_lossy_recovery_and_offers_replay(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::S]);
     let id = db.insert(DeadLetter::outbox().reason(2)).await;
     let id_text = id.to_string();
     run(&db, &["unhold", &id_text]).expect_status(6);
@@ -110,9 +110,9 @@ async fn without_retries_the_effect_is_the_end_that_the_policy_has(db: TestDatab
     }
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::S]);
     let id = db
         .insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
         .await

@@ -116,9 +116,9 @@ async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
     assert_eq!(states, "settled", "what was declined was never begun");
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(B, C, D, S, EPlus))]
 async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::S]);
     insert_dead_letters(&db, 5).await;
     let instance = db.insert(Row::live_instance()).await;
     db.execute(&format!(

@@ -76,7 +76,7 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     insert_dead_letters(&db, 6).await;
 
     // In eras that link a dead letter to its message, only the service requeues inbox messages.
-    let linked = db.era() == Era::EPlus;
+    let linked = db.era() >= Era::S;
     let count = if linked { 6 } else { 7 };
     if !linked {
         db.insert(DeadLetter::inbox().message_type("Bulk.Placed"))

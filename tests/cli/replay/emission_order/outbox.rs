@@ -221,7 +221,7 @@ async fn the_service_may_retry_a_stream_that_died_in_its_order(db: TestDatabase)
     assert_eq!(retried.json()["summary"]["done"], 3);
 }
 
-#[suite::test(any_era(B, C, D, E, EPlus))]
+#[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_leased_follower_with_a_lower_id_is_seen(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "ee", StoreCalls::Several).await;
@@ -280,7 +280,7 @@ async fn a_damaged_time_fails_no_command(db: TestDatabase) {
     assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3]);
 }
 
-#[suite::test(each_era(B, D, E))]
+#[suite::test(each_era(B, D, S))]
 async fn a_worker_that_sends_by_id_gets_a_warning_instead_of_a_promise(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;

@@ -26,7 +26,7 @@ async fn insert_claimed(db: &TestDatabase, message: &Message, metadata: Value) {
         .await;
 }
 
-#[suite::test(any_era(C, D, E, EPlus))]
+#[suite::test(any_era)]
 async fn an_event_is_late_only_if_a_stored_one_was_sent_after_it(db: TestDatabase) {
     let late = create_stream("ee");
     db.insert(late[1].stored_event()).await;
@@ -61,7 +61,7 @@ async fn imports_that_are_replayed_one_by_one_keep_their_order(db: TestDatabase)
     assert_eq!(queue, Vec::from_iter(events.iter().map(|event| event.id)));
 }
 
-#[suite::test(each_era(E, EPlus))]
+#[suite::test(each_era(S, EPlus))]
 async fn stored_events_are_claimed_in_their_order(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let events = create_stream("eee");
