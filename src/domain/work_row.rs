@@ -104,6 +104,22 @@ impl WorkRow {
         self.is_unstored && self.instance_id.is_some_and(is_worker) && self.lease_expiry.is_some()
     }
 
+    /// Removes the crash that the service records when the lease of a waiting event expires. An
+    /// event that isn't stored has never run (facts §20.3).
+    #[must_use]
+    pub fn without_false_crash(mut self) -> Self {
+        if self.is_unstored && self.failure_reason == Some(FailureReason::LEASE_EXPIRED) {
+            self.failure_reason = Some(FailureReason::UNKNOWN);
+            self.error = None;
+        }
+        self
+    }
+
+    /// Whether the stored row may have an error that [`Self::without_false_crash`] has removed.
+    pub fn may_hide_false_crash(&self) -> bool {
+        self.is_unstored && self.error.is_none()
+    }
+
     /// Whether this is a tick of a saga's watchdog that hasn't been tried yet.
     pub fn is_untried_watchdog_tick(&self) -> bool {
         self.attempts == 0

@@ -277,6 +277,9 @@ impl PromoteRule {
                 continue;
             }
             moved.dead_letter_ids.insert(row.message_id, dead_letter_id);
+            if !row.may_hide_false_crash() {
+                moved.with_stored_error.push(dead_letter_id);
+            }
             if row.can_have_followers() {
                 freed_streams.push(row.stream_id);
             }
@@ -378,6 +381,8 @@ fn unreplayable_reason(row: &WorkRow, missing_events: &BTreeSet<Uuid>) -> Option
 struct MoveResults {
     /// The id of each message's new dead letter.
     dead_letter_ids: BTreeMap<Uuid, Uuid>,
+    /// The new dead letters that must have the same error as their stored rows.
+    with_stored_error: Vec<Uuid>,
     /// The reason for each message that was not moved.
     refused: BTreeMap<Uuid, String>,
     /// The workers that were woken.
@@ -550,7 +555,7 @@ impl WorkRowRule for PromoteRule {
         }
 
         let dead_letter_ids: Vec<Uuid> = moved.dead_letter_ids.values().copied().collect();
-        promotion::correct_texts(tx, &dead_letter_ids).await?;
+        promotion::correct_texts(tx, &moved.with_stored_error).await?;
         let states = self.apply_fate(tx, &dead_letter_ids).await?;
         promotion::verify(tx, &dead_letter_ids).await?;
 

@@ -120,7 +120,7 @@ pub(in crate::store) fn decode_table(row: &PgRow) -> Result<WorkTable, sqlx::Err
 
 impl FromRow<'_, PgRow> for WorkRow {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
-        Ok(Self {
+        let decoded = Self {
             table: decode_table(row)?,
             message_id: row.try_get("message_id")?,
             stream_id: row.try_get("stream_id")?,
@@ -153,6 +153,7 @@ impl FromRow<'_, PgRow> for WorkRow {
                 Err(sqlx::Error::ColumnNotFound(_)) => false,
                 result => result?,
             },
-        })
+        };
+        Ok(decoded.without_false_crash())
     }
 }

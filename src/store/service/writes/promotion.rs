@@ -164,7 +164,7 @@ async fn try_move(
     generation: &str,
 ) -> Result<Result<(), String>> {
     let moved = tx.try_in_savepoint(async |tx| {
-        withhold_errors_with_backslashes(tx, table, rows).await?;
+        withhold_errors(tx, table, rows).await?;
         let query = move_query(tx, table, rows, generation);
         let moved: Vec<MovedRow> = tx.fetch_all("dead-letter the row", query).await?;
 
@@ -190,7 +190,9 @@ async fn try_move(
 
 /// Clears the errors on which the service's function would fail, because its fingerprint takes a
 /// backslash for an escape (facts §18.7). [`correct_texts`] restores them from the saved rows.
-async fn withhold_errors_with_backslashes(
+///
+/// A crash that never happened is cleared too, and stays out of the dead letter.
+async fn withhold_errors(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     rows: &[RowToMove<'_>],
@@ -198,7 +200,10 @@ async fn withhold_errors_with_backslashes(
     let cleared: Vec<_> = rows
         .iter()
         .map(|to_move| to_move.row)
-        .filter(|row| row.error.as_ref().is_some_and(|error| error.contains('\\')))
+        .filter(|row| match &row.error {
+            Some(error) => error.contains('\\'),
+            None => row.may_hide_false_crash(),
+        })
         .map(|row| (row.message_id, json!({"error": null})))
         .collect();
     if !cleared.is_empty() {
