@@ -13,6 +13,10 @@ use crate::base::text::counted;
 pub const PROJECTION_CAVEAT: &str = "The projection isn't paused. Any activity in the stream can \
                                      make it apply this event and later ones.";
 
+/// What postponing an unstored event doesn't do if the service sorts by id (facts §20.3).
+pub const LOWER_ID_CAVEAT: &str = "In this version of the service, an event with a lower id doesn't \
+                                   wait, and is stored first.";
+
 /// Whether the followers of a failed outbox row may be sent if it fails again (facts §18.1).
 ///
 /// An older service always sends them. One that `stops_at_failure` sends them only if the transport
@@ -54,6 +58,13 @@ pub fn describe_leased_followers(count: u64) -> String {
 pub fn describe_tied_rows(count: u64) -> String {
     let messages = counted(count, "other message was", "other messages were");
     format!("{messages} stored at the same moment, and can overtake it.")
+}
+
+pub fn unstored_event_warning() -> Warning {
+    Warning::new(
+        format!("Other events of its stream may wait until it runs. {LOWER_ID_CAVEAT}"),
+        format!("Other events of their streams may wait until they run. {LOWER_ID_CAVEAT}"),
+    )
 }
 
 pub fn projection_warning() -> Warning {

@@ -57,6 +57,8 @@ pub struct ServiceCircumstances {
     pub grouped_rows_block: bool,
     /// Whether the outbox's worker stops a stream when one of its messages fails (facts §18.1).
     pub stops_stream_at_failure: bool,
+    /// Whether ids decide which unstored events wait for each other (facts §20.3).
+    pub sorts_by_id: bool,
     /// Whether the inbox is split, which changes its ownership test (facts §4).
     pub has_split_inbox: bool,
     /// Whether the inbox hands out its rows stream by stream, in order (facts §4).

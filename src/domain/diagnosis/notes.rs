@@ -25,6 +25,9 @@ pub(super) fn build_notes(
     };
     let (head_facts, head_cause) = &diagnosed_rows[head];
     let mut notes = describe_overtaking(head_facts, can_be_overtaken, counts, circumstances.now());
+    if circumstances.sorts_by_id && head_facts.row.is_unstored && counts.blockers > 0 {
+        notes.push(overtaking::LOWER_ID_CAVEAT.to_owned());
+    }
 
     let earlier_count = counts.ahead.map(|ahead| ahead - counts.tied);
     if let Some(count) = earlier_count.filter(|count| *count > 0) {

@@ -241,7 +241,7 @@ pub enum WarningKind {
     /// The item's order is unknown, and the configuration accepts that for its type.
     AllowedToBeLate,
     /// The item is requeued in order, but the service may sort it by its id.
-    SentById,
+    SortedById,
 }
 
 impl Warning {

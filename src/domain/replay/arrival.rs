@@ -1,7 +1,8 @@
 //! Places a replayed inbox event ahead of the newer events that wait in its stream.
 //!
 //! The service stores received events in the order of their `received_at`, and that order is final.
-//! The sender's commit sequence sorts only the events of one claim (facts §17.2).
+//! The sender's commit sequence sorts only the events of one claim (facts §17.2), and every
+//! release sorts those by id instead (facts §20.3).
 
 use std::time::Duration;
 
@@ -68,6 +69,8 @@ pub struct ArrivalGap {
     after: Option<ClaimKey>,
     /// The first of the later events.
     before: Option<ClaimKey>,
+    /// Whether the id of a waiting event sorts on the wrong side of the message's.
+    pub has_id_out_of_order: bool,
 }
 
 impl ArrivalGap {
@@ -79,6 +82,7 @@ impl ArrivalGap {
             first_arrival: message.first_arrival,
             after: None,
             before: None,
+            has_id_out_of_order: false,
         };
 
         for WaitingEvent { event, received_at } in waiting {
@@ -89,7 +93,9 @@ impl ArrivalGap {
                 received_at: *received_at,
                 message_id: event.message_id,
             };
-            if event.follows(message)? {
+            let is_later = event.follows(message)?;
+            gap.has_id_out_of_order |= is_later != (event.message_id > message.message_id);
+            if is_later {
                 gap.before = Some(gap.before.map_or(key, |before| before.min(key)));
             } else {
                 gap.after = gap.after.max(Some(key));

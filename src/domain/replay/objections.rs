@@ -41,8 +41,8 @@ pub struct ReplayRules {
     pub has_split_inbox: bool,
     /// The service's own recovery requeues messages, and stays linked to them (facts §3.1, era E).
     pub follows_message: bool,
-    /// The service sends the outbox rows that it has leased together by their ids.
-    pub sends_by_id: bool,
+    /// The service sends, stores and runs the rows that it has leased together by their ids.
+    pub sorts_by_id: bool,
     /// Whether to refuse a dead letter that an operator holds. This is set if a filter selected it
     /// without asking for held ones.
     pub skip_held: bool,

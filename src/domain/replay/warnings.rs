@@ -6,6 +6,7 @@ use super::order::CursorPosition;
 use super::placement::StreamPlacement;
 use super::restore::ColumnRestoration;
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
 use crate::domain::objection::{Warning, WarningKind};
 use crate::domain::postponement::PostponementKind;
 use crate::domain::tables::WorkTable;
@@ -40,7 +41,7 @@ pub fn warnings(
     warnings.extend(closed_dead_letters_warning(facts));
     warnings.extend(changed_position_warning(facts));
     if facts.may_be_reordered {
-        warnings.push(sent_by_id_warning());
+        warnings.push(sorted_by_id_warning(facts));
     }
     warnings.extend(former_delay_warning(details, rules));
 
@@ -126,17 +127,33 @@ fn changed_position_warning(facts: &ReplayFacts) -> Option<Warning> {
     }
 }
 
-fn sent_by_id_warning() -> Warning {
-    const EXPLANATION: &str = "This version of the service sorts waiting messages by id. The order \
-                               is kept only if you promote any that are waiting, replay one \
-                               message at a time, and wait until each has been sent.";
+fn sorted_by_id_warning(facts: &ReplayFacts) -> Warning {
+    const CAUSE: &str = "This version of the service sorts waiting messages by id, as it does after \
+                         any outage.";
+    const ADVICE: &str = "A replay with `--rate 1/s` usually keeps the order among the replayed \
+                          messages, but not with any that are already waiting.";
 
-    let warning = Warning::new(
-        format!("Its stream may be sent out of order. {EXPLANATION}"),
-        format!("Their streams may be sent out of order. {EXPLANATION}"),
-    );
+    let (one, many) = match facts.table {
+        Some(WorkTable::Outbox) => (
+            "Its stream may be sent out of order.",
+            "Their streams may be sent out of order.",
+        ),
+        _ if facts.details.event.is_none() => (
+            "Its stream may be stored out of order permanently.",
+            "Their streams may be stored out of order permanently.",
+        ),
+        _ => (
+            "Its stream may run out of order.",
+            "Their streams may run out of order.",
+        ),
+    };
+    // The pace of a replay doesn't affect the service's own recovery.
+    let advice = (!facts.is_delegated_to_service).then_some(ADVICE);
+    let explain = |risk| Sentences::from_iter([risk, CAUSE].into_iter().chain(advice));
+
+    let warning = Warning::new(explain(one), explain(many));
     Warning {
-        kind: WarningKind::SentById,
+        kind: WarningKind::SortedById,
         ..warning
     }
 }

@@ -407,7 +407,7 @@ impl Preview {
                 self.ready_tables.extend(table);
                 let has_warning = |kind| item.warnings.iter().any(|it| it.kind == kind);
                 self.has_late_types |= has_warning(WarningKind::AllowedToBeLate);
-                self.may_be_reordered |= has_warning(WarningKind::SentById);
+                self.may_be_reordered |= has_warning(WarningKind::SortedById);
             }
             if let Some(row) = item.target.as_ref().and_then(|target| target.row()) {
                 self.rows.push(PreviewedRow {

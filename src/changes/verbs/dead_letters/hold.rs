@@ -165,22 +165,11 @@ impl DeadLetterRule for HoldVerb {
         self.author.warn_about_postponed(tx, &mut planned);
 
         // A deploy or a campaign ends such a hold without any checks, so run them now.
-        if self.options.until_deploy {
-            handover::check(
-                tx,
-                &mut planned,
-                RequeueTime::AtNextScan,
-                RecoveryAttempts::Kept,
-            )
-            .await?;
-
-            if !stays_held {
-                handover::warn_about_consequences(
-                    tx.capabilities().recovery_rules(),
-                    &mut planned,
-                    RecoveryAttempts::Kept,
-                );
-            }
+        let requeue = RequeueTime::AtNextScan;
+        if self.options.until_deploy && stays_held {
+            handover::object(tx, &mut planned, requeue, RecoveryAttempts::Kept).await?;
+        } else if self.options.until_deploy {
+            handover::check(tx, &mut planned, requeue, RecoveryAttempts::Kept).await?;
         } else {
             handover::warn_about_ownership(tx, &mut planned).await?;
         }

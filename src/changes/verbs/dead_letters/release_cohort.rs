@@ -109,11 +109,6 @@ impl DeadLetterRule for ReleaseCohortVerb {
             RequeueTime::AtNextScan
         };
         handover::check(tx, &mut planned, requeue_time, RecoveryAttempts::Reset).await?;
-        handover::warn_about_consequences(
-            tx.capabilities().recovery_rules(),
-            &mut planned,
-            RecoveryAttempts::Reset,
-        );
 
         Ok(planned)
     }

@@ -129,11 +129,6 @@ impl DeadLetterRule for RetryByServiceVerb {
             RecoveryAttempts::ResetForInbox,
         )
         .await?;
-        handover::warn_about_consequences(
-            tx.capabilities().recovery_rules(),
-            &mut planned,
-            RecoveryAttempts::ResetForInbox,
-        );
 
         Ok(planned)
     }

@@ -83,11 +83,6 @@ impl DeadLetterRule for SweepVerb {
             RecoveryAttempts::Kept,
         )
         .await?;
-        handover::warn_about_consequences(
-            tx.capabilities().recovery_rules(),
-            &mut planned,
-            RecoveryAttempts::Kept,
-        );
 
         Ok(planned)
     }

@@ -83,7 +83,6 @@ impl UnholdVerb {
 
         let attempts = RecoveryAttempts::Kept;
         handover::check(tx, planned, RequeueTime::AtNextScan, attempts).await?;
-        handover::warn_about_consequences(tx.capabilities().recovery_rules(), planned, attempts);
 
         // A restored dead letter stays behind, so its followers would still overtake it.
         let staying = restored.iter().flatten();

@@ -6,11 +6,11 @@
 //!
 //! A *rival* is another dead letter from which the same message could also run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use super::rerun::{self, MessageHistory};
+use super::rerun;
 use crate::base::sentences::Sentences;
 use crate::domain::change::PlannedItem;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
@@ -56,14 +56,40 @@ overrides! {
     }
 }
 
-/// Objects to the messages that would run out of order, and adds the objections of
-/// [`add_objections`].
+/// Adds the objections of [`object`], and warns about the service's next recovery step and what
+/// that step loses.
 pub async fn check<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
     requeue: RequeueTime,
     attempts: RecoveryAttempts,
 ) -> Result<()> {
+    let with_ids_out_of_order = object(tx, planned, requeue, attempts).await?;
+    let rules = tx.capabilities().recovery_rules();
+
+    for item in planned {
+        // The warnings suggest a replay, which is no help if an objection cannot be overridden.
+        if let Some(resolved) = item.facts.as_ref().map(AsRef::as_ref)
+            && item.objections.iter().all(|it| it.flag.is_some())
+        {
+            let may_be_reordered = tx.capabilities().sorts_by_id()
+                && with_ids_out_of_order.contains(&resolved.letter.dead_letter_id);
+            let risk = describe_recovery_risk(rules, resolved, may_be_reordered);
+            item.warnings
+                .extend(describe_consequences(rules, resolved, attempts, risk));
+        }
+    }
+    Ok(())
+}
+
+/// Objects to the messages that would run out of order, and adds the objections of
+/// [`add_objections`]. Returns the dead letters whose ids contradict the order of their streams.
+pub async fn object<F: AsRef<ResolvedLetter>>(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<F>],
+    requeue: RequeueTime,
+    attempts: RecoveryAttempts,
+) -> Result<BTreeSet<Uuid>> {
     let rules = tx.capabilities().recovery_rules();
     let requeue = |item: &PlannedItem<F>| {
         let letter = &item.facts.as_ref()?.as_ref().letter;
@@ -76,7 +102,8 @@ pub async fn check<F: AsRef<ResolvedLetter>>(
     let route = RerunRoute::Recovery;
     let history =
         rerun::check_order(tx, planned, route, requeue, unrecovered_dead_letter_id).await?;
-    add_objections(tx, planned, history).await
+    add_objections(tx, planned, history.letters).await?;
+    Ok(history.with_ids_out_of_order)
 }
 
 /// Objects to messages that may belong to another service, could run twice, or must run at most
@@ -84,7 +111,7 @@ pub async fn check<F: AsRef<ResolvedLetter>>(
 pub async fn add_objections<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
-    MessageHistory { letters, .. }: MessageHistory,
+    letters: replay_owners::ReplayCandidates,
 ) -> Result<()> {
     let has_several_services = tx.capabilities().services.len() > 1;
     let owners = by_dead_letter(letters.candidates);
@@ -256,29 +283,6 @@ pub fn describe_scan(step: PolicyStep) -> &'static str {
     }
 }
 
-/// Warns about the service's next recovery step, and the data that recovery loses.
-pub fn warn_about_consequences<F: AsRef<ResolvedLetter>>(
-    rules: RecoveryRules,
-    planned: &mut [PlannedItem<F>],
-    attempts: RecoveryAttempts,
-) {
-    for item in planned {
-        let Some(resolved) = item.facts.as_ref().map(AsRef::as_ref) else {
-            continue;
-        };
-
-        // The warnings suggest a replay, which is no help if an objection cannot be overridden.
-        if item
-            .objections
-            .iter()
-            .all(|objection| objection.flag.is_some())
-        {
-            item.warnings
-                .extend(describe_consequences(rules, resolved, attempts));
-        }
-    }
-}
-
 /// Objects to deleting a dead letter that may belong to another service, or that keeps its message
 /// from running twice.
 pub async fn check_deletion(
@@ -381,6 +385,7 @@ fn describe_consequences(
     rules: RecoveryRules,
     resolved: &ResolvedLetter,
     attempts: RecoveryAttempts,
+    risk: Warning,
 ) -> Vec<Warning> {
     let letter = &resolved.letter;
     let id = letter.dead_letter_id;
@@ -409,7 +414,7 @@ fn describe_consequences(
         }
         PolicyStep::Recover { policy, .. } => {
             // The risk comes first, because a summary shows only a few warnings.
-            warnings.push(describe_recovery_risk(rules, resolved));
+            warnings.push(risk);
             match policy.end_state {
                 RecoveryEndState::Held => {
                     "The service will requeue them, and hold any that fail their last attempt."
@@ -439,7 +444,14 @@ fn describe_consequences(
 
 /// Describes the data that the service's recovery loses (facts §3.1, §3.6), and suggests a replay
 /// if that avoids the loss.
-fn describe_recovery_risk(rules: RecoveryRules, resolved: &ResolvedLetter) -> Warning {
+fn describe_recovery_risk(
+    rules: RecoveryRules,
+    resolved: &ResolvedLetter,
+    may_be_reordered: bool,
+) -> Warning {
+    const SORTED_BY_ID: &str = "A replay may not keep the order either, because this version sorts \
+                                waiting messages by id.";
+
     let letter = &resolved.letter;
     let risk = match SourceTable::from_wh_name(&letter.source_table) {
         Some(_) if rules.follows_message && resolved.has_scope_only_in_hops => {
@@ -449,6 +461,11 @@ fn describe_recovery_risk(rules: RecoveryRules, resolved: &ResolvedLetter) -> Wa
         Some(SourceTable::Broker) if rules.follows_message => {
             "loses a message's position in its stream, and hides it from projections if it was \
              imported without a session"
+        }
+        Some(_) if rules.follows_message && may_be_reordered => {
+            return Warning::general(format!(
+                "Recovery by the service loses a message's position in its stream. {SORTED_BY_ID}"
+            ));
         }
         Some(_) if rules.follows_message => "loses a message's position in its stream",
         Some(SourceTable::Outbox) => {
@@ -472,6 +489,12 @@ fn describe_recovery_risk(rules: RecoveryRules, resolved: &ResolvedLetter) -> Wa
     }
 
     let replay = command!("replay {}", letter.dead_letter_id);
+    if may_be_reordered {
+        return Warning::new(
+            format!("{risk} Use {replay} to keep the message intact."),
+            format!("{risk} A replay keeps the messages intact."),
+        );
+    }
     Warning::new(
         format!("{risk} Use {replay} to avoid that."),
         format!("{risk} A replay avoids that."),

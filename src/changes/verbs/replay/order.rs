@@ -196,6 +196,23 @@ impl StreamOrder {
         self.later(dead_letter_id).is_event_waiting()
     }
 
+    /// Whether sorting by id would swap the message with one that waits in its stream.
+    pub(super) fn has_waiting_id_out_of_order(&self, dead_letter_id: Uuid) -> bool {
+        let gap = self.later(dead_letter_id).events.and_then(|it| it.gap);
+        let neighbours = self.neighbours(dead_letter_id);
+        gap.is_some_and(|gap| gap.has_id_out_of_order)
+            || (neighbours.has_id_out_of_order && !neighbours.has_unknown_place)
+    }
+
+    /// The dead letters whose streams would be reordered by sorting on their ids.
+    pub fn with_ids_out_of_order(&self) -> BTreeSet<Uuid> {
+        let requested = self.later.keys().copied();
+        requested
+            .filter(|&id| self.has_waiting_id_out_of_order(id))
+            .chain(self.queues.with_ids_out_of_order())
+            .collect()
+    }
+
     /// The dead letter's place among those of its queue, if it has one.
     pub(super) fn rank(&self, dead_letter_id: Uuid) -> Option<usize> {
         self.queues.rank(dead_letter_id)

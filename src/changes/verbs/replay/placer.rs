@@ -83,9 +83,9 @@ impl<'a> Placer<'a> {
         for ((table, _), items) in lanes {
             match table {
                 WorkTable::Outbox => self.place_outbox_rows(items),
-                WorkTable::Inbox if self.rules.follows_message => self.place_received_events(items),
-                // Older inboxes keep no order, and a projection item's place is that of its event.
-                WorkTable::Inbox | WorkTable::Perspective => {}
+                WorkTable::Inbox => self.place_received_events(items),
+                // A projection item's place is that of its event.
+                WorkTable::Perspective => {}
             }
         }
     }
@@ -94,7 +94,7 @@ impl<'a> Placer<'a> {
         items.sort_by_key(|item| item.neighbours.emission_rank);
         let unplaced = Vec::from_iter(items.iter().map(|item| to_unplaced(item)));
         let places = place_messages(&unplaced, self.limits.now, self.options.at_tail);
-        let may_be_reordered = self.rules.sends_by_id && do_ids_contradict_order(&unplaced);
+        let may_be_reordered = self.rules.sorts_by_id && do_ids_contradict_order(&unplaced);
 
         for (item, (placement, position)) in items.into_iter().zip(places) {
             item.message.placement = placement;
@@ -107,12 +107,19 @@ impl<'a> Placer<'a> {
     fn place_received_events(&self, mut items: Vec<&mut ReplayItem>) {
         let id = |item: &ReplayItem| item.message.choice.chosen.letter.dead_letter_id;
         let gap = |item: &ReplayItem| self.order.later(id(item)).events?.gap;
-        items.retain(|item| {
-            let has_order = gap(item).is_some() || self.order.rank(id(item)).is_some();
-            has_order && !item.message.is_delegated_to_service
-        });
+        items.retain(|item| gap(item).is_some() || self.order.rank(id(item)).is_some());
         items.sort_by_key(|item| self.order.rank(id(item)));
 
+        let do_ids_agree = items.is_sorted_by_key(|it| it.message.choice.chosen.letter.source_id)
+            && !items
+                .iter()
+                .any(|item| self.order.has_waiting_id_out_of_order(id(item)));
+        for item in &mut items {
+            item.message.may_be_reordered = self.rules.sorts_by_id && !do_ids_agree;
+        }
+
+        // An older inbox has no places, and the service chooses those of its own recoveries.
+        items.retain(|item| self.rules.follows_message && !item.message.is_delegated_to_service);
         let gaps = Vec::from_iter(items.iter().filter_map(|item| gap(item)));
         let mut placements = place_arrivals(&gaps, self.limits);
 

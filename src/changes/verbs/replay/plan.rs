@@ -265,7 +265,7 @@ impl<'a> ReplayPlanner<'a> {
                 now: tx.now(),
                 has_split_inbox: tx.capabilities().has_split_inbox(),
                 follows_message,
-                sends_by_id: tx.capabilities().sends_by_id(),
+                sorts_by_id: tx.capabilities().sorts_by_id(),
                 skip_held: options.skip_held,
                 includes_outage: options.includes_outage,
             },
@@ -514,7 +514,7 @@ impl ReplayItem {
                 )
             }
             Some(WorkTable::Outbox) => "It returns to the outbox without a stream.".to_owned(),
-            Some(WorkTable::Inbox) if self.has_followers => {
+            Some(WorkTable::Inbox) if self.has_followers && !facts.may_be_reordered => {
                 format!(
                     "It returns to the inbox, {}.",
                     facts.placement.description()

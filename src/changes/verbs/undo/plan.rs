@@ -461,7 +461,7 @@ async fn object_to_second_run(
     }
 
     let mut checked = verbs::dead_letters::find(tx, &ids).await?;
-    handover::add_objections(tx, &mut checked, history).await?;
+    handover::add_objections(tx, &mut checked, history.letters).await?;
 
     let mut objections: BTreeMap<Uuid, Vec<Objection>> = checked
         .into_iter()

@@ -113,7 +113,7 @@ impl StreamQueues {
             (sets_aside && row.table == WorkTable::Perspective).then(overtaking::set_aside_warning);
 
         let warnings = [
-            self.blocking_warning(row),
+            self.blocking_warning(row, capabilities),
             self.leased_followers_warning(row),
             self.tie_warning(row),
             self.narrowed_window_warning(row),
@@ -127,7 +127,7 @@ impl StreamQueues {
 
     /// Builds the warning for scheduling a row for later: either the followers that it blocks, or
     /// that later messages can overtake it.
-    fn blocking_warning(&self, row: &WorkRow) -> Option<Warning> {
+    fn blocking_warning(&self, row: &WorkRow, capabilities: &Capabilities) -> Option<Warning> {
         // A row without a stream has no followers.
         row.stream_id?;
         if row.coalesce_group.is_some() {
@@ -135,6 +135,9 @@ impl StreamQueues {
         }
 
         let stream = match row.table {
+            WorkTable::Inbox if row.is_unstored && capabilities.sorts_by_id() => {
+                return Some(overtaking::unstored_event_warning());
+            }
             WorkTable::Inbox if row.is_unstored => "the later events of its stream",
             WorkTable::Inbox => {
                 return Some(Warning::new(

@@ -187,9 +187,9 @@ impl Capabilities {
         self.has_column("wh_outbox", "emission_position")
     }
 
-    /// Whether the outbox's worker sends the rows that it has leased together in the order of their
-    /// ids, because they have no positions (facts §19.2).
-    pub fn sends_by_id(&self) -> bool {
+    /// Whether the workers send, store and run the rows that they have leased together in the order
+    /// of their ids, because those have no positions (facts §19.2, §20.3).
+    pub fn sorts_by_id(&self) -> bool {
         !self.has_column("wh_outbox", "emission_position")
     }
 

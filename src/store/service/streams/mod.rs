@@ -359,6 +359,7 @@ fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Service
         is_audit_log_hidden: tx.capabilities().is_audit_log_hidden(),
         grouped_rows_block: tx.capabilities().grouped_rows_block(),
         stops_stream_at_failure: tx.capabilities().stops_stream_at_failure(),
+        sorts_by_id: tx.capabilities().sorts_by_id(),
         has_split_inbox: tx.capabilities().has_split_inbox(),
         has_inbox_chain: tx.capabilities().has_inbox_chain(),
         ignores_lapsed_owners: tx.capabilities().ignores_lapsed_owners(),

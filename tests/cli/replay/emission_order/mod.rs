@@ -3,6 +3,7 @@
 mod outbox;
 mod received;
 mod screens;
+mod sorted_by_id;
 
 use serde_json::Value;
 use uuid::Uuid;

@@ -1,0 +1,91 @@
+//! A release sorts the messages of a claim by id, so whizbang promises an order only if the ids
+//! agree with it (facts §20).
+
+use uuid::Uuid;
+
+use super::{change, kill};
+use crate::support::command::{Output, Whizbang};
+use crate::support::database::TestDatabase;
+use crate::support::living_service::LivingService;
+use crate::support::message::Message;
+use crate::support::screens::Screens;
+use crate::support::worker::Worker;
+
+fn run(db: &TestDatabase, line: &str) -> Output {
+    let command = Whizbang::new(db).env("WHIZBANG_REASON", "r");
+    command.args(line.split(' ')).run().expect_status(0)
+}
+
+fn numbers(events: &[Message], ids: &[Uuid]) -> Vec<i32> {
+    let number = |id: &Uuid| Some(events.iter().find(|event| event.id == *id)?.number);
+    ids.iter().filter_map(number).collect()
+}
+
+async fn receive(db: &TestDatabase, ids: [i32; 3]) -> [Message; 3] {
+    let events = Message::events_with_ids(ids);
+    for event in &events {
+        let arrival = format!("-{}s", 10 - event.number);
+        db.insert(event.inbox_row().at(&arrival)).await;
+    }
+    events
+}
+
+#[suite::test(quick, era(S))]
+async fn an_outage_is_cleared_with_a_warning_only_if_the_ids_disagree(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut service = LivingService::start(&db).await;
+
+    for ids in [[3, 2, 1], [1, 2, 3]] {
+        let events = Message::events_with_ids(ids);
+        for event in &events {
+            event.send(&db).await;
+        }
+        let mut worker = Worker::start(&db).await;
+        kill(&mut worker, &events).await;
+        worker.crash().await;
+        db.execute("UPDATE wh_dead_letters SET recovery_status = 2 WHERE recovery_status = 0")
+            .await;
+
+        screens.add_stderr(&run(
+            &db,
+            &format!("dlq retry-by-service {} --dry-run", events[0].id),
+        ));
+        let groups = run(&db, "dlq groups");
+        screens.add(&run(&db, &format!("{} --yes", groups.next_steps()[0])));
+
+        service.work().await;
+        assert_eq!(numbers(&events, &service.ran), ids);
+    }
+}
+
+#[suite::test(era(S))]
+async fn received_events_get_the_warning_if_they_will_be_stored_out_of_order(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut service = LivingService::start(&db).await;
+
+    for ids in [[3, 2, 1], [1, 2, 3]] {
+        for followers in [" --with-followers", ""] {
+            let events = receive(&db, ids).await;
+            change(&db, &format!("promote {}{followers}", events[0].id)).expect_status(0);
+
+            screens.add(&run(&db, "replay --all --yes"));
+
+            service.work().await;
+            assert_eq!(numbers(&events, &service.ran), ids);
+        }
+    }
+}
+
+#[suite::test(era(S))]
+async fn a_park_holds_back_only_the_events_with_higher_ids(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let events = receive(&db, [2, 1, 3]).await;
+
+    Screens::new().add(&run(
+        &db,
+        &format!("park {} --until +2h --yes", events[0].id),
+    ));
+
+    service.work().await;
+    assert_eq!(numbers(&events, &service.ran), [2]);
+}
