@@ -190,6 +190,9 @@ impl CursorKey for EntryKey {
             self.dead_letter_id.to_string(),
         ];
         parts.extend(self.sequence.map(|sequence| sequence.to_string()));
+        if !self.place_in_delivery.is_empty() {
+            parts.push(self.place_in_delivery.clone());
+        }
         parts
     }
 
@@ -197,9 +200,10 @@ impl CursorKey for EntryKey {
         let [stream, table, perspective, at, tie, dead_letter, rest @ ..] = parts else {
             return None;
         };
-        let sequence = match rest {
-            [] => None,
-            [sequence] => Some(sequence.parse().ok()?),
+        let (sequence, place_in_delivery) = match rest {
+            [] => (None, ""),
+            [sequence] => (Some(sequence.parse().ok()?), ""),
+            [sequence, place] => (Some(sequence.parse().ok()?), *place),
             _ => return None,
         };
 
@@ -209,6 +213,7 @@ impl CursorKey for EntryKey {
             perspective: (*perspective).to_owned(),
             at: Instant::from_pg_micros(at.parse().ok()?),
             sequence,
+            place_in_delivery: place_in_delivery.to_owned(),
             tiebreaker: parse_uuid(tie).ok()?,
             dead_letter_id: parse_uuid(dead_letter).ok()?,
         })

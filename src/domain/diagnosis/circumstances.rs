@@ -209,7 +209,8 @@ pub struct RowFacts {
     /// Whether the row's id is in another work table as well (facts §6.24), so that a command has
     /// to name the table.
     pub is_in_several_tables: bool,
-    /// The position that orders an outbox row among those that were stored with it.
+    /// What orders a row among those that were stored with it. An inbox row's is only its rank
+    /// among the rows that were read together.
     pub position: Option<i64>,
     /// When a projection item was leased. The other tables do not record this.
     pub claimed_at: Option<Instant>,

@@ -2,7 +2,8 @@
 -- exists.
 SELECT $operation::uuid AS operation_id,
        row_number() OVER (
-           ORDER BY t.source_table, t.stream_id, t.lane, t.at DESC, position_of(t) DESC, t.tie DESC
+           ORDER BY t.source_table, t.stream_id, t.lane, t.at DESC, position_of(t) DESC,
+               CASE WHEN t.source_table = 'wh_inbox' THEN place_in_delivery(t.id) END DESC, t.tie DESC
        )::int - 1 AS ordinal,
        t.id, t.source_table, t.id AS message_id, t.stream_id
 FROM tails AS t

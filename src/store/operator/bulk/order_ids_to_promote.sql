@@ -2,7 +2,7 @@
 SELECT $operation::uuid AS operation_id,
        row_number() OVER (
            ORDER BY coalesce(o.stream_id, p.stream_id, i.stream_id), o.created_at DESC, position_of(o) DESC,
-               p.event_id DESC, i.received_at DESC, i.message_id DESC, given.ordinal
+               p.event_id DESC, i.received_at DESC, place_in_delivery(i.message_id) DESC, i.message_id DESC, given.ordinal
        )::int - 1 AS ordinal,
        given.id, given.source_table, given.message_id, coalesce(o.stream_id, p.stream_id, i.stream_id) AS stream_id
 FROM given

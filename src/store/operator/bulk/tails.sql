@@ -37,7 +37,7 @@ WITH outbox AS MATERIALIZED (
     UNION
     SELECT 'wh_inbox', w.stream_id, '', w.received_at, NULL, w.message_id, w.message_id
     FROM inbox_states AS h
-    JOIN inbox_states AS w ON w.stream_id = h.stream_id AND (w.received_at, w.message_id) > (h.received_at, h.message_id)
+    JOIN inbox_states AS w ON w.stream_id = h.stream_id AND (inbox_order_columns(w)) > (inbox_order_columns(h))
     WHERE h.message_id = ANY ($heads) AND ($tables::text[] IS NULL OR 'wh_inbox' = ANY ($tables))
       AND h.processed_at IS NULL AND h.is_unstored AND w.processed_at IS NULL AND w.is_unstored
 )

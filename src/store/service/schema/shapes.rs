@@ -235,7 +235,12 @@ const NO_OPERATIONS: &str = "
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
 /// its table, and the columns that statements read.
-const OPTIONAL_SHAPES: [(&str, &str, &str); 11] = [
+const OPTIONAL_SHAPES: [(&str, &str, &str); 12] = [
+    (
+        "service_config",
+        "wh_service_config",
+        "NULL::uuid AS service_id",
+    ),
     (
         "schema_versions",
         "wh_schema_versions",

@@ -13,9 +13,10 @@ WITH waiting AS (
       AND w.stream_id = $stream
       AND w.state_missing
 ), placed AS (
-    SELECT w.*, CASE WHEN w.is_unstored THEN count(*) FILTER (WHERE w.blocks) OVER earlier ELSE 0 END AS blockers_ahead
+    SELECT w.*, row_number() OVER earlier AS place,
+           CASE WHEN w.is_unstored THEN count(*) FILTER (WHERE w.blocks) OVER earlier ELSE 0 END AS blockers_ahead
     FROM waiting AS w
-    WINDOW earlier AS (ORDER BY w.received_at, w.message_id ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)
+    WINDOW earlier AS (ORDER BY inbox_order_columns(w) ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)
 )
 SELECT
     'wh_inbox' AS source_table, NULL::text AS perspective_name, count(*) AS waiting,
@@ -23,9 +24,8 @@ SELECT
     count(*) FILTER (WHERE w.blockers_ahead > 0) AS followers,
     count(*) FILTER (WHERE w.blockers_ahead = 1 AND NOT w.blocks) AS freed,
     min(w.received_at) FILTER (WHERE w.blockers_ahead > 0) AS oldest_follower_at, NULL::bigint AS ahead,
-    coalesce((array_agg(w.message_id ORDER BY w.received_at, w.message_id) FILTER (WHERE w.blocks))[:$max_ids], '{}')
-        || coalesce((array_agg(w.message_id ORDER BY w.received_at, w.message_id) FILTER (WHERE w.troubled))[:$max_ids],
-                    '{}')
-        || (array_agg(w.message_id ORDER BY w.received_at, w.message_id))[:$max_ids] AS ids
+    coalesce((array_agg(w.message_id ORDER BY w.place) FILTER (WHERE w.blocks))[:$max_ids], '{}')
+        || coalesce((array_agg(w.message_id ORDER BY w.place) FILTER (WHERE w.troubled))[:$max_ids], '{}')
+        || (array_agg(w.message_id ORDER BY w.place))[:$max_ids] AS ids
 FROM placed AS w
 HAVING count(*) > 0

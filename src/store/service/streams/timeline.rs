@@ -52,10 +52,19 @@ pub struct EntryKey {
     /// The position or version that orders entries of the same time. It is `None` in a list that
     /// continues from a cursor of 0.7.0 or earlier, which went by ids.
     pub sequence: Option<i64>,
+    /// What orders an inbox row within its delivery. It is empty if the service goes by ids, and in
+    /// a list that continues from a cursor of 0.8.0 or earlier.
+    pub place_in_delivery: String,
     /// The id that breaks the last tie.
     pub tiebreaker: Uuid,
     /// Nil for a work row.
     pub dead_letter_id: Uuid,
+}
+
+impl EntryKey {
+    fn is_inbox_row_placed_by_id(&self) -> bool {
+        self.table_number == 2 && self.dead_letter_id.is_nil() && self.place_in_delivery.is_empty()
+    }
 }
 
 /// A work row or dead letter in a timeline.
@@ -84,6 +93,8 @@ struct PositionRow {
     perspective: String,
     at: Instant,
     sequence: Option<i64>,
+    #[sqlx(default)]
+    delivery: String,
     tie: Uuid,
     message_id: Uuid,
     dead_letter_id: Uuid,
@@ -99,6 +110,7 @@ impl PositionRow {
             perspective: self.perspective.clone(),
             at: self.at,
             sequence: self.sequence,
+            place_in_delivery: self.delivery.clone(),
             tiebreaker: self.tie,
             dead_letter_id: self.dead_letter_id,
         }
@@ -131,6 +143,7 @@ pub async fn fetch_timeline(
 ) -> Result<Vec<StreamTimelineEntry>> {
     let after_sequence = after.and_then(|(key, _)| key.sequence);
     let by_id = after.is_some() && after_sequence.is_none();
+    let inbox_by_id = by_id || after.is_some_and(|(key, _)| key.is_inbox_row_placed_by_id());
     let query = |sql: Query| -> Statement {
         statement(sql)
             .param("streams", streams.to_vec())
@@ -165,7 +178,10 @@ pub async fn fetch_timeline(
         query(TIMELINE_OUTBOX)
             .param("by_id", by_id)
             .param("only_indexed", only_indexed),
-        query(TIMELINE_INBOX),
+        query(TIMELINE_INBOX).param("by_id", inbox_by_id).param(
+            "after_delivery",
+            after.map(|(key, _)| key.place_in_delivery.clone()),
+        ),
         query(TIMELINE_PERSPECTIVE).param("by_id", by_id),
     ];
     if tx.capabilities().has_dead_letters() {
@@ -216,6 +232,7 @@ pub async fn fetch_unplaced(
         perspective: String::new(),
         at: entry.at,
         sequence: None,
+        delivery: String::new(),
         tie: entry.message_id,
         message_id: entry.message_id,
         dead_letter_id: entry.dead_letter_id,

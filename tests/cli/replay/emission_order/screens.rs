@@ -2,12 +2,12 @@
 
 use serde_json::{Value, json};
 
-use super::{StoreCalls, create_stream, emit, kill};
+use super::{StoreCalls, change, create_stream, emit, kill};
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::message::Message;
-use crate::support::row::Row;
+use crate::support::row::{Row, time};
 use crate::support::worker::Worker;
 
 fn read(db: &TestDatabase, line: &str) -> Value {
@@ -112,4 +112,68 @@ async fn a_released_cursor_continues_in_the_order_of_the_ids(db: TestDatabase) {
     let cursor = format!("{stream}~1~~{micros}~{id}~{nil}~orders_svc");
 
     assert_eq!(list(&db, &messages, Some(cursor)), [2, 1]);
+}
+
+/// Receives three events in one delivery. Their sequences rise, and their ids descend.
+async fn deliver_together(db: &TestDatabase) -> [Message; 3] {
+    let events = Message::events_with_ids([3, 2, 1]).map(|event| Message {
+        is_sequenced: true,
+        ..event
+    });
+    let arrival = time("-10s");
+    for event in &events {
+        db.insert(event.inbox_row().at(&arrival)).await;
+    }
+    events
+}
+
+#[suite::test(era(EPlus))]
+async fn one_delivery_waits_in_the_order_of_its_sender(db: TestDatabase) {
+    let events = deliver_together(&db).await;
+    let [_, second, third] = &events;
+    assert_eq!(list(&db, &events, None), [1, 2, 3]);
+
+    change(&db, &format!("park {} --until +2h", second.id)).expect_status(0);
+    let (runnable, _) = Worker::start(&db).await.claim_received().await;
+    assert_eq!(runnable, [events[0].id]);
+
+    for line in ["stream blocked", &format!("stream blocked {}", third.id)] {
+        let lane = &read(&db, line)["data"][0];
+        assert_eq!(
+            json!([lane["message_id"], lane["followers"]]),
+            json!([second.id, 1]),
+            "{line}"
+        );
+    }
+
+    change(&db, &format!("promote {} --with-followers", second.id)).expect_status(0);
+    let promoted = "SELECT array_agg(message_id ORDER BY ordinal) FROM whizbang_operator.items
+                    WHERE dead_letter_id IS NOT NULL";
+    assert_eq!(
+        db.scalar::<Vec<uuid::Uuid>>(promoted).await,
+        [third.id, second.id]
+    );
+}
+
+#[suite::test(era(S))]
+async fn without_positions_one_delivery_goes_by_id(db: TestDatabase) {
+    assert_eq!(list(&db, &deliver_together(&db).await, None), [3, 2, 1]);
+}
+
+#[suite::test(era(EPlus))]
+async fn a_released_cursor_continues_a_delivery_by_id(db: TestDatabase) {
+    let events = deliver_together(&db).await;
+    let micros: i64 = db
+        .scalar(
+            "SELECT (extract(epoch FROM max(received_at) - '2000-01-01Z') * 1000000)::bigint
+             FROM wh_inbox",
+        )
+        .await;
+    let Message { stream, id, .. } = events[2];
+    let nil = uuid::Uuid::nil();
+
+    for sequence in ["", "0~"] {
+        let cursor = format!("{stream}~2~~{micros}~{id}~{nil}~{sequence}orders_svc");
+        assert_eq!(list(&db, &events, Some(cursor)), [2, 1]);
+    }
 }

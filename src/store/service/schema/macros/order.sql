@@ -53,6 +53,20 @@ position_of($row) := coalesce($row.emission_position, 9223372036854775807);
 -- The sort key of the rows in an outbox stream. Only `created_at` decides which of them block others (facts §4).
 outbox_order_columns($row) := $row.created_at, position_of($row), $row.message_id;
 
+-- The sort key of the rows in an inbox stream, which decides which unstored events wait for others (facts §4).
+inbox_order_columns($row) := $row.received_at, place_in_delivery($row.message_id), $row.message_id;
+
+-- The rows of one delivery share their time. A service with arrival positions sorts them by sender, itself first, and
+-- then by the sender's sequence. In other services this is empty, so that the id decides.
+place_in_delivery($message_id) :=
+    coalesce(CASE WHEN has_arrival_positions() THEN (
+        SELECT coalesce(nullif(delivered.source_service_id, (SELECT own.service_id FROM service_config AS own LIMIT 1)),
+                        nil_uuid())
+               || lpad(to_hex(coalesce(nullif(delivered.source_commit_sequence, 0), 9223372036854775807)), 16, '0')
+        FROM inbox_rows AS delivered
+        WHERE delivered.message_id = $message_id
+    ) END, '') COLLATE "C";
+
 -- What `was_sent_after` needs to know about the message of a dead letter.
 letter_sending_columns($letter) :=
     $letter.source_id AS id, lower($letter.envelope #>> '{event_data,sid}') AS sender,

@@ -38,5 +38,5 @@ WITH suspect (stream_id, message_id, received_at, blocks, stalled) AS (
            s.received_at AS since, s.blocks, s.stalled, true AS counts_for_stream
     FROM suspect AS s
     WHERE $streams::uuid[] IS NULL OR s.stream_id = ANY ($streams)
-    ORDER BY coalesce(s.stream_id, s.message_id), s.stalled DESC, s.blocks DESC, s.received_at, s.message_id
+    ORDER BY coalesce(s.stream_id, s.message_id), s.stalled DESC, s.blocks DESC, inbox_order_columns(s)
 )

@@ -3,6 +3,6 @@ SELECT h.message_id, count(*) AS followers, min(w.received_at) AS oldest_followe
 FROM inbox_states AS h
 JOIN inbox_states AS w
     ON w.stream_id = h.stream_id AND w.processed_at IS NULL AND w.is_unstored
-   AND (w.received_at, w.message_id) > (h.received_at, h.message_id)
+   AND (inbox_order_columns(w)) > (inbox_order_columns(h))
 WHERE h.message_id = ANY ($heads) AND h.is_unstored
 GROUP BY h.message_id

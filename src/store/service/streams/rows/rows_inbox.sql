@@ -6,7 +6,8 @@ SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_
        NULL::timestamptz AS lock_expiry, NULL::text AS lock_reason, NULL::boolean AS rewinding,
        NULL::timestamptz AS rewind_flagged_at, false AS is_passed
 FROM (
-    SELECT inbox_columns(w), NULL::timestamptz AS claimed_at, is_idle_event(w) AS is_idle, NULL::bigint AS position
+    SELECT inbox_columns(w), NULL::timestamptz AS claimed_at, is_idle_event(w) AS is_idle,
+           rank() OVER (ORDER BY inbox_order_columns(w)) AS position
     FROM inbox_rows AS w
     WHERE w.message_id = ANY ($ids)
 ) AS row

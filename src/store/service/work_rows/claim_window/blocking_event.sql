@@ -5,9 +5,9 @@ CROSS JOIN LATERAL (
     SELECT count(*) AS follower_count
     FROM inbox_states AS w
     WHERE w.stream_id = head.stream_id AND w.processed_at IS NULL AND w.instance_id IS NOT NULL AND w.is_unstored
-      AND (w.received_at, w.message_id) > (head.received_at, head.message_id)
+      AND (inbox_order_columns(w)) > (inbox_order_columns(head))
 ) AS behind
 WHERE head.processed_at IS NULL AND head.scheduled_for > now() AND head.is_unstored
   AND NOT is_backing_off(head) AND behind.follower_count > 0
-ORDER BY behind.follower_count DESC, head.received_at, head.message_id
+ORDER BY behind.follower_count DESC, inbox_order_columns(head)
 LIMIT 1

@@ -1,7 +1,7 @@
 -- Like outbox.sql, for the events of these streams that are not stored yet (facts §4). One that an instance holds
 -- isn't running. It waits for an earlier event, and runs as soon as that one is out of the way.
 SELECT line.message_id, line.stream_id, NULL::text AS perspective_name,
-       rank() OVER (PARTITION BY line.stream_id ORDER BY line.received_at, line.message_id) AS place,
+       rank() OVER (PARTITION BY line.stream_id ORDER BY inbox_order_columns(line)) AS place,
        NULL::bigint AS position,
        true AS waiting, line.blocks, line.scheduled_for AS until, NOT line.blocks AS due
 FROM (
