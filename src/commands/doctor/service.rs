@@ -545,7 +545,7 @@ fn delay_findings(
 ) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
 
-    if circumstances.has_split_inbox {
+    if circumstances.skips_streamless_rows {
         const CHECK: &str = "inbox-claims";
         findings.push(
             match circumstances.starved_inbox_note(Some(&capabilities.service)) {

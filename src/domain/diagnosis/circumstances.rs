@@ -59,10 +59,10 @@ pub struct ServiceCircumstances {
     pub stops_stream_at_failure: bool,
     /// Whether ids decide which unstored events wait for each other (facts §20.3).
     pub sorts_by_id: bool,
-    /// Whether the inbox is split, which changes its ownership test (facts §4).
+    /// Whether the inbox is split, which changes its indexes.
     pub has_split_inbox: bool,
-    /// Whether the inbox hands out its rows stream by stream, in order (facts §4).
-    pub has_inbox_chain: bool,
+    /// Whether an inbox row without a stream may never run (facts §4).
+    pub skips_streamless_rows: bool,
     /// Whether a stream's owner counts only while it is live, and in the outbox and the inbox only
     /// while it has the stream's lease (facts §17.2).
     pub ignores_lapsed_owners: bool,
@@ -376,7 +376,7 @@ impl ServiceCircumstances {
 
     /// Whether the service works, but may never run an inbox row without a stream (facts §18.3).
     pub fn may_skip_streamless_rows(&self) -> bool {
-        self.has_inbox_chain && self.standstill_reason().is_none()
+        self.skips_streamless_rows && self.standstill_reason().is_none()
     }
 
     /// Whether the service has dead letters. One without them is unsupported.
@@ -389,7 +389,7 @@ impl ServiceCircumstances {
     /// Returns `None` if they are not, and `Some(None)` if no instance can claim such rows. If only
     /// one instance owns streams, it still claims its share, and the result is `Some(Some(rank))`.
     pub fn streamless_claim_limit(&self) -> Option<Option<usize>> {
-        if !self.has_split_inbox || self.stream_holders.is_empty() {
+        if !self.skips_streamless_rows || self.stream_holders.is_empty() {
             return None;
         }
 
@@ -423,7 +423,7 @@ impl ServiceCircumstances {
         let Some(owner) = self.effective_owner(facts) else {
             // The ownership test uses NOT IN, which for a NULL stream is true only if the list is
             // empty (facts §4, era D).
-            return self.has_split_inbox
+            return self.skips_streamless_rows
                 && facts.row.table == WorkTable::Inbox
                 && facts.row.stream_id.is_none()
                 && self.stream_holders.iter().any(|holder| *holder != instance);

@@ -37,8 +37,8 @@ pub struct ReplayRules {
     pub reset_observations: bool,
     /// The server's time.
     pub now: Instant,
-    /// Era D: an inbox row without a stream may wait indefinitely (facts §4).
-    pub has_split_inbox: bool,
+    /// An inbox row without a stream may wait indefinitely (facts §4).
+    pub skips_streamless_rows: bool,
     /// The service's own recovery requeues messages, and stays linked to them (facts §3.1, era E).
     pub follows_message: bool,
     /// The service sends, stores and runs the rows that it has leased together by their ids.

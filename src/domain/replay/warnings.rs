@@ -192,7 +192,7 @@ fn unpublishable_id_warning(facts: &ReplayFacts) -> Option<Warning> {
 
 fn missing_stream_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<Warning> {
     let may_starve = facts.stream_id.is_none()
-        && rules.has_split_inbox
+        && rules.skips_streamless_rows
         && (facts.is_delegated_to_service || !rules.follows_message);
     if !may_starve {
         return None;
@@ -201,7 +201,7 @@ fn missing_stream_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<War
     Some(streamless_warning())
 }
 
-/// The warning about a row without a stream in the inbox of era D (facts §4).
+/// The warning about a row without a stream in the inbox (facts §4).
 pub fn streamless_warning() -> Warning {
     Warning::new(
         "It has no stream, so it may never run. The service then deletes it after several days.",

@@ -294,7 +294,7 @@ async fn an_inbox_message_without_a_stream_may_never_run(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(C))]
 async fn a_late_command_without_a_stream_is_not_stuck_on_an_older_service(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let streamless = Row::inbox().column("stream_id", Value::Null).at("-1h");

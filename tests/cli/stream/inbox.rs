@@ -122,7 +122,7 @@ async fn an_inbox_row_without_state_is_never_claimed_until_retried(db: TestDatab
 async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db
-        .insert(Row::inbox().column("stream_id", Value::Null).at("-9m"))
+        .insert(Row::inbox().column("stream_id", Value::Null).at("-2m"))
         .await;
     assert_eq!(explain(&db, id)[0]["cause"], "unclaimed");
 

@@ -12,6 +12,7 @@ mod inbox_chain;
 mod odd_rows;
 mod outbox;
 mod perspective;
+mod release_2350;
 mod screens;
 mod show;
 mod without_audit_log;

@@ -263,7 +263,7 @@ impl<'a> ReplayPlanner<'a> {
                 max_incarnations: usize::try_from(options.max_incarnations).unwrap_or(usize::MAX),
                 reset_observations: options.reset_observations,
                 now: tx.now(),
-                has_split_inbox: tx.capabilities().has_split_inbox(),
+                skips_streamless_rows: tx.capabilities().skips_streamless_rows(),
                 follows_message,
                 sorts_by_id: tx.capabilities().sorts_by_id(),
                 skip_held: options.skip_held,

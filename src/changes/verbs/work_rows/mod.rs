@@ -264,7 +264,7 @@ pub fn append_woken(effect: &Sentences, woken: Option<&WokenInstances>) -> Sente
 /// Warns if a row may not be claimed although it is due and nothing blocks it (facts §4).
 pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<Warning> {
     match row.table {
-        WorkTable::Inbox if row.stream_id.is_none() && capabilities.has_split_inbox() => {
+        WorkTable::Inbox if row.stream_id.is_none() && capabilities.skips_streamless_rows() => {
             Some(streamless_warning())
         }
         WorkTable::Perspective

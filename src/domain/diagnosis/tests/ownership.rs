@@ -6,7 +6,7 @@ use super::*;
 fn a_split_inbox_row_without_stream_waits_for_the_owners_of_other_streams() {
     let facts = modified(row(Inbox, 5), |facts| facts.row.stream_id = None);
     let mut circumstances = ServiceCircumstances {
-        has_split_inbox: true,
+        skips_streamless_rows: true,
         ..circumstances()
     };
     circumstances.stream_holders = [LIVE].into();
@@ -21,7 +21,7 @@ fn a_split_inbox_row_without_stream_waits_for_the_owners_of_other_streams() {
     circumstances.stream_holders = [OTHER].into();
     assert_eq!(cause_name(&facts, &circumstances), "never-no-stream");
 
-    circumstances.has_split_inbox = false;
+    circumstances.skips_streamless_rows = false;
     assert_eq!(cause_name(&facts, &circumstances), "unclaimed");
 }
 

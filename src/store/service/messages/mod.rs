@@ -95,7 +95,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         has_commit_sequences: tx
             .capabilities()
             .has_column("wh_event_store", "commit_sequence"),
-        may_skip_streamless_rows: tx.capabilities().has_split_inbox(),
+        may_skip_streamless_rows: tx.capabilities().skips_streamless_rows(),
         work_row_errors: Vec::new(),
         dead_letter_errors: Vec::new(),
         not_searched: Vec::new(),

@@ -135,10 +135,20 @@ impl Capabilities {
         self.has_table("wh_event_body")
     }
 
-    /// Whether an outbox row waiting to be grouped blocks later rows of its stream, as it did until
-    /// September 2026 (facts §6.16).
+    /// Whether the service claims as Whizbang 0.2350.0 and later do. The inbox got its priorities
+    /// directly after those rules, and was split only later (facts §20.5).
+    fn claims_by_stream(&self) -> bool {
+        self.has_column("wh_inbox", "priority") || self.has_split_inbox()
+    }
+
+    /// Whether an outbox row waiting to be grouped blocks later rows of its stream (facts §6.16).
     pub fn grouped_rows_block(&self) -> bool {
-        self.has_column("wh_outbox", "coalesce_group") && !self.has_split_inbox()
+        self.has_column("wh_outbox", "coalesce_group") && !self.claims_by_stream()
+    }
+
+    /// Whether an inbox row without a stream may never run (facts §4).
+    pub fn skips_streamless_rows(&self) -> bool {
+        self.claims_by_stream()
     }
 
     /// Whether a received event that is not stored yet holds back the later events of its stream
@@ -252,6 +262,7 @@ impl Capabilities {
             "B"
         } else if self.has_column("wh_perspective_events", "failures")
             || self.has_column("wh_outbox", "priority")
+            || self.claims_by_stream()
         {
             "C+"
         } else {

@@ -64,8 +64,7 @@ queries! {
           AND is_unleased(s)
           AND is_due(s)
         ORDER BY s.received_at, s.message_id
-        LIMIT 3"],
-        needs: ["wh_inbox_state"];
+        LIMIT 3"];
 }
 
 /// How many rows of each kind (blocking, earliest) are fetched in full.
@@ -338,18 +337,16 @@ pub fn circumstances_queries(tx: &ReadTx<'_>) -> [Statement; 7] {
 
 const HOLDERS_CONTEXT: &str = "read the stream owners";
 
-/// The query for which instances own streams. In a split inbox, this affects rows without a stream
-/// (facts §4).
+/// The query for which instances own streams, which affects inbox rows without one (facts §4).
 fn holders_query(tx: &ReadTx<'_>) -> Statement {
-    statement_if(tx.capabilities().has_split_inbox(), STREAM_HOLDERS)
+    statement_if(tx.capabilities().skips_streamless_rows(), STREAM_HOLDERS)
 }
 
 const STARVING_ROWS_CONTEXT: &str = "check why the inbox is not being claimed";
 
-/// The query for inbox rows that keep others from being claimed. This only happens in a split inbox
-/// (facts §4).
+/// The query for inbox rows that keep others from being claimed (facts §4).
 fn starving_rows_query(tx: &ReadTx<'_>) -> Statement {
-    statement_if(tx.capabilities().has_split_inbox(), STARVING_INBOX)
+    statement_if(tx.capabilities().skips_streamless_rows(), STARVING_INBOX)
 }
 
 fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> ServiceCircumstances {
@@ -361,7 +358,7 @@ fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Service
         stops_stream_at_failure: tx.capabilities().stops_stream_at_failure(),
         sorts_by_id: tx.capabilities().sorts_by_id(),
         has_split_inbox: tx.capabilities().has_split_inbox(),
-        has_inbox_chain: tx.capabilities().has_inbox_chain(),
+        skips_streamless_rows: tx.capabilities().skips_streamless_rows(),
         ignores_lapsed_owners: tx.capabilities().ignores_lapsed_owners(),
         lacks_dead_letters: !tx.capabilities().has_dead_letters(),
         has_projection_partitions: tx
