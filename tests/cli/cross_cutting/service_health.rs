@@ -243,9 +243,13 @@ async fn an_overdue_rewind_is_reported(db: TestDatabase) {
 
     assert_ok(&db, "rewinds");
 
-    db.execute(
-        "UPDATE wh_perspective_cursors SET rewind_first_flagged_at = now() - interval '3 days'",
-    )
+    let column = match db.era() {
+        Era::EPlus => "rewind_first_flagged_at",
+        _ => "rewind_flagged_at",
+    };
+    db.execute(&format!(
+        "UPDATE wh_perspective_cursors SET {column} = now() - interval '3 days'"
+    ))
     .await;
     assert_reported(&db, "rewinds", 1, stream, "OrderSummary");
 
@@ -401,4 +405,25 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
     }
 
     as_role(&["check", "roles"]).expect_status(3);
+}
+
+#[suite::test(each_era(S, EPlus))]
+async fn a_rewinds_first_time_counts_only_if_the_service_clears_it(db: TestDatabase) {
+    db.insert(Row::cursor(Uuid::now_v7(), None).status(34))
+        .await;
+    let is_overdue = async |column: &str| {
+        db.execute(&format!(
+            "UPDATE wh_perspective_cursors SET rewind_flagged_at = now();
+             UPDATE wh_perspective_cursors SET {column} = now() - interval '20 days'"
+        ))
+        .await;
+        let check = Whizbang::new(&db).args(["check", "rewinds", "-o", "json"]);
+        check.run().json()["data"][0]["measures"][0]["value"] == 1
+    };
+
+    assert_eq!(
+        is_overdue("rewind_first_flagged_at").await,
+        db.era() == Era::EPlus
+    );
+    assert!(is_overdue("rewind_flagged_at").await);
 }

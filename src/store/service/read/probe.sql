@@ -47,6 +47,14 @@ WHERE c.relname = ANY ('{
     findings_probed_idx
 }'::name[])
 UNION ALL
+-- The one trigger that whizbang adapts to.
+SELECT c.relnamespace::pg_catalog.regnamespace::text, 'trg_wh_unflagged_cursor_names_no_trigger',
+       pg_catalog.has_schema_privilege(c.relnamespace, 'USAGE'), false, NULL, NULL, NULL, false, false, false
+FROM pg_catalog.pg_class AS c
+WHERE c.relname = 'wh_perspective_cursors'
+  AND (SELECT true FROM pg_catalog.pg_trigger AS t
+       WHERE t.tgrelid = c.oid AND t.tgname = 'trg_wh_unflagged_cursor_names_no_trigger')
+UNION ALL
 -- The service functions that whizbang adapts to.
 SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
        pg_catalog.has_schema_privilege(p.pronamespace, 'USAGE'), pg_catalog.has_function_privilege(p.oid, 'EXECUTE'),

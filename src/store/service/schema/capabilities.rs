@@ -203,6 +203,12 @@ impl Capabilities {
         !self.has_column("wh_outbox", "emission_position")
     }
 
+    /// Whether a finished rewind leaves no times in its cursor (facts §20.4). The probe lists this
+    /// trigger among the tables.
+    pub fn clears_finished_rewinds(&self) -> bool {
+        self.has_table("trg_wh_unflagged_cursor_names_no_trigger")
+    }
+
     /// Whether dead letters exist at all (facts §0: era A has none).
     pub fn has_dead_letters(&self) -> bool {
         self.has_table("wh_dead_letters")
@@ -477,6 +483,6 @@ fn has_probed_columns(table: &str) -> bool {
 
 fn words(sql: &str) -> BTreeSet<String> {
     sql.split_ascii_whitespace()
-        .map(|word| word.trim_end_matches(',').to_owned())
+        .map(|word| word.trim_matches([',', '\'']).to_owned())
         .collect()
 }

@@ -69,6 +69,7 @@ struct SchemaTraits {
     reveals_damaging_retries: bool,
     has_commit_sequences: bool,
     orders_by_version: bool,
+    clears_finished_rewinds: bool,
     has_arrival_positions: bool,
 }
 
@@ -81,6 +82,7 @@ impl SchemaTraits {
             reveals_damaging_retries: schema.reveals_damaging_retries(),
             has_commit_sequences: schema.has_column("wh_event_store", "commit_sequence"),
             orders_by_version: schema.orders_by_version(),
+            clears_finished_rewinds: schema.clears_finished_rewinds(),
             has_arrival_positions: schema.has_column("wh_inbox", "arrival_position"),
         }
     }
@@ -179,6 +181,7 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "has_commit_sequences" => |_, it| Some(it.has_commit_sequences.to_string()),
         "orders_by_version" => |_, it| Some(it.orders_by_version.to_string()),
         "has_arrival_positions" => |_, it| Some(it.has_arrival_positions.to_string()),
+        "clears_finished_rewinds" => |_, it| Some(it.clears_finished_rewinds.to_string()),
         "sweep_keeps_held" => |_, it| Some(it.sweep_keeps_held.to_string()),
         _ => return None,
     })

@@ -112,7 +112,9 @@ is_cursor_locked($cursor) := $cursor.stream_lock_instance_id IS NOT NULL AND $cu
 
 must_rewind($cursor) := ($cursor.status & rewind_bit()) = rewind_bit();
 
-rewind_requested_at($cursor) := least($cursor.rewind_first_flagged_at, $cursor.rewind_flagged_at);
+-- Unless the service clears it, the first time may be that of a rewind that finished long ago (facts §20.4).
+rewind_requested_at($cursor) :=
+    least(CASE WHEN clears_finished_rewinds() THEN $cursor.rewind_first_flagged_at END, $cursor.rewind_flagged_at);
 
 is_rewind_overdue($cursor) := rewind_requested_at($cursor) < now() - interval '1 hour';
 
