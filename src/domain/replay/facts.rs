@@ -97,6 +97,8 @@ pub struct ReplayDetails {
     pub scheduled_for: Option<Instant>,
     /// The message was waiting to be grouped when it was dead-lettered.
     pub was_coalescing: bool,
+    /// The service has closed the dead letter without requeuing its message.
+    pub was_discarded: bool,
     /// The message's event in the event store.
     pub event: Option<EventFacts>,
     /// Set if the dead letter preserves `is_event` and the row's other columns (facts §1.9).

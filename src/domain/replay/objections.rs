@@ -210,6 +210,9 @@ fn already_recovered_objection(facts: &ReplayFacts) -> Objection {
         format!("The message is now in the {table}.")
     } else if let Some(newer) = facts.choice.newer_id {
         format!("The message failed again later, and its newer dead letter is {newer}.")
+    } else if facts.details.was_discarded {
+        let message = format!("The service discarded it {when}, so its message never ran.");
+        return Objection::new(ObjectionCode::Recovered, message);
     } else if can_be_resent(letter) {
         let resend = command!("replay {} --resend", letter.dead_letter_id);
         format!("The message has left the outbox. If it never arrived, run {resend}.")

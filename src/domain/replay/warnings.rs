@@ -25,7 +25,12 @@ pub fn warnings(
     let is_kind_assumed = restoration.inferred.contains(&"is_event") && !facts.evidence.is_event;
     let mut warnings = Vec::new();
 
-    if facts.is_resent {
+    if facts.is_resent && details.was_discarded {
+        warnings.push(Warning::new(
+            "The service discarded it, so it may not be meant to be sent.",
+            "The service discarded them, so they may not be meant to be sent.",
+        ));
+    } else if facts.is_resent {
         warnings.push(Warning::new(
             "It was sent before. Receivers drop a duplicate only for a limited time (30 days by \
              default).",

@@ -82,7 +82,7 @@ pub(super) const SENT: HealthCheck = HealthCheck {
         "damaged-deliveries",
         "0",
         "100",
-        "Damaged messages that were sent, while their dead letters exist.",
+        "Damaged messages that were sent in the last 7 days, while their dead letters exist.",
     )],
     prefetch: |tx, options| {
         if looks_for_damage(options) {
@@ -271,7 +271,8 @@ async fn count_sent(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Che
     );
     let remedy = "Receivers drop or dead-letter such messages. Send them again with `replay ID \
                   --resend` before their dead letters are deleted. If they were recovered in \
-                  another way, run `check --ack damaged-deliveries --until +7d --reason '..'`.";
+                  another way, run `check --ack damaged-deliveries --until +7d --reason '..'`. \
+                  Those that were sent over a week ago are listed, but not counted.";
 
     let command = "dlq list --status sent-damaged";
     Ok(reading(count, was_requested, message, command, remedy))

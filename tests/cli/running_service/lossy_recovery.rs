@@ -8,9 +8,10 @@ use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::housekeeping::advance_clock;
 use crate::support::message::{BrokerImport, Message, MessageKind};
 use crate::support::screens::Screens;
-use crate::support::worker::Worker;
+use crate::support::worker::{Worker, publish};
 
 fn read(db: &TestDatabase, line: &str) -> Whizbang {
     Whizbang::new(db).args(line.split(' '))
@@ -136,4 +137,45 @@ async fn doctor_reports_the_events_that_were_never_stored(db: TestDatabase) {
     let is_reported = |letter: Uuid| report.contains(&letter.to_string());
     assert_eq!(is_reported(letters[0]), db.era() < Era::E, "{report}");
     assert!(!is_reported(letters[1]), "{report}");
+}
+
+#[suite::test(era(C))]
+async fn a_damaged_delivery_counts_for_a_week_from_its_recovery(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [message] = send_stream(&db).await;
+    let letter = die(&mut worker, &message).await;
+    advance_clock(&db, "120 days").await;
+    worker.scan(10).await.unwrap();
+    publish(&db, "true").await;
+
+    for (interval, count) in [("6 days", 1), ("2 days", 0)] {
+        advance_clock(&db, interval).await;
+        assert_eq!(run_check(&db, "damaged-deliveries").0, json!(count));
+    }
+
+    let listed = read(&db, "dlq list --status sent-damaged -o ids").run();
+    assert_eq!(listed.stdout.trim(), letter.to_string());
+}
+
+#[suite::test(era(C))]
+async fn a_message_that_the_service_never_sent_is_not_damaged(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [discarded] = send_stream(&db).await;
+    let letter = die(&mut worker, &discarded).await;
+    let [local] = send_stream(&db).await;
+    db.execute(
+        "UPDATE wh_outbox SET destination = NULL;
+         UPDATE wh_dead_letters
+         SET recovery_status = 3, recovered_at = now(), operator_notes = 'order cancelled'",
+    )
+    .await;
+    die(&mut worker, &local).await;
+    worker.scan(10).await.unwrap();
+    publish(&db, "true").await;
+
+    assert_eq!(run_check(&db, "damaged-deliveries").0, json!(0));
+    let mut screens = Screens::new();
+    for flags in ["--dry-run", "--dry-run --resend"] {
+        screens.add(&read(&db, &format!("replay {letter} {flags}")).run());
+    }
 }

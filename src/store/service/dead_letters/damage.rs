@@ -17,10 +17,12 @@ queries! {
         WHERE r.dead_letter_id = ANY ($dead_letters)"],
         needs: ["wh_dead_letters"];
 
+    // Newer versions delete a closed dead letter after a week, but the older ones never do.
     COUNT_SENT = ["
         SELECT count(*)
         FROM dead_letters_part AS d
-        JOIN damaged_deliveries AS sent ON sent.dead_letter_id = d.dead_letter_id"],
+        JOIN damaged_deliveries AS sent ON sent.dead_letter_id = d.dead_letter_id
+        WHERE d.recovered_at > now() - interval '7 days'"],
         needs: ["wh_dead_letters"];
 
     COUNT_SKIPPED = ["
@@ -52,7 +54,8 @@ pub fn count_sent_query(tx: &ReadTx<'_>) -> Option<Statement> {
     is_detectable.then(|| statement(COUNT_SENT).with_scan_cutoff(cutoff))
 }
 
-/// Counts the damaged messages that were sent. Returns `None` if the role can't tell.
+/// Counts the damaged messages that were sent in the last week. Returns `None` if the role
+/// can't tell.
 pub async fn count_sent(tx: &mut ReadTx<'_>) -> Result<Option<i64>> {
     let Some(query) = count_sent_query(tx) else {
         let is_harmless = tx.capabilities().recovery_rules().follows_message;

@@ -14,6 +14,7 @@ SELECT
     coalesce(jsonb_typeof(d.envelope #> '{event_data,h}') = 'array', false) AS has_hops,
     CASE WHEN has_saved_row(d) THEN (d.envelope ->> 'is_event')::boolean END AS saved_is_event,
     was_tried(d) AS was_tried,
+    was_closed_without_running(d) AS was_discarded,
     postponement_as_json(d) AS postponement,
     CASE WHEN is_held_indefinitely(d) AND NOT is_promoted(d)
          THEN (SELECT hold.covered FROM last_decision_on(d) AS hold) END AS covered,

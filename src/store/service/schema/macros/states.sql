@@ -129,9 +129,10 @@ was_closed_without_running($letter) :=
         AND notes_without_remarks($letter) ~ '(?n)^auto-settled by maintenance|auto-discarded|^discarded:') IS TRUE;
 
 -- Whether the service itself has recovered this outbox dead letter. A replay leaves the same values in the row, so only
--- the audit log tells the two apart.
+-- the audit log tells the two apart. A message without a destination never reaches the broker.
 was_sent_by_service($letter) :=
-    $letter.source_table = 'wh_outbox' AND $letter.recovered_at IS NOT NULL AND (
+    $letter.source_table = 'wh_outbox' AND $letter.recovered_at IS NOT NULL AND NOT was_closed_without_running($letter)
+    AND coalesce($letter.destination, '') <> '' AND (
         SELECT count(*) FILTER (WHERE change.action = 'replay')
                <= count(*) FILTER (WHERE change.parameters ->> 'undoes' = 'replay')
         FROM recorded_items AS item

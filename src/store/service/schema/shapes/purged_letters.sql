@@ -5,7 +5,7 @@ FROM readable_items AS i
 CROSS JOIN LATERAL operation_of(i) AS o
 CROSS JOIN LATERAL jsonb_to_record(i.before) AS saved (
     source_table text, dead_lettered_at timestamptz, error_text text, recovery_status int, last_recovery_at timestamptz,
-    recovered_at timestamptz, operator_disposition int, operator_notes text
+    recovered_at timestamptz, operator_disposition int, operator_notes text, destination text
 )
 WHERE o.action = 'purge' AND o.service = current_setting('whizbang.service', true)
   AND i.result = 'done' AND i.before IS NOT NULL
