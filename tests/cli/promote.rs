@@ -435,7 +435,7 @@ async fn a_placeholder_is_never_taken_for_the_services_generation(db: TestDataba
 
     db.execute("UPDATE wh_schema_versions SET library_version = '0.900.0'")
         .await;
-    assert_eq!(promote(false).await, "whizbang/0.900.0");
+    assert_eq!(promote(false).await, "unknown");
 
     // A newer placeholder doesn't hide the generation of an older dead letter.
     db.execute("UPDATE wh_dead_letters SET generation = 'unknown'")

@@ -5,6 +5,7 @@ use uuid::Uuid;
 use super::change;
 use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::housekeeping::{deploy, sweep};
 
 const NEXT_GENERATION: &str = "whizbang/0.901.0";
@@ -51,15 +52,29 @@ async fn a_hold_until_the_next_deploy_outlasts_a_restart(db: TestDatabase) {
     assert!(is_due_soon(&db, pending).await);
 }
 
-#[suite::test(any_era(C, EPlus))]
-async fn the_schema_names_a_generation_that_has_no_dead_letter_yet(db: TestDatabase) {
-    let letter = db.insert(DeadLetter::perspective()).await;
-    db.execute("INSERT INTO wh_schema_versions (library_version) VALUES ('0.901.0')")
+#[suite::test(each_era(C, S))]
+async fn a_decision_warns_exactly_if_a_restart_can_end_it(db: TestDatabase) {
+    const RUNNING: &str = "whizbang/0.4521.0+8c1f2e7d";
+    db.execute("INSERT INTO wh_schema_versions (library_version) VALUES ('0.4521.0')")
         .await;
-    let line = format!("dlq retry-by-service {letter} --at 2100-01-01T00:00:00Z");
-    change(&db, &line).run().expect_status(0);
 
-    sweep(&db, NEXT_GENERATION).await;
+    for (generation, decision, ends) in [
+        ("unknown", "retry-by-service --at +8h", true),
+        ("unknown", "hold --until-deploy", db.era() == Era::C),
+        ("unknown", "hold", false),
+        (GENERATION, "retry-by-service --at +8h", true),
+        (RUNNING, "retry-by-service --at +8h", false),
+        (RUNNING, "hold --until-deploy", false),
+    ] {
+        let letter = db
+            .insert(DeadLetter::perspective().generation(generation))
+            .await;
+        let output = change(&db, &format!("dlq {decision} {letter}")).run();
+        let warnings = output.expect_status(0).json()["data"][0]["warnings"].to_string();
 
-    assert!(!is_due_soon(&db, letter).await);
+        sweep(&db, RUNNING).await;
+
+        assert_eq!(is_due_soon(&db, letter).await, ends, "{decision}");
+        assert_eq!(warnings.contains("restart"), ends, "{decision}: {warnings}");
+    }
 }

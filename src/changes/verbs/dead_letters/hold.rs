@@ -20,7 +20,7 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
-use crate::store::service::writes::dispositions::OperatorDecision;
+use crate::store::service::writes::dispositions::{OperatorDecision, is_generation_known};
 use crate::store::{AuditedTx, ReadTx};
 
 #[derive(Deserialize, Serialize)]
@@ -117,6 +117,8 @@ impl DeadLetterRule for HoldVerb {
         let stays_held = tx.capabilities().recovery_rules().sweep_keeps_held;
         other_incarnations::warn(tx, &mut planned).await?;
 
+        let may_end_at_restart =
+            self.options.until_deploy && !stays_held && !is_generation_known(tx).await?;
         let effect = if !self.options.until_deploy {
             "It stays on hold until an operator decides, even after a deploy."
         } else if stays_held {
@@ -151,6 +153,11 @@ impl DeadLetterRule for HoldVerb {
                      until an operator or a canary campaign releases it.",
                     "This service doesn't release held dead letters on deploy, so they stay held \
                      until an operator or a canary campaign releases them.",
+                ));
+            } else if may_end_at_restart {
+                item.warnings.push(Warning::general(
+                    "The service's generation is unknown, so a restart may end the hold before the \
+                     deploy. A hold without `--until-deploy` lasts.",
                 ));
             } else if self.options.until_deploy && letter.shows_default_generation() {
                 item.warnings.push(Warning::new(

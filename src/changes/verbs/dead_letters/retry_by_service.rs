@@ -22,7 +22,7 @@ use crate::flags::time::FutureTime;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::health::instances;
-use crate::store::service::writes::dispositions::OperatorDecision;
+use crate::store::service::writes::dispositions::{OperatorDecision, is_generation_known};
 use crate::store::service::writes::wakeups;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -74,6 +74,7 @@ impl DeadLetterRule for RetryByServiceVerb {
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let at = self.at.at();
         let live_instance_count = instances::fetch_live_ids(tx).await?.len();
+        let may_end_at_restart = at.is_some() && !is_generation_known(tx).await?;
         self.author.warn_about_postponed(tx, &mut planned);
 
         for item in &mut planned {
@@ -114,6 +115,12 @@ impl DeadLetterRule for RetryByServiceVerb {
             };
             item.effect = effect.into();
 
+            if may_end_at_restart {
+                item.warnings.push(Warning::general(
+                    "The service's generation is unknown, so a restart may cancel that time and \
+                     retry at once.",
+                ));
+            }
             if letter.recovery_status == RecoveryStatus::RECOVERING {
                 item.warnings.push(Warning::new(
                     "The service started to recover it earlier, but did not finish.",

@@ -1,6 +1,6 @@
 -- The generations that may be running. No table lists them, so these are all that have recently dead-lettered a
--- message, swept one, or started a canary, and the default of the library that last migrated the schema. The sweep of
--- any other one still takes a dead letter that lists these.
+-- message, swept one, or started a canary. The sweep of any other one still takes a dead letter that lists these. The
+-- schema's version is no help, because it lacks the commit with which a generation ends (facts §15.5).
 WITH newest AS (
     SELECT d.generation,
            -- A replay appends to the list too.
@@ -17,7 +17,4 @@ WITH newest AS (
     SELECT last_sweep FROM newest WHERE last_sweep IS NOT NULL
     UNION
     (SELECT c.generation FROM probe_campaigns AS c ORDER BY c.started_at DESC LIMIT 10)
-    UNION
-    (SELECT 'whizbang/' || v.library_version FROM schema_versions AS v
-     WHERE v.library_version COLLATE "default" ~ '^[0-9]' ORDER BY v.id DESC LIMIT 1)
 )

@@ -17,7 +17,7 @@ SELECT c.relnamespace::pg_catalog.regnamespace::text AS schema, c.relname::text 
        pg_catalog.has_table_privilege(c.oid, 'SELECT') AS readable,
        CASE WHEN c.relname = ANY ('{
            wh_outbox, wh_inbox, wh_inbox_state, wh_perspective_events, wh_dead_letters, wh_event_store,
-           wh_message_deduplication, wh_receptor_processing, wh_schedule_runs, wh_schema_versions
+           wh_message_deduplication, wh_receptor_processing, wh_schedule_runs
        }'::name[]) THEN ARRAY(
            -- Mark the columns that have a default or are NOT NULL.
            SELECT CASE WHEN a.atthasdef OR a.attnotnull THEN '!' ELSE ' ' END || a.attname

@@ -237,14 +237,14 @@ const NO_OPERATIONS: &str = "
 /// its table, and the columns that statements read.
 const OPTIONAL_SHAPES: [(&str, &str, &str); 12] = [
     (
-        "service_config",
-        "wh_service_config",
-        "NULL::uuid AS service_id",
-    ),
-    (
         "schema_versions",
         "wh_schema_versions",
         "NULL::int AS id, NULL::text AS library_version",
+    ),
+    (
+        "service_config",
+        "wh_service_config",
+        "NULL::uuid AS service_id",
     ),
     (
         "probe_campaigns",

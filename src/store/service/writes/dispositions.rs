@@ -29,6 +29,8 @@ queries! {
     SCHEDULE = [include_str!("dispositions/schedule.sql")], needs: ["wh_dead_letters"];
     DISPOSITIONS_DECIDED = [RECENT_GENERATIONS, include_str!("dispositions/decided.sql"), rows::UPDATE],
         tables: ["wh_dead_letters"];
+    HAS_GENERATION = [RECENT_GENERATIONS, include_str!("dispositions/has_generation.sql")],
+        needs: ["wh_dead_letters"];
     NOTED = [include_str!("dispositions/noted.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
     SWEEPABLE = [include_str!("dispositions/sweepable.sql")], needs: ["wh_dead_letters"];
     SWEPT = [include_str!("dispositions/swept.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
@@ -225,6 +227,15 @@ pub(super) async fn fetch_current_states(
         states.insert(row.id, state);
     }
     Ok(states)
+}
+
+/// Whether the running generation seems to be known. Without it, a decision can't be protected from
+/// the sweep with which an instance starts.
+pub async fn is_generation_known(tx: &mut ReadTx<'_>) -> Result<bool> {
+    let (is_known,) = tx
+        .fetch_one("look up the generation", statement(HAS_GENERATION))
+        .await?;
+    Ok(is_known)
 }
 
 /// Looks up when dead letters were due before one of our operations held them or gave them up.

@@ -36,13 +36,6 @@ queries! {
         ORDER BY d.dead_letter_id DESC LIMIT 1"],
         needs: ["wh_dead_letters"];
 
-    // The default generation of the library that last migrated the schema (facts §15.5). Used if no
-    // dead letter supplies a generation.
-    GENERATION_OF_SCHEMA = ["
-        SELECT 'whizbang/' || v.library_version AS generation FROM wh_schema_versions AS v
-        WHERE v.library_version COLLATE \"default\" ~ '^[0-9]' ORDER BY v.id DESC LIMIT 1"],
-        needs: ["wh_schema_versions"];
-
     // Which of these events are no longer in the event store.
     EVENTS_GONE = ["
         SELECT asked.id
@@ -88,13 +81,11 @@ struct GenerationRow {
     generation: String,
 }
 
-/// Finds the generation for new dead letters: that of the service's newest dead letter, or else the
-/// library's default.
+/// Finds the generation for new dead letters: that of the service's newest dead letter.
 pub async fn find_generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let capabilities = tx.capabilities();
     let has_several_services = capabilities.services.len() > 1;
     let is_shared = capabilities.dead_letters_in_public && has_several_services;
-    let has_versions = capabilities.has_column("wh_schema_versions", "library_version");
 
     let error_context = "look up the generation";
     let mut latest: Option<GenerationRow> = None;
@@ -107,11 +98,6 @@ pub async fn find_generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     if latest.is_none() && !is_shared {
         latest = tx
             .fetch_optional(error_context, statement(GENERATION))
-            .await?;
-    }
-    if latest.is_none() && has_versions {
-        latest = tx
-            .fetch_optional(error_context, statement(GENERATION_OF_SCHEMA))
             .await?;
     }
 
