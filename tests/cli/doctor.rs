@@ -82,15 +82,16 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
         .as_str()
         .unwrap()
         .to_owned();
-    let period = match db.era() {
-        Era::A => "before June 2026",
-        Era::B => "June or July 2026",
-        Era::C => "July to September 2026",
-        Era::D => "September or October 2026",
-        Era::E | Era::S => "October or November 2026",
-        Era::EPlus => "late November 2026 or later",
+    let version = match db.era() {
+        Era::A => "before Whizbang 0.502",
+        Era::B => "from Whizbang 0.502",
+        Era::C => "of Whizbang 0.958.0",
+        Era::D => "of Whizbang 0.2603.0",
+        Era::E => "of Whizbang 0.2626.0",
+        Era::S => "of Whizbang 0.4521.0",
+        Era::EPlus => "after Whizbang 0.4521.0",
     };
-    assert!(era.contains(&format!("from {period},")), "{era}");
+    assert!(era.contains(version), "{era}");
 }
 
 #[suite::test]

@@ -95,8 +95,8 @@ impl DlqCampaignsArgs {
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         for service in unsupported_services {
             context.console.note(&format!(
-                "Service '{service}' doesn't support campaigns, which were added to Whizbang in \
-                 September 2026."
+                "Service '{service}' doesn't support campaigns, which need Whizbang 0.2350.0 or \
+                 later."
             ));
         }
 

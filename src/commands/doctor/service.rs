@@ -261,7 +261,7 @@ async fn check_runner_versions(tx: &mut ReadTx<'_>) -> Result<Option<DoctorFindi
 }
 
 fn era_finding(capabilities: &Capabilities) -> DoctorFinding {
-    let period = describe_era(capabilities.era());
+    let version = describe_version(capabilities);
     let dead_letters = if !capabilities.has_dead_letters() {
         "no dead-letter support"
     } else if capabilities.dead_letters_in_public {
@@ -275,28 +275,30 @@ fn era_finding(capabilities: &Capabilities) -> DoctorFinding {
         "the inbox in one table"
     };
 
-    let text = format!("the schema is from {period}, with {dead_letters} and {inbox}");
+    let text = format!("the schema is like that of {version}, with {dead_letters} and {inbox}");
     if capabilities.has_dead_letters() {
         return DoctorFinding::ok("era", text);
     }
 
     DoctorFinding::warning("era", text).with_remedy(
-        "upgrade the service's Whizbang library to June 2026 or later. This version is \
+        "upgrade the service's Whizbang library to 0.958.0 or later. This version is \
          unsupported. It retries failing messages indefinitely, and its worker may overwrite a \
          change",
     )
 }
 
-/// Says when the library had the schema of an era (facts §0). Its letter means nothing to users.
-fn describe_era(era: &str) -> &'static str {
-    match era {
-        "A" => "before June 2026",
-        "B" => "June or July 2026",
-        "C" => "July to September 2026",
-        "C+" => "September 2026",
-        "D" => "September or October 2026",
-        "E" => "October or November 2026",
-        _ => "late November 2026 or later",
+/// Names the versions of the library that have this schema (facts §9). An era's letter means
+/// nothing to users.
+fn describe_version(capabilities: &Capabilities) -> &'static str {
+    match capabilities.era() {
+        "A" => "the alphas before Whizbang 0.502",
+        "B" => "the alphas from Whizbang 0.502",
+        "C" => "Whizbang 0.958.0",
+        "C+" => "Whizbang 0.2350.0",
+        "D" => "Whizbang 0.2603.0",
+        "E" if capabilities.has_table("wh_receptor_handled") => "Whizbang 0.4521.0",
+        "E" => "Whizbang 0.2626.0",
+        _ => "the alphas after Whizbang 0.4521.0",
     }
 }
 

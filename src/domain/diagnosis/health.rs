@@ -180,8 +180,8 @@ impl HealthTopic {
                  new election"
             }
             Self::Schedules => {
-                "Check the service's log for scheduler errors. Older Whizbang libraries never fire \
-                 a schedule whose stream has no live owner, so an upgrade may be needed"
+                "Check the service's log for scheduler errors. Up to Whizbang 0.4521.0, a \
+                 schedule doesn't fire while no live instance owns its stream"
             }
             Self::EventBodies => {
                 "A deleted body can't be restored, so give up on the item with `promote --give-up`"

@@ -148,8 +148,8 @@ pub async fn fetch_cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<
 
 fn release_unsupported(service: &str) -> Error {
     Error::schema(format!(
-        "service '{service}' cannot release held dead letters as a group; this needs Whizbang from \
-         September 2026 or later"
+        "service '{service}' cannot release held dead letters as a group; this needs Whizbang \
+         0.2350.0 or later"
     ))
     .hint(
         "upgrade the service's Whizbang library, or replay them with `--status held` and a filter",

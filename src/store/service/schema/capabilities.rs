@@ -287,7 +287,7 @@ impl Capabilities {
             self.service
         ))
         .hint(
-            "upgrade the service's Whizbang library to June 2026 or later; until then, failing \
+            "upgrade the service's Whizbang library to 0.958.0 or later; until then, failing \
              rows are retried indefinitely",
         )
         .hint(format!(
