@@ -36,6 +36,7 @@ use crate::domain::tables::{WorkTable, short_table_name};
 use crate::error::{Error, Result};
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::replay_facts::IdenticalFailures;
+use crate::store::service::dead_letters::replay_order::find_following_recent_replay;
 use crate::store::service::dead_letters::{
     UnreadableLetter, campaigns, replay_facts, replay_owners,
 };
@@ -223,6 +224,8 @@ struct ReplayPlanner<'a> {
     identical_failures: BTreeMap<Uuid, IdenticalFailures>,
     /// The dead letters whose repeated failures are due to an outage.
     failed_in_outage: BTreeSet<Uuid>,
+    /// The received events that are alone only because their neighbours have just been replayed.
+    following_recent_replay: BTreeSet<Uuid>,
     evidence: rerun::EvidenceById,
 }
 
@@ -255,7 +258,17 @@ impl<'a> ReplayPlanner<'a> {
             && has_inbox_letters
             && !instances::fetch_live_ids(tx).await?.is_empty();
 
+        let mut lone_events = letters.to_vec();
+        lone_events.retain(|letter| {
+            let id = letter.dead_letter_id;
+            service_takes_inbox
+                && replay_table(letter) == Some(WorkTable::Inbox)
+                && order.rank(id).is_some()
+                && !order.is_contested(id)
+        });
+
         Ok(Self {
+            following_recent_replay: find_following_recent_replay(tx, &lone_events).await?,
             service_takes_inbox,
             options,
             rules: ReplayRules {
@@ -435,7 +448,10 @@ impl<'a> ReplayPlanner<'a> {
             && policy_for(letter.failure_reason).max_attempts > 0;
 
         // The service chooses when and in which order it requeues, which could reorder the events.
-        let order_matters = self.order.is_contested(letter.dead_letter_id);
+        let order_matters = self.order.is_contested(letter.dead_letter_id)
+            || self
+                .following_recent_replay
+                .contains(&letter.dead_letter_id);
         let can_requeue_losslessly = restoration.lost_without_default().next().is_none();
         service_can_requeue && !(order_matters && can_requeue_losslessly)
     }

@@ -17,6 +17,7 @@ use crate::domain::replay::earlier::{DeadLetterLane, StreamDeadLetter};
 use crate::domain::replay::order::LaterEvents;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
+use crate::store::column;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::fragments::OUTBOX_LINE;
@@ -24,6 +25,7 @@ use crate::store::service::fragments::OUTBOX_LINE;
 queries! {
     FOLLOWERS = [OUTBOX_LINE, include_str!("replay_order/followers.sql")], needs: ["wh_dead_letters"];
     OPEN_LETTERS = [include_str!("replay_order/open_letters.sql")], needs: ["wh_dead_letters"];
+    FOLLOW_RECENT_REPLAY = [include_str!("replay_order/follow_recent_replay.sql")];
     LEFT_BEHIND = [include_str!("replay_order/left_behind.sql")], needs: ["wh_dead_letters"];
     LATER_EVENTS = [include_str!("replay_order/later_events.sql")], needs: ["wh_dead_letters"];
     WAITING_EVENTS = [include_str!("replay_order/waiting_events.sql")], needs: ["wh_inbox_state", "wh_dead_letters"];
@@ -128,6 +130,22 @@ pub async fn fetch_stream_letters(
         .into_iter()
         .filter_map(StreamLetterRow::into_letter)
         .collect())
+}
+
+/// Finds the dead letters that continue a recent replay of their inbox stream.
+pub async fn find_following_recent_replay(
+    tx: &mut ReadTx<'_>,
+    letters: &[&DeadLetter],
+) -> Result<BTreeSet<Uuid>> {
+    if letters.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+
+    let query = statement(FOLLOW_RECENT_REPLAY)
+        .param("dead_letters", column(letters, |it| it.dead_letter_id))
+        .param("streams", column(letters, |it| it.stream()));
+    tx.fetch_ids("look for recent replays in the streams", query)
+        .await
 }
 
 #[derive(FromRow)]

@@ -89,3 +89,17 @@ async fn a_park_holds_back_only_the_events_with_higher_ids(db: TestDatabase) {
     service.work().await;
     assert_eq!(numbers(&events, &service.ran), [2]);
 }
+
+#[suite::test(era(S))]
+async fn received_events_that_are_replayed_one_by_one_keep_their_order(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let events = receive(&db, [3, 2, 1]).await;
+    change(&db, &format!("promote {} --with-followers", events[0].id)).expect_status(0);
+
+    for event in &events {
+        change(&db, &format!("replay {}", event.id)).expect_status(0);
+        service.work().await;
+    }
+
+    assert_eq!(numbers(&events, &service.ran), [1, 2, 3]);
+}
