@@ -14,8 +14,8 @@ pub const PROJECTION_CAVEAT: &str = "The projection isn't paused. Any activity i
                                      make it apply this event and later ones.";
 
 /// What postponing an unstored event doesn't do if the service sorts by id (facts §20.3).
-pub const LOWER_ID_CAVEAT: &str = "In this version of the service, an event with a lower id doesn't \
-                                   wait, and is stored first.";
+pub const LOWER_ID_CAVEAT: &str = "This version of the service stores events in the order of their \
+                                   ids, so one with a lower id doesn't wait.";
 
 /// Whether the followers of a failed outbox row may be sent if it fails again (facts §18.1).
 ///
@@ -64,6 +64,17 @@ pub fn unstored_event_warning() -> Warning {
     Warning::new(
         format!("Other events of its stream may wait until it runs. {LOWER_ID_CAVEAT}"),
         format!("Other events of their streams may wait until they run. {LOWER_ID_CAVEAT}"),
+    )
+}
+
+/// The warning about releasing unstored events whose ids don't follow their arrival.
+pub fn stored_by_id_warning() -> Warning {
+    const EXPLANATION: &str = "This version of the service sorts them by id. To avoid that, use \
+                               `promote --with-followers` and then `replay --rate 1/s`, which \
+                               usually keeps the order.";
+    Warning::new(
+        format!("The waiting events of its stream may be stored out of order. {EXPLANATION}"),
+        format!("The waiting events of their streams may be stored out of order. {EXPLANATION}"),
     )
 }
 

@@ -211,6 +211,15 @@ impl StreamQueues {
 
     /// Warns if the followers of a row may run before it once it is due.
     pub fn overtaking_warning(&self, row: &WorkRow, tx: &ReadTx<'_>) -> Option<Warning> {
+        if row.is_unstored && tx.capabilities().sorts_by_id() {
+            let mut ids = vec![row.message_id];
+            ids.extend(followers::follower_ids(
+                self.by_table.get(&row.table)?,
+                row.message_id,
+            ));
+            return (!ids.is_sorted()).then(overtaking::stored_by_id_warning);
+        }
+
         let stops_at_failure = tx.capabilities().stops_stream_at_failure();
         let is_at_risk = self.may_have_followers(row)
             && overtaking::can_be_overtaken(row, stops_at_failure, tx.now());

@@ -103,3 +103,20 @@ async fn received_events_that_are_replayed_one_by_one_keep_their_order(db: TestD
 
     assert_eq!(numbers(&events, &service.ran), [1, 2, 3]);
 }
+
+#[suite::test(era(S))]
+async fn releasing_a_head_warns_if_its_followers_will_be_reordered(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut service = LivingService::start(&db).await;
+
+    for ids in [[1, 3, 2], [1, 2, 3]] {
+        let events = receive(&db, ids).await;
+        run(&db, &format!("park {} --until +2h --yes", events[0].id));
+        service.work().await;
+
+        screens.add_stderr(&run(&db, &format!("retry {} --yes", events[0].id)));
+
+        service.work().await;
+        assert_eq!(numbers(&events, &service.ran), ids);
+    }
+}
