@@ -1,6 +1,6 @@
 //! Chooses where in its stream each replayed message goes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use uuid::Uuid;
@@ -80,10 +80,11 @@ impl<'a> Placer<'a> {
             }
         }
 
+        let with_ids_out_of_order = self.order.with_ids_out_of_order();
         for ((table, _), items) in lanes {
             match table {
                 WorkTable::Outbox => self.place_outbox_rows(items),
-                WorkTable::Inbox => self.place_received_events(items),
+                WorkTable::Inbox => self.place_received_events(items, &with_ids_out_of_order),
                 // A projection item's place is that of its event.
                 WorkTable::Perspective => {}
             }
@@ -104,7 +105,11 @@ impl<'a> Placer<'a> {
     }
 
     /// Places the received events. Commands in the inbox have no order.
-    fn place_received_events(&self, mut items: Vec<&mut ReplayItem>) {
+    fn place_received_events(
+        &self,
+        mut items: Vec<&mut ReplayItem>,
+        with_ids_out_of_order: &BTreeSet<Uuid>,
+    ) {
         let id = |item: &ReplayItem| item.message.choice.chosen.letter.dead_letter_id;
         let gap = |item: &ReplayItem| self.order.later(id(item)).events?.gap;
         items.retain(|item| gap(item).is_some() || self.order.rank(id(item)).is_some());
@@ -115,7 +120,11 @@ impl<'a> Placer<'a> {
                 .iter()
                 .any(|item| self.order.has_waiting_id_out_of_order(id(item)));
         for item in &mut items {
-            item.message.may_be_reordered = self.rules.sorts_by_id && !do_ids_agree;
+            // The service's scan can requeue a message together with those of other chunks.
+            let is_reordered_by_scan =
+                item.message.is_delegated_to_service && with_ids_out_of_order.contains(&id(item));
+            item.message.may_be_reordered =
+                self.rules.sorts_by_id && (!do_ids_agree || is_reordered_by_scan);
         }
 
         // An older inbox has no places, and the service chooses those of its own recoveries.

@@ -11,6 +11,7 @@ use crate::base::instant::Instant;
 use crate::changes::verbs;
 use crate::changes::verbs::guards::handover;
 use crate::changes::verbs::guards::rerun::{self, MessageHistory};
+use crate::changes::verbs::work_rows::followers::StreamQueues;
 use crate::changes::verbs::work_rows::renew_pauses::warn_about_remaining_pauses;
 use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
 use crate::domain::change::{ChangeAction, PlannedItem};
@@ -184,12 +185,36 @@ pub async fn plan(
     check_rerun(tx, &mut planned, settings).await?;
     if settings.action == ChangeAction::Park {
         warn_about_remaining_pauses(tx, &mut planned, settings.operation).await?;
+        warn_about_id_order(tx, &mut planned).await?;
     }
     if settings.method.removes_work_row() {
         warn_about_lasting_effects(tx, &mut planned, settings.operation).await?;
     }
 
     Ok(planned)
+}
+
+/// Warns if the service will reorder the received events that the undo of a park releases.
+async fn warn_about_id_order(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<UndoItem>],
+) -> Result<()> {
+    fn unstored_row(item: &PlannedItem<UndoItem>) -> Option<&WorkRow> {
+        let row = item.facts.as_ref()?.recorded.row_before.as_ref()?;
+        row.is_unstored.then_some(row)
+    }
+
+    if !tx.capabilities().sorts_by_id() {
+        return Ok(());
+    }
+    let rows = Vec::from_iter(planned.iter().filter_map(unstored_row));
+    let queues = StreamQueues::fetch_for(tx, &rows).await?;
+    for item in planned {
+        let warning =
+            unstored_row(item).and_then(|row| queues.id_order_warning(row, &BTreeSet::new()));
+        item.warnings.extend(warning);
+    }
+    Ok(())
 }
 
 /// Positions the work row that the undo restores, if there is one, and adds the warnings about it.

@@ -31,16 +31,21 @@ pub struct StreamQueues {
     by_table: BTreeMap<WorkTable, Vec<QueuedRow>>,
     /// Whether a row that waits to be grouped blocks its followers.
     grouped_rows_block: bool,
+    sorts_by_id: bool,
 }
 
 impl StreamQueues {
     /// Reads the queues of the rows that were found.
     pub async fn fetch(tx: &mut ReadTx<'_>, found: &[PlannedItem<WorkRow>]) -> Result<Self> {
+        let rows = found.iter().filter_map(|item| item.facts.as_ref());
+        Self::fetch_for(tx, &Vec::from_iter(rows)).await
+    }
+
+    pub async fn fetch_for(tx: &mut ReadTx<'_>, rows: &[&WorkRow]) -> Result<Self> {
         let mut by_table = BTreeMap::new();
         for table in WorkTable::ALL {
-            let streams: BTreeSet<Uuid> = found
+            let streams: BTreeSet<Uuid> = rows
                 .iter()
-                .filter_map(|item| item.facts.as_ref())
                 .filter(|row| row.table == table && row.can_have_followers())
                 .filter_map(|row| row.stream_id)
                 .collect();
@@ -54,6 +59,7 @@ impl StreamQueues {
         Ok(Self {
             by_table,
             grouped_rows_block: tx.capabilities().grouped_rows_block(),
+            sorts_by_id: tx.capabilities().sorts_by_id(),
         })
     }
 
@@ -211,19 +217,27 @@ impl StreamQueues {
 
     /// Warns if the followers of a row may run before it once it is due.
     pub fn overtaking_warning(&self, row: &WorkRow, tx: &ReadTx<'_>) -> Option<Warning> {
-        if row.is_unstored && tx.capabilities().sorts_by_id() {
-            let mut ids = vec![row.message_id];
-            ids.extend(followers::follower_ids(
-                self.by_table.get(&row.table)?,
-                row.message_id,
-            ));
-            return (!ids.is_sorted()).then(overtaking::stored_by_id_warning);
+        if row.is_unstored {
+            return self.id_order_warning(row, &BTreeSet::new());
         }
 
         let stops_at_failure = tx.capabilities().stops_stream_at_failure();
         let is_at_risk = self.may_have_followers(row)
             && overtaking::can_be_overtaken(row, stops_at_failure, tx.now());
         is_at_risk.then(overtaking::outbox_warning)
+    }
+
+    /// Warns if an unstored event and its followers, apart from those in `removed`, will be
+    /// reordered once it stops blocking them.
+    pub fn id_order_warning(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Option<Warning> {
+        if !self.sorts_by_id || !row.is_unstored {
+            return None;
+        }
+
+        let followers = followers::follower_ids(self.by_table.get(&row.table)?, row.message_id);
+        let ids = [row.message_id].into_iter().chain(followers);
+        let is_in_order = ids.filter(|id| !removed.contains(id)).is_sorted();
+        (!is_in_order).then(overtaking::stored_by_id_warning)
     }
 
     /// Describes the effect on the followers of removing this row and those in `removed`.

@@ -530,6 +530,10 @@ impl WorkRowRule for PromoteRule {
         for item in planned {
             if let Some(facts) = &item.facts {
                 item.effect = self.describe_effect(facts, &removed);
+                if !self.options.with_followers {
+                    item.warnings
+                        .extend(facts.batch.queues.id_order_warning(&facts.row, &removed));
+                }
             }
         }
     }

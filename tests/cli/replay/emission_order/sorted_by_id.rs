@@ -7,7 +7,7 @@ use super::{change, kill};
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::living_service::LivingService;
-use crate::support::message::Message;
+use crate::support::message::{BrokerImport, Message};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
@@ -114,9 +114,27 @@ async fn releasing_a_head_warns_if_its_followers_will_be_reordered(db: TestDatab
         run(&db, &format!("park {} --until +2h --yes", events[0].id));
         service.work().await;
 
+        for line in ["undo", &format!("promote {}", events[0].id)] {
+            screens.add_stderr(&run(&db, &format!("{line} --dry-run")));
+        }
         screens.add_stderr(&run(&db, &format!("retry {} --yes", events[0].id)));
 
         service.work().await;
         assert_eq!(numbers(&events, &service.ran), ids);
     }
+}
+
+#[suite::test(era(S))]
+async fn imports_that_are_handed_over_one_by_one_get_the_warning(db: TestDatabase) {
+    Worker::start(&db).await;
+    for mut event in Message::events_with_ids([2, 1]) {
+        event.is_sequenced = true;
+        let options = BrokerImport {
+            has_session: true,
+            ..BrokerImport::default()
+        };
+        event.import(&db, options).await;
+    }
+
+    Screens::new().add(&run(&db, "replay --all --chunk 1 --yes"));
 }
