@@ -19,7 +19,7 @@ pub struct Bench {
 
 pub struct Database {
     pub name: String,
-    /// `c`, `d` or `e`.
+    /// `c`, `d`, `s` or `e`.
     pub era: &'static str,
     /// A message that blocks its stream.
     pub message: String,
@@ -153,6 +153,18 @@ impl Bench {
         for (file, _) in whizbang_schema::files(shape) {
             let file = root.join(format!("migrations/whizbang/{file}.sql"));
             self.run(name, &[("-f", file.to_str().unwrap())]);
+        }
+
+        let additions: &[&str] = match era {
+            "d" => &[
+                "migrations/whizbang/44_indexes.sql",
+                "tests/fixtures/era_d.sql",
+            ],
+            "s" => &["tests/fixtures/era_s.sql"],
+            _ => &[],
+        };
+        for file in additions {
+            self.run(name, &[("-f", root.join(file).to_str().unwrap())]);
         }
 
         let operator = files(&root.join("migrations/operator"));

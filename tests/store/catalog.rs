@@ -168,6 +168,47 @@ async fn a_fixture_has_the_triggers_of_its_era(db: TestDatabase) {
     }
 }
 
+#[suite::test(quick, each_era(D, S, EPlus))]
+async fn the_large_tables_have_the_indexes_of_their_era(db: TestDatabase) {
+    const LARGE_TABLES: [&str; 6] = [
+        "wh_outbox",
+        "wh_inbox",
+        "wh_inbox_state",
+        "wh_perspective_events",
+        "wh_dead_letters",
+        "wh_event_store",
+    ];
+    if real_schema::skip_stand_alone_test() {
+        return;
+    }
+
+    let mut tables = catalog_tables(db.era());
+    tables.retain(|(_, table)| LARGE_TABLES.iter().any(|name| table["table"] == *name));
+    assert_eq!(tables.len(), LARGE_TABLES.len());
+
+    for (name, table) in tables {
+        let to_entry = |index: &Value| {
+            (
+                index["name"].as_str().unwrap().to_owned(),
+                index["definition"].clone(),
+            )
+        };
+        let expected: Value = table["indexes"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(to_entry)
+            .collect();
+        let found: Value = db
+            .scalar(&format!(
+                "SELECT jsonb_object_agg(indexname, split_part(indexdef, ' USING ', 2))
+                 FROM pg_indexes WHERE schemaname || '.' || tablename = '{name}'"
+            ))
+            .await;
+        assert_eq!(found, expected, "{name}");
+    }
+}
+
 /// The words of SQL or Rust code, ignoring comment lines.
 fn words(code: &str) -> impl Iterator<Item = String> {
     let is_comment = |line: &&str| {

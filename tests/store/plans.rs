@@ -229,12 +229,12 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
 }
 
 #[suite::test(quick, each_era(B, C, D, S, EPlus))]
-async fn failed_rows_are_counted_by_the_index_of_failed_rows(db: TestDatabase) {
+async fn failed_rows_are_counted_by_the_index_on_their_status(db: TestDatabase) {
     insert_work_rows(&db).await;
     let values = values!["group_by" => "reason"];
     let plan = explain_query(&db, find_query("poison::HISTOGRAM"), values).await;
 
-    assert!(plan.contains("idx_outbox_failure_reason"), "{plan}");
+    assert!(plan.contains("idx_outbox_status_created_at"), "{plan}");
 }
 
 #[suite::test(quick, each_era(B, C, D, S, EPlus))]

@@ -32,6 +32,9 @@ END $$";
 /// Makes the functions of any era write and lock what the library's do.
 const CORRECTIONS: &str = include_str!("../../migrations/whizbang/37_corrections.sql");
 
+/// Gives eras D and E the indexes of the library.
+const INDEXES: &str = include_str!("../../migrations/whizbang/44_indexes.sql");
+
 /// Builds the template of `era`, with the operator's grants, if necessary. Returns its name.
 pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era) -> String {
     if let Some(name) = cluster.template(era).get() {
@@ -202,6 +205,9 @@ async fn create_era_schema(connection: &mut PgConnection, era: Era) {
     if era.shape() < SchemaShape::Corrected {
         execute(connection, CORRECTIONS).await;
     }
+    if matches!(era, Era::D | Era::E) {
+        execute(connection, INDEXES).await;
+    }
 }
 
 async fn create_real_schema(
@@ -240,8 +246,16 @@ async fn finish_schema(connection: &mut PgConnection) {
 /// The SQL that a deploy runs to upgrade a service between two shapes.
 pub fn upgrade_sql(from: SchemaShape, to: SchemaShape) -> String {
     let corrections = (to < SchemaShape::Corrected).then_some(CORRECTIONS);
-    files_between(Some(from), to)
+    // Era D already has some of the indexes that later files create.
+    let is_indexed = from == SchemaShape::D;
+    let files = files_between(Some(from), to)
         .map(|(_, text)| text)
+        .filter(|&text| !(is_indexed && text == INDEXES));
+
+    is_indexed
+        .then_some("DROP INDEX wh_dead_letters_stack_idx;")
+        .into_iter()
+        .chain(files)
         .chain(corrections)
         .collect()
 }

@@ -9,7 +9,7 @@ FROM (
      LIMIT 1)
 ) AS edge
 WHERE $only_if_failed_over::int IS NULL OR (
-    -- The order makes the planner use idx_outbox_failure_reason.
+    -- The order makes the planner use idx_outbox_status_created_at.
     SELECT true FROM outbox_rows AS f WHERE has_failed(f)
-    ORDER BY f.failure_reason OFFSET $only_if_failed_over::int LIMIT 1
+    ORDER BY f.status OFFSET $only_if_failed_over::int LIMIT 1
 )

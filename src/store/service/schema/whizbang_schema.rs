@@ -25,13 +25,15 @@ pub enum SchemaShape {
     Revised,
     /// December 2026, with claims that look at only the oldest rows.
     Windowed,
+    /// December 2026, with the library's indexes.
+    Indexed,
 }
 
 impl SchemaShape {
     /// The version that is installed in an empty database.
-    pub const NEWEST: Self = Self::Windowed;
+    pub const NEWEST: Self = Self::Indexed;
 
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 10] = [
         Self::First,
         Self::C,
         Self::D,
@@ -41,6 +43,7 @@ impl SchemaShape {
         Self::Corrected,
         Self::Revised,
         Self::Windowed,
+        Self::Indexed,
     ];
 
     /// The marker that this shape's last files write to wh_schema_versions.
@@ -55,6 +58,7 @@ impl SchemaShape {
             Self::Corrected => "stand-alone-e-plus-3",
             Self::Revised => "stand-alone-e-plus-4",
             Self::Windowed => "stand-alone-e-plus-5",
+            Self::Indexed => "stand-alone-e-plus-6",
         }
     }
 
@@ -74,6 +78,7 @@ impl SchemaShape {
             Self::Corrected => "December 2026",
             Self::Revised => "late December 2026",
             Self::Windowed => "end-of-December 2026",
+            Self::Indexed => "January 2027",
         }
     }
 }
@@ -136,6 +141,8 @@ const FILES: &[SchemaFile] = files! {
         "41_completions_and_recovery",
         "42_maintenance";
     Windowed: "43_claim_window";
+    Indexed: "44_indexes",
+        "45_later_indexes";
 };
 
 /// Returns the name and SQL of each file up to `shape`, in the order in which they are run.

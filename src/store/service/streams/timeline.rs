@@ -168,10 +168,7 @@ pub async fn fetch_timeline(
     let only_indexed = tx.capabilities().has_outbox_stream_index()
         && partial_reads::row_limit(tx, TablePart::Outbox).is_some();
     if only_indexed {
-        partial_reads::note_omission(
-            tx,
-            "outbox messages that are published or waiting to be grouped",
-        );
+        partial_reads::note_omission(tx, "outbox messages that are already published");
     }
 
     let mut statements = vec![

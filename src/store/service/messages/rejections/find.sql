@@ -5,9 +5,13 @@
 -- Each chunk of a replay asks, so only some errors are read. The service's dead letters have ids that sort by time.
 SELECT w.message_id
 FROM (
-    (SELECT w.message_id, w.error FROM outbox_rows AS w WHERE has_failed(w) AND w.processed_at IS NULL AND NOT has_long_wait(w) LIMIT 2000)
+    -- Without the order, the limit would tempt the planner to scan the healthy rows too.
+    (SELECT w.message_id, w.error FROM outbox_rows AS w WHERE has_failed(w) AND w.processed_at IS NULL AND NOT has_long_wait(w)
+     ORDER BY w.status, w.created_at LIMIT 2000)
     UNION ALL
-    (SELECT w.message_id, w.error FROM outbox_rows AS w WHERE has_failed(w) AND w.processed_at IS NULL AND has_long_wait(w) LIMIT 2000)
+    (SELECT w.message_id, w.error FROM outbox_rows AS w
+     WHERE has_failed(w) AND w.processed_at IS NULL AND w.scheduled_for > now() + max_retry_delay()
+     ORDER BY w.status, w.created_at LIMIT 2000)
 ) AS w
 WHERE shows_lasting_rejection(w.error)
 UNION ALL

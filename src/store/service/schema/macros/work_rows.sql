@@ -5,8 +5,9 @@ failed_bit() := 32768;
 published_bit() := 4;
 rewind_bit() := 32;
 
--- The service's partial indexes have exactly this condition.
-has_failed($row) := ($row.status & failed_bit()) = failed_bit();
+-- No index tests the bit, but idx_outbox_status_created_at serves the comparison in every era. With `<> 0`, the planner
+-- estimates the rows by the comparison alone.
+has_failed($row) := $row.status >= failed_bit() AND ($row.status & failed_bit()) <> 0;
 
 is_due($row) := $row.scheduled_for IS NULL OR $row.scheduled_for <= now();
 
@@ -61,7 +62,7 @@ is_incidental_change($row, $column, $image) :=
     OR $column = 'scheduled_for' AND coalesce(($image ->> 'scheduled_for')::timestamptz <= now(), true)
        AND (has_aside_mark($row) OR $row.scheduled_for IS NOT NULL AND NOT is_scheduled_ahead($row));
 
--- Whether an outbox row has a place in its stream. idx_outbox_stream_run covers exactly these rows.
+-- Whether an outbox row has a place in its stream. idx_outbox_stream_run covers these rows, and the grouped ones.
 is_in_line($row) := $row.processed_at IS NULL AND $row.published_at IS NULL AND $row.coalesce_group IS NULL;
 
 -- Whether an unstored event blocks the later ones of its stream.

@@ -13,7 +13,7 @@ FROM (
                coalesce(w.scheduled_for > now() AND w.processed_at IS NULL AND w.coalesce_group IS NULL, false) AS blocks
         FROM outbox_rows AS w
         WHERE w.stream_id = ANY ($streams)
-          AND (NOT $only_indexed OR is_in_line(w))
+          AND (NOT $only_indexed OR w.processed_at IS NULL AND w.published_at IS NULL)
     ) AS item
 ) AS placed
 WHERE ($only_messages::uuid[] IS NULL OR message_id = ANY ($only_messages))
