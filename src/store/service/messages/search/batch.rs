@@ -20,6 +20,7 @@ queries! {
         needs: ["wh_dead_letters"];
     OUTBOX = [include_str!("outbox.sql"), CANDIDATES];
     INBOX = [include_str!("inbox.sql"), CANDIDATES];
+    SCHEDULED_INBOX = [include_str!("scheduled_inbox.sql"), CANDIDATES];
     PROJECTIONS = [include_str!("projections.sql"), CANDIDATES];
     EVENTS = [include_str!("events.sql"), CANDIDATES];
 }
@@ -84,8 +85,8 @@ impl Batch {
             SearchPlace::DeadLetters => (DEAD_LETTERS, None),
             SearchPlace::FailedOutbox => (OUTBOX, Some(true)),
             SearchPlace::Outbox => (OUTBOX, Some(false)),
-            SearchPlace::FailedInbox => (INBOX, Some(true)),
-            SearchPlace::Inbox => (INBOX, Some(false)),
+            SearchPlace::FailedInbox => (SCHEDULED_INBOX, None),
+            SearchPlace::Inbox => (INBOX, None),
             SearchPlace::FailedProjections => (PROJECTIONS, None),
             SearchPlace::Events => (EVENTS, None),
         };

@@ -6,5 +6,5 @@ WITH place AS NOT MATERIALIZED (
            e.event_data AS payload, jsonb_build_object('p', e.event_data) AS body, NULL::jsonb AS metadata, e.scope
     FROM perspective_rows AS w
     LEFT JOIN events AS e ON e.event_id = w.event_id
-    WHERE w.processed_at IS NULL AND w.error IS NOT NULL
+    WHERE is_unprocessed(w) AND w.error IS NOT NULL
 )

@@ -38,7 +38,7 @@ has_named_status($letter, $names) :=
     OR 'held-by-operator' = ANY ($names) AND next_recovery_of($letter) = 'held'
     OR 'detached' = ANY ($names) AND could_run_again($letter)
     OR 'sent-damaged' = ANY ($names)
-       AND $letter.dead_letter_id IN (SELECT sent.dead_letter_id FROM damaged_deliveries AS sent)
+       AND EXISTS (SELECT FROM damaged_deliveries AS sent WHERE sent.dead_letter_id = $letter.dead_letter_id OFFSET 0)
     OR $names && '{needs-decision,will-be-retried,held-until-deploy,on-hold,promoted,requeued,replaced,given-up}'
        AND coalesce(state_of($letter) = ANY ($names), false);
 
@@ -84,3 +84,6 @@ comes_after($key, $cursor, $inclusive) := $key > $cursor OR $inclusive AND $key 
 
 -- Like comes_after, for a list that can have either direction.
 continues_page($key, $cursor, $is_descending) := CASE WHEN $is_descending THEN $key < $cursor ELSE $key > $cursor END;
+
+-- How many ids the server is sure to keep in the hash table of an `IN (SELECT ..)`.
+max_hashed_ids() := pg_size_bytes(current_setting('work_mem')) / 100;

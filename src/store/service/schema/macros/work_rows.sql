@@ -9,6 +9,10 @@ rewind_bit() := 32;
 -- estimates the rows by the comparison alone.
 has_failed($row) := $row.status >= failed_bit() AND ($row.status & failed_bit()) <> 0;
 
+-- `processed_at IS NULL` in a form that no partial index matches. With the statistics of a drained queue, those indexes
+-- look empty, and the planner would read one of them whole instead of using the key.
+is_unprocessed($row) := ($row.processed_at IS NULL) IS NOT FALSE;
+
 is_due($row) := $row.scheduled_for IS NULL OR $row.scheduled_for <= now();
 
 -- The type of a row of `passing` without its version, or the name of its projection.
