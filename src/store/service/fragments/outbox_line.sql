@@ -1,7 +1,8 @@
 -- Defines `dead`, the outbox dead letters among $dead_letters, and `line`: their messages and the waiting and dead ones
 -- of their $streams, ranked in the order of emission.
 --
--- All streams are read together, because each query scans the table if idx_outbox_stream_run is missing ($full_scan).
+-- All streams are read together, because each query scans the table if idx_outbox_stream_run is missing ($full_scan),
+-- or if the statistics are those of an empty queue.
 WITH dead AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_id, d.stream_id, letter_emission_time(d) AS emitted_at
     FROM wh_dead_letters AS d
@@ -10,25 +11,13 @@ WITH dead AS MATERIALIZED (
     SELECT w.stream_id, w.message_id, emission_time_of(hop_time_of(w.metadata), w.message_id) AS emitted_at,
            w.created_at, w.emission_position, w.is_event, w.instance_id, w.lease_expiry,
            w.recovered_from_dead_letter_id IS NOT NULL AS was_recovered
-    FROM (
-        SELECT w.*
-        FROM unnest($streams::uuid[]) AS stream (id)
-        CROSS JOIN LATERAL (SELECT * FROM outbox_rows AS w WHERE w.stream_id = stream.id AND is_in_line(w) OFFSET 0) AS w
-        WHERE NOT $full_scan
-        UNION ALL
-        -- The same rows by a scan. The columns of is_in_line are stored late in the row, so this states it in a form
-        -- that the planner thinks costly, and therefore tests after the stream. The nullif is always null.
-        SELECT w.*
-        FROM outbox_rows AS w
-        WHERE $full_scan AND w.stream_id = ANY ($streams)
-          AND num_nonnulls(w.processed_at, w.published_at, w.coalesce_group, nullif(w.stream_id, w.stream_id)) = 0
-        UNION ALL
-        -- Rows that wait to be grouped are not in that index. They are scheduled, so idx_outbox_scheduled_for has them.
-        SELECT w.*
-        FROM outbox_rows AS w
-        WHERE w.stream_id = ANY ($streams)
-          AND w.processed_at IS NULL AND w.scheduled_for IS NOT NULL AND w.coalesce_group IS NOT NULL
-    ) AS w
+    FROM outbox_rows AS w
+    WHERE w.stream_id = ANY ($streams) AND CASE
+        -- These columns are stored late in the row, so a scan gets them in a form that the planner thinks costly, and
+        -- therefore tests after the stream. The nullif is always null.
+        WHEN $full_scan THEN num_nonnulls(w.processed_at, w.published_at, nullif(w.stream_id, w.stream_id)) = 0
+        ELSE w.processed_at IS NULL AND w.published_at IS NULL
+    END
 ), other_dead AS MATERIALIZED (
     -- These matter only if they need room between waiting rows.
     SELECT d.stream_id, d.source_id, letter_emission_time(d) AS emitted_at, edited_copy_of(d) AS edited_copy

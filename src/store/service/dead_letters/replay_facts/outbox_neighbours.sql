@@ -1,35 +1,72 @@
--- Follows outbox_line.sql. Describes the waiting rows around each dead message in its stream.
-, own AS MATERIALIZED (
-    SELECT m.*
+-- Follows outbox_line.sql. Describes the waiting rows around each dead message in its stream. Running windows do that in
+-- two passes, where a join would pair every dead letter with every row.
+, surrounded AS MATERIALIZED (
+    -- The columns of the outbox are null for a dead message, so most aggregates skip it by themselves.
+    SELECT m.stream_id, m.message_id, m.is_waiting, m.emission_rank,
+           max(m.created_at) OVER ahead AS latest_before,
+           min(m.created_at) OVER behind AS earliest_after,
+           max(m.created_at) OVER behind AS latest_after,
+           max(m.emission_position) OVER ahead AS position_before,
+           min(m.emission_position) OVER behind AS position_after,
+           max(m.emission_position) FILTER (WHERE m.was_requeued) OVER ahead AS requeued_position_before,
+           m.has_known_place AND bool_and(m.has_known_place OR NOT m.is_waiting) OVER ahead IS NOT FALSE
+               AND bool_and(m.has_known_place OR NOT m.is_waiting) OVER behind IS NOT FALSE AS has_known_place,
+           max(m.id) FILTER (WHERE m.is_waiting) OVER ahead > m.id
+               OR min(m.id) FILTER (WHERE m.is_waiting) OVER behind < m.id AS has_id_out_of_order,
+           bool_or(m.is_non_event) OVER ahead OR bool_or(m.is_non_event) OVER behind AS has_non_events,
+           count(*) FILTER (WHERE m.is_waiting) OVER behind AS waiting_after,
+           count(*) FILTER (WHERE m.is_waiting AND NOT is_leased(m)) OVER behind AS unclaimed_after,
+           bool_or(is_leased(m) AND m.instance_id = ANY ($live_instances)) OVER behind AS has_live_lease,
+           bool_or(is_leased(m) AND m.instance_id <> ALL ($live_instances)) OVER behind AS has_doubtful_lease
     FROM (
-        -- Dead messages with equally many waiting rows behind them are in the same gap between two such rows. A replay
-        -- has to leave room for the later ones in its gap.
-        SELECT m.*, count(*) FILTER (WHERE NOT m.is_waiting) OVER (
-                   PARTITION BY m.stream_id, m.waiting_behind ORDER BY m.emission_rank DESC
-                   ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
-               ) AS dead_letters_after
-        FROM (
-            SELECT m.stream_id, m.message_id, m.is_waiting, m.emission_rank, m.has_known_place,
-                   count(*) FILTER (WHERE m.is_waiting) OVER (PARTITION BY m.stream_id ORDER BY m.emission_rank DESC)
-                       AS waiting_behind
-            FROM line AS m
-        ) AS m
+        SELECT m.*, m.message_id::text COLLATE "C" AS id, NOT m.is_event AND m.version IS NULL AS is_non_event FROM line AS m
     ) AS m
-    WHERE m.message_id IN (SELECT d.source_id FROM dead AS d)
+    WINDOW ahead AS (PARTITION BY m.stream_id ORDER BY m.emission_rank ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING),
+           behind AS (PARTITION BY m.stream_id ORDER BY m.emission_rank DESC ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)
+), own AS MATERIALIZED (
+    -- Dead messages with equally many waiting rows behind them are in the same gap between two such rows. A replay has
+    -- to leave room for the later ones in its gap.
+    SELECT m.*, count(*) FILTER (WHERE NOT m.is_waiting) OVER (
+               PARTITION BY m.stream_id, m.waiting_after + m.is_waiting::int ORDER BY m.emission_rank DESC
+               ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
+           ) AS dead_letters_after
+    FROM surrounded AS m
+    WHERE NOT m.is_waiting OR m.message_id IN (SELECT d.source_id FROM dead AS d)
+), overtaken AS MATERIALIZED (
+    -- The dead events below the highest version of their stream that has run.
+    SELECT event.id
+    FROM (
+        SELECT e.stream_id, min(e.version) AS lowest, array_agg(e.event_id) AS ids, array_agg(e.version) AS versions
+        FROM event_rows AS e
+        WHERE e.event_id = ANY (ARRAY(SELECT d.source_id FROM dead AS d))
+        GROUP BY e.stream_id
+    ) AS stream
+    CROSS JOIN LATERAL (
+        SELECT later.version
+        FROM (
+            SELECT e.event_id, e.stream_id, e.version FROM event_rows AS e
+            WHERE e.stream_id = stream.stream_id AND e.version > stream.lowest
+            ORDER BY e.version DESC OFFSET 0
+        ) AS later
+        WHERE coalesce(
+            (SELECT nullif(w.processed_at IS NULL, false) FROM outbox_rows AS w WHERE w.message_id = later.event_id),
+            (SELECT true FROM open_letters_of(later.event_id, later.stream_id) AS found LIMIT 1)
+        ) IS NULL
+        ORDER BY later.version DESC
+        LIMIT 1
+    ) AS ran
+    CROSS JOIN LATERAL unnest(stream.ids, stream.versions) AS event (id, version)
+    WHERE event.version < ran.version
 )
 SELECT
     d.dead_letter_id, d.emitted_at, coalesce(own.emission_rank, 0) AS emission_rank,
 
     -- Where the message can go.
-    max(w.created_at) FILTER (WHERE NOT is_after) AS latest_before,
-    min(w.created_at) FILTER (WHERE is_after) AS earliest_after,
-    max(w.created_at) AS latest,
-    max(w.emission_position) FILTER (WHERE NOT is_after) AS position_before,
-    min(w.emission_position) FILTER (WHERE is_after) AS position_after,
-    max(w.emission_position) FILTER (WHERE NOT is_after AND w.was_requeued) AS requeued_position_before,
+    own.latest_before, own.earliest_after, greatest(own.latest_before, own.latest_after) AS latest,
+    own.position_before, own.position_after, own.requeued_position_before,
     coalesce(own.dead_letters_after, 0) AS dead_letters_after,
-    (own.has_known_place AND bool_and(w.has_known_place) IS NOT FALSE) IS NOT TRUE AS has_unknown_place,
-    bool_or(is_after <> (w.message_id > d.source_id)) IS TRUE AS has_id_out_of_order,
+    own.has_known_place IS NOT TRUE AS has_unknown_place,
+    own.has_id_out_of_order IS TRUE AS has_id_out_of_order,
     -- A claim that takes runs of rows orders those with the same time by their positions or ids.
     EXISTS (
         SELECT FROM pg_proc AS p
@@ -37,22 +74,11 @@ SELECT
     ) AS breaks_ties,
 
     -- Whether later messages have run, or may be running.
-    count(*) FILTER (WHERE is_after) > 0 AS has_waiting_row,
-    count(*) FILTER (WHERE is_after AND NOT is_leased(w)) AS unclaimed_after,
-    count(*) FILTER (WHERE is_after AND is_leased(w) AND w.instance_id = ANY ($live_instances)) > 0 AS has_live_lease,
-    count(*) FILTER (WHERE is_after AND is_leased(w) AND w.instance_id <> ALL ($live_instances)) > 0 AS has_doubtful_lease,
-    count(*) FILTER (WHERE NOT w.is_event AND w.version IS NULL) > 0 AS has_non_events,
-    (
-        SELECT true
-        FROM event_rows AS event
-        JOIN event_rows AS later ON later.stream_id = event.stream_id AND later.version > event.version
-        WHERE event.event_id = d.source_id
-          AND NOT EXISTS (SELECT FROM outbox_rows AS w WHERE w.message_id = later.event_id AND w.processed_at IS NULL)
-          AND NOT EXISTS open_letters_of(later.event_id, later.stream_id)
-        LIMIT 1
-    ) IS NOT NULL AS later_version_ran
+    coalesce(own.waiting_after, 0) > 0 AS has_waiting_row,
+    coalesce(own.unclaimed_after, 0) AS unclaimed_after,
+    own.has_live_lease IS TRUE AS has_live_lease,
+    own.has_doubtful_lease IS TRUE AS has_doubtful_lease,
+    own.has_non_events IS TRUE AS has_non_events,
+    d.source_id IN (SELECT o.id FROM overtaken AS o) IS TRUE AS later_version_ran
 FROM dead AS d
 LEFT JOIN own ON own.stream_id = d.stream_id AND own.message_id = d.source_id
-LEFT JOIN line AS w ON w.is_waiting AND w.stream_id = d.stream_id AND w.message_id <> d.source_id
-CROSS JOIN LATERAL (SELECT w.emission_rank > own.emission_rank) AS neighbour (is_after)
-GROUP BY d.dead_letter_id, d.source_id, d.emitted_at, own.emission_rank, own.dead_letters_after, own.has_known_place
