@@ -7,15 +7,9 @@ SELECT $operation::uuid AS operation_id, row_number() OVER (ORDER BY p.operation
 FROM (
     SELECT DISTINCT ON (i.source_table, i.message_id)
         o.operation_id, o.selection, i.ordinal, i.source_table, i.message_id, i.stream_id
-    FROM (
-        SELECT DISTINCT i.message_id
-        FROM whizbang_operator.operations AS o
-        JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id AND i.result = 'done'
-        WHERE o.service = $service AND o.action = 'park' AND o.selection ->> 'quarantine' = $stream::text
-    ) AS parked
-    JOIN whizbang_operator.items AS i ON i.message_id = parked.message_id AND i.result = 'done'
-    JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
-    WHERE o.service = $service AND can_end_park(o)
+    FROM whizbang_operator.items AS i
+    CROSS JOIN LATERAL operation_of(i) AS o
+    WHERE i.stream_id = $stream::text::uuid AND i.result = 'done' AND o.service = $service AND can_end_park(o)
       AND NOT was_undone(i)
     ORDER BY i.source_table, i.message_id, o.settled_at DESC NULLS FIRST, o.operation_id DESC
 ) AS p

@@ -4,6 +4,7 @@ WITH promoted AS NOT MATERIALIZED (
     SELECT d.*, i.before
     FROM unnest($dead_letters::uuid[]) AS item (dead_letter_id)
     CROSS JOIN LATERAL dead_letter_by_id(item.dead_letter_id) AS d
-    JOIN whizbang_operator.items AS i ON i.operation_id = $operation AND i.message_id = d.source_id
-        AND d.source_table = wh_table_name(i.source_table)
+    -- The statistics don't know the running operation, so the planner would take it for one with a single item.
+    CROSS JOIN LATERAL (SELECT * FROM whizbang_operator.items AS i WHERE i.message_id = d.source_id OFFSET 0) AS i
+    WHERE i.operation_id = $operation AND d.source_table = wh_table_name(i.source_table)
 )

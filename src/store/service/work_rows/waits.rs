@@ -14,9 +14,7 @@ use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::statement;
 
 queries! {
-    RELEASES = ["
-        SELECT asked.id, returned_at(asked.id), freed_at(asked.id)
-        FROM unnest($ids::uuid[]) AS asked (id)"];
+    RELEASES = [include_str!("waits/releases.sql")];
 }
 
 const ERROR_CONTEXT: &str = "look up how long the rows have waited";
