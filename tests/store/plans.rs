@@ -140,7 +140,11 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         for min_attempts in [None, Some(10)] {
             let values = Vec::from_iter(min_attempts.map(|min| ("min_attempts", min.to_string())));
             let plan = explain_query(&db, find_query("verdict_filter::WORK_ROWS"), values).await;
-            assert_eq!(plan.contains("Anti Join"), min_attempts.is_none(), "{plan}");
+            assert_eq!(
+                plan.contains("NOT (SubPlan") || plan.contains("NOT EXISTS"),
+                min_attempts.is_none(),
+                "{plan}"
+            );
         }
     }
 }

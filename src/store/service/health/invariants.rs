@@ -34,11 +34,12 @@ queries! {
         needs: ["wh_receptor_processing.event_id"];
 
     // Finds inbox rows that are never claimed because their state row is missing (facts §1.3).
+    // Without the OFFSET, the limit leads to a nested loop if the queue looks drained.
     INBOX_WITHOUT_STATE = ["
         SELECT i.message_id::text AS key,
                jsonb_build_object('message_type', i.message_type, 'stream_id', i.stream_id,
                                   'received_at', i.received_at) AS details
-        FROM stateless_inbox AS i
+        FROM (SELECT * FROM stateless_inbox AS i OFFSET 0) AS i
         ORDER BY i.received_at, i.message_id
         LIMIT $limit"],
         needs: ["wh_inbox_state"];

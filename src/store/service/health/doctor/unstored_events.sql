@@ -14,9 +14,9 @@ WITH event_types AS MATERIALIZED (
     CROSS JOIN LATERAL sent_letter_by_id(absent.dead_letter_id) AS d
     WHERE unversioned_type(d.sent_type) IN (SELECT t.name FROM event_types AS t)
       AND (SELECT true FROM inbox_states AS w WHERE w.message_id = d.source_id AND w.processed_at IS NULL) IS NULL
-      AND d.source_id NOT IN (
-          SELECT other.source_id FROM wh_dead_letters AS other
-          WHERE is_received(other) AND stands_for_message(other)
+      AND NOT EXISTS (
+          SELECT FROM wh_dead_letters AS other
+          WHERE other.source_id = d.source_id AND is_received(other) AND stands_for_message(other)
       )
       -- These streams have lost events that were stored.
       AND (SELECT true FROM purge_markers AS p WHERE p.stream_id = d.sent_stream_id LIMIT 1) IS NULL

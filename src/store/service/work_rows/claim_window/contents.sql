@@ -11,15 +11,11 @@ WITH seen AS MATERIALIZED (
         LIMIT $places
     ) AS r
 ), head AS MATERIALIZED (
-    SELECT lane.*, head.*
-    FROM (SELECT DISTINCT s.stream_id, s.perspective_name FROM seen AS s) AS lane
-    CROSS JOIN LATERAL (
-        SELECT b.place, has_long_wait(b) AS is_lasting
-        FROM {table} AS b
-        WHERE b.stream_id = lane.stream_id AND b.perspective_name = lane.perspective_name AND b.scheduled_for > now()
-        ORDER BY b.place
-        LIMIT 1
-    ) AS head
+    -- With the statistics of a drained queue, a lookup for each lane would read all scheduled rows each time.
+    SELECT DISTINCT ON (b.stream_id, b.perspective_name) b.stream_id, b.perspective_name, b.place, has_long_wait(b) AS is_lasting
+    FROM {table} AS b
+    WHERE b.stream_id = ANY (ARRAY(SELECT DISTINCT s.stream_id FROM seen AS s)) AND b.scheduled_for > now()
+    ORDER BY b.stream_id, b.perspective_name, b.place
 ), blocked AS MATERIALIZED (
     SELECT s.rank, s.stream_id, h.is_lasting
     FROM seen AS s

@@ -8,7 +8,11 @@
     HAVING count(*) >= $min_rows::bigint
 ), locked AS MATERIALIZED (
     SELECT w.{key} AS id, w.stream_id
-    FROM (SELECT c.id FROM claimable AS c JOIN stream AS s USING (stream_id) WHERE s.fits ORDER BY c.place DESC OFFSET 0) AS c
+    FROM (
+        -- IS TRUE makes this a hash. A join would be a nested loop if the statistics are those of a drained queue.
+        SELECT c.id FROM claimable AS c WHERE c.stream_id IN (SELECT s.stream_id FROM stream AS s WHERE s.fits) IS TRUE
+        ORDER BY c.place DESC OFFSET 0
+    ) AS c
     CROSS JOIN LATERAL (
         SELECT w.{key}, w.stream_id FROM {table} AS w WHERE w.{key} = c.id AND could_be_claimed(w) FOR NO KEY UPDATE SKIP LOCKED
     ) AS w
