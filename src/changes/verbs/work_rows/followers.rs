@@ -28,7 +28,9 @@ const BLOCKING_MANY: &str = "They block the messages behind them until they run.
 #[derive(Debug)]
 pub struct StreamQueues {
     /// A table has no entry if its queues are too long to read.
-    by_table: BTreeMap<WorkTable, Vec<QueuedRow>>,
+    by_table: BTreeMap<WorkTable, BTreeMap<Uuid, Vec<QueuedRow>>>,
+    /// What each of the changed rows does to its queue. Several warnings ask for that.
+    impacts: BTreeMap<(WorkTable, Uuid), BlockingImpact>,
     /// Whether a row that waits to be grouped blocks its followers.
     grouped_rows_block: bool,
     sorts_by_id: bool,
@@ -52,22 +54,40 @@ impl StreamQueues {
             if let Some(queue) =
                 store::fetch_queued_rows(tx, table, &Vec::from_iter(streams)).await?
             {
-                by_table.insert(table, queue);
+                let by_stream: &mut BTreeMap<_, Vec<_>> = by_table.entry(table).or_default();
+                for row in queue {
+                    by_stream.entry(row.stream_id).or_default().push(row);
+                }
             }
         }
 
-        Ok(Self {
+        let mut queues = Self {
             by_table,
+            impacts: BTreeMap::new(),
             grouped_rows_block: tx.capabilities().grouped_rows_block(),
             sorts_by_id: tx.capabilities().sorts_by_id(),
-        })
+        };
+        for row in rows {
+            if let Some(impact) = queues.rows_behind(row, &BTreeSet::new()) {
+                queues.impacts.insert((row.table, row.message_id), impact);
+            }
+        }
+        Ok(queues)
+    }
+
+    fn queue_of(&self, row: &WorkRow) -> Option<&[QueuedRow]> {
+        Some(self.by_table.get(&row.table)?.get(&row.stream_id?)?)
+    }
+
+    fn impact_of(&self, row: &WorkRow) -> Option<BlockingImpact> {
+        self.impacts.get(&(row.table, row.message_id)).copied()
     }
 
     /// Whether no row of this table shares its stream with another.
     pub fn are_rows_alone(&self, table: WorkTable) -> bool {
         self.by_table
             .get(&table)
-            .is_some_and(|queue| queue.len() <= 1)
+            .is_some_and(|queues| queues.values().map(Vec::len).sum::<usize>() <= 1)
     }
 
     /// Whether messages wait behind a row, or they could not be counted.
@@ -77,11 +97,11 @@ impl StreamQueues {
 
     /// How many messages wait behind a row, if they were counted.
     pub fn follower_count(&self, row: &WorkRow) -> Option<u64> {
-        Some(self.rows_behind(row, &BTreeSet::new())?.follower_count)
+        Some(self.impact_of(row)?.follower_count)
     }
 
     fn rows_behind(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Option<BlockingImpact> {
-        let queue = self.by_table.get(&row.table)?;
+        let queue = self.queue_of(row)?;
         followers::blocking_impact(queue, row.message_id, removed)
     }
 
@@ -94,7 +114,7 @@ impl StreamQueues {
         if row.table == WorkTable::Perspective || !self.can_block(row) {
             return Vec::new();
         }
-        let Some(queue) = self.by_table.get(&row.table) else {
+        let Some(queue) = self.queue_of(row) else {
             return Vec::new();
         };
 
@@ -156,7 +176,7 @@ impl StreamQueues {
         };
 
         let waiting_count = self
-            .rows_behind(row, &BTreeSet::new())
+            .impact_of(row)
             .map(|impact| impact.follower_count - self.leased_follower_count(row));
         match waiting_count {
             Some(0) => None,
@@ -180,7 +200,7 @@ impl StreamQueues {
     /// Counts the followers of an outbox row that a worker may send although the row is postponed.
     fn leased_follower_count(&self, row: &WorkRow) -> u64 {
         let blocks_outbox = row.table == WorkTable::Outbox && row.coalesce_group.is_none();
-        match self.rows_behind(row, &BTreeSet::new()) {
+        match self.impact_of(row) {
             Some(impact) if blocks_outbox => impact.leased_count,
             _ => 0,
         }
@@ -206,7 +226,7 @@ impl StreamQueues {
 
     /// Warns if other messages of the stream have the same place as an outbox row.
     pub fn tie_warning(&self, row: &WorkRow) -> Option<Warning> {
-        let count = self.rows_behind(row, &BTreeSet::new())?.tied_count;
+        let count = self.impact_of(row)?.tied_count;
         (row.table == WorkTable::Outbox && count > 0).then(|| {
             Warning::new(
                 overtaking::describe_tied_rows(count),
@@ -234,7 +254,7 @@ impl StreamQueues {
             return None;
         }
 
-        let followers = followers::follower_ids(self.by_table.get(&row.table)?, row.message_id);
+        let followers = followers::follower_ids(self.queue_of(row)?, row.message_id);
         let ids = [row.message_id].into_iter().chain(followers);
         let is_in_order = ids.filter(|id| !removed.contains(id)).is_sorted();
         (!is_in_order).then(overtaking::stored_by_id_warning)
@@ -290,7 +310,7 @@ impl StreamQueues {
 
     /// Warns if a row's followers won't run with it, because some of them are parked too.
     fn parked_followers_warning(&self, row: &WorkRow) -> Option<Warning> {
-        let impact = self.rows_behind(row, &BTreeSet::new())?;
+        let impact = self.impact_of(row)?;
         let blockers = impact.other_blockers?;
         let is_parked_behind = impact.earlier_blocker_count == 0
             && blockers.first_blocks_until == Some(Instant::Infinity);
