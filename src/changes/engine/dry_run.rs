@@ -23,6 +23,13 @@ use crate::store::operator::bulk::MemberList;
 
 impl ChangeRun<'_> {
     pub(super) async fn dry_run(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+        context.store.remember_reads();
+        let conclusion = self.try_and_preview(context).await;
+        context.store.forget_reads();
+        conclusion
+    }
+
+    async fn try_and_preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let is_requester = matches!(context.route, ChangeRoute::ToRunner(_));
         let items = self.list_items(context).await?;
         let is_reader = context

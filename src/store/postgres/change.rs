@@ -92,7 +92,14 @@ impl<'c> DerefMut for AuditedTx<'c> {
 impl<'c> AuditedTx<'c> {
     /// Wraps `read` for the operation `spec`. A caller that commits the transaction and its record
     /// itself also passes `CommitMode::Apply`.
-    pub(in crate::store) fn new(read: ReadTx<'c>, spec: &OperationSpec, mode: CommitMode) -> Self {
+    pub(in crate::store) fn new(
+        mut read: ReadTx<'c>,
+        spec: &OperationSpec,
+        mode: CommitMode,
+    ) -> Self {
+        if mode == CommitMode::Apply {
+            read.remembered = None;
+        }
         let ticket = spec.ticket.as_ref().map(|ticket| format!(" [{ticket}]"));
 
         Self {

@@ -18,6 +18,7 @@ pub(super) mod progress;
 pub(super) mod query;
 pub mod quoting;
 pub(super) mod read;
+mod remembered;
 pub(super) mod session;
 pub mod sql_text;
 pub(super) mod statement;

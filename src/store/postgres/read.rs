@@ -15,6 +15,7 @@ use super::depth::ScanBounds;
 use super::failure::convert_error;
 use super::notes::SharedNotes;
 use super::prefetch::PrefetchedResults;
+use super::remembered::RememberedReads;
 use super::session::{SqlRewriter, StoreTimeouts, queue_settings};
 use super::statement::Statement;
 use super::waits::ServerWait;
@@ -51,6 +52,8 @@ pub struct ReadTx<'c> {
     pub(in crate::store) bounds: ScanBounds,
     /// The tables and functions that optional checks were not allowed to use.
     pub(in crate::store) denied_objects: SharedNotes,
+    /// This is `None` in a change that may commit.
+    pub(in crate::store) remembered: Option<RememberedReads>,
     pub(in crate::store) wait: ServerWait,
 }
 

@@ -21,6 +21,7 @@ use super::progress::{Backend, ConnectionProgress};
 use super::query::Query;
 use super::quoting::quote_identifier;
 use super::read::ReadTx;
+use super::remembered::RememberedReads;
 use super::sql_text::{replace_parameters, strip_comments};
 use super::waits::{ServerWait, WaitEvent, WaitListener};
 use crate::base::instant::Instant;
@@ -102,6 +103,8 @@ pub struct Store {
     services_using_public: BTreeSet<String>,
     /// The tables and functions that optional checks were not allowed to use.
     denied_objects: SharedNotes,
+    /// What the transactions of a dry run share.
+    dry_run_reads: Option<RememberedReads>,
     partial_view: bool,
     on_standby: bool,
 }
@@ -142,9 +145,19 @@ impl Store {
             estimated_rows: BTreeMap::new(),
             services_using_public: BTreeSet::new(),
             denied_objects: SharedNotes::default(),
+            dry_run_reads: None,
             partial_view: false,
             on_standby: false,
         }
+    }
+
+    /// Lets the following transactions share costly reads, until [`Self::forget_reads`].
+    pub fn remember_reads(&mut self) {
+        self.dry_run_reads = Some(RememberedReads::default());
+    }
+
+    pub fn forget_reads(&mut self) {
+        self.dry_run_reads = None;
     }
 
     /// Creates a store with its own connection to the same server.
@@ -378,6 +391,7 @@ impl Store {
                 .insert(capabilities.service.clone());
         }
         let wait = self.begin_wait(BEGIN_TRANSACTION);
+        let remembered = Some(self.dry_run_reads.clone().unwrap_or_default());
 
         let Self {
             connection: Some(connection),
@@ -408,6 +422,7 @@ impl Store {
             is_aborted: false,
             bounds,
             denied_objects: denied_objects.clone(),
+            remembered,
             wait,
         };
         if access == TxAccess::Write {

@@ -41,8 +41,8 @@ use crate::store::service::dead_letters::{
     UnreadableLetter, campaigns, replay_facts, replay_owners,
 };
 use crate::store::service::health::instances;
-use crate::store::service::messages::rerun;
 use crate::store::service::messages::subjects;
+use crate::store::service::messages::{rejections, rerun};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::service_settings;
 
@@ -240,6 +240,12 @@ impl<'a> ReplayPlanner<'a> {
     ) -> Result<Self> {
         let mut queries = vec![replay_facts::details_query(candidates, ids)];
         queries.extend(instances::never_ran_query(tx));
+        if letters
+            .iter()
+            .any(|it| replay_table(it) == Some(WorkTable::Outbox))
+        {
+            queries.push(rejections::query(tx));
+        }
         tx.prefetch("read the dead letters", queries).await;
 
         let (details, unreadable_details) =

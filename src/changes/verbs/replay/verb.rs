@@ -300,6 +300,8 @@ impl Verb for ReplayVerb {
             // Check first, so that a trial that stops has locked no dead letters.
             let planned = guards::plan(tx, self, ItemBatch::from_ids(batch.ids), None).await?;
             live_streams::stop_trial_at_waiting_rows(tx, &planned, &self.overrides()).await?;
+            // A row may arrive while the trial waits for its locks.
+            tx.refresh_reads();
         }
 
         if on_locked != OnLocked::Wait {

@@ -26,6 +26,7 @@ use crate::store::ReadTx;
 use crate::store::operator::retention as retained;
 use crate::store::operator::undo::{self, DoneItem};
 use crate::store::service::health::instances;
+use crate::store::service::messages::rejections;
 use crate::store::service::messages::rerun::dead_letters_query;
 use crate::store::service::work_rows::pauses;
 use crate::store::service::{dead_letters, service_settings};
@@ -322,7 +323,11 @@ async fn check_rerun(
     if !ids.is_empty() {
         let mut queries = dead_letters::history_queries(tx, &ids);
         queries.extend(dead_letters::state_queries(&ids));
-        queries.extend([instances::list_query(tx), dead_letters_query(&ids)]);
+        queries.extend([
+            instances::list_query(tx),
+            dead_letters_query(&ids),
+            rejections::query(tx),
+        ]);
         tx.prefetch("read the dead letters", queries).await;
     }
 

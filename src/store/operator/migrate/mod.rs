@@ -472,6 +472,7 @@ async fn to_read_tx(
     let mut tx = ReadTx {
         bounds: ScanBounds::default(),
         denied_objects: Default::default(),
+        remembered: None,
         queue: session::queue_settings(&capabilities, timeouts),
         connection,
         capabilities,

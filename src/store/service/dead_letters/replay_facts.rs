@@ -347,7 +347,9 @@ pub async fn fetch_neighbours(
         let query = bind_outbox_line(tx, OUTBOX_NEIGHBOURS, &outbox)
             .param("live_instances", live_instances.clone());
 
-        for row in tx.fetch_all::<NeighboursRow>(error_context, query).await? {
+        let key = (OUTBOX_NEIGHBOURS, dead_letter_ids(&outbox));
+        let rows: Vec<NeighboursRow> = tx.fetch_remembered(error_context, key, query).await?;
+        for row in rows {
             neighbours
                 .neighbours
                 .insert(row.dead_letter_id, row.neighbours());

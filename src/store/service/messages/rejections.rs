@@ -8,20 +8,18 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    FIND = [UNRESOLVED], needs: ["wh_dead_letters"];
+    FIND = [include_str!("rejections/find.sql")], needs: ["wh_dead_letters"];
 }
-
-/// Selects at most one message id, so that it can be a subquery.
-pub(super) const UNRESOLVED: &str = include_str!("rejections/find.sql");
 
 /// Finds a message whose error shows a rejection that may not have been fixed yet.
 pub async fn find_unresolved(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {
-    let row = tx.fetch_optional("look for rejected publishes", query(tx));
-    Ok(row.await?.map(|(id,)| id))
+    let key = (FIND, Vec::new());
+    let rows = tx.fetch_remembered("look for rejected publishes", key, query(tx));
+    Ok(rows.await?.pop().map(|(id,)| id))
 }
 
 /// The query behind [`find_unresolved`], for prefetching.
 pub fn query(tx: &ReadTx<'_>) -> Statement {
-    let has_dead_letters = tx.capabilities().has_dead_letters();
-    statement(if has_dead_letters { FIND } else { NOTHING })
+    let is_needed = tx.capabilities().has_dead_letters() && !tx.remembers(FIND, &[]);
+    statement(if is_needed { FIND } else { NOTHING })
 }

@@ -27,9 +27,7 @@ queries! {
             SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id,
                    d.sent_type AS message_type, d.perspective_name, d.metadata, d.envelope,
                    d.failure_reason, d.attempts_when_dlq, d.last_recovery_at, d.error_text,
-                   d.dead_lettered_at,
-                   CASE WHEN d.source_table = 'wh_outbox' THEN (
-        ", rejections::UNRESOLVED, ") END AS rejected_id
+                   d.dead_lettered_at, d.source_table = 'wh_outbox' AS is_published
             FROM unnest($ids::uuid[]) AS asked (id)
             CROSS JOIN LATERAL sent_letter_by_id(asked.id) AS d
         )", EVIDENCE],
@@ -38,7 +36,7 @@ queries! {
     // The messages for EVIDENCE: dead letters that are about to be imported.
     OF_EXPORTED = ["
         WITH message AS (
-            SELECT d.*, NULL::uuid AS rejected_id FROM unnest($lines::text[]) AS l (line)
+            SELECT d.*, false AS is_published FROM unnest($lines::text[]) AS l (line)
             CROSS JOIN LATERAL json_populate_record(NULL::wh_dead_letters, l.line::json) AS d
         )", EVIDENCE],
         needs: ["wh_dead_letters"];
@@ -172,8 +170,13 @@ async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<Evidence
         running_since = instances::fetch_running_since(tx).await?;
     }
 
+    let mut rejected_id = None;
+    if rows.iter().any(|row| row.is_published) {
+        rejected_id = rejections::find_unresolved(tx).await?;
+    }
+
     let into_entry = |row: RerunEvidenceRow| {
-        let loss = row.likely_loss(running_since);
+        let loss = row.likely_loss(running_since, rejected_id);
         (
             row.id,
             row.into_evidence(knows_archive, refuses_mixing, loss),
@@ -199,7 +202,9 @@ struct RerunEvidenceRow {
     was_claimed: bool,
     began_receptors: bool,
     dead_lettered_at: Option<Instant>,
-    rejected_id: Option<Uuid>,
+    /// Whether requeuing it leads to a publish, which the broker may reject.
+    is_published: bool,
+
     restore_state: Option<String>,
     restore_error: Option<String>,
     completed: Option<bool>,
@@ -211,13 +216,20 @@ struct RerunEvidenceRow {
 }
 
 impl RerunEvidenceRow {
-    fn likely_loss(&self, running_since: Option<Instant>) -> Option<LikelyLoss> {
+    fn likely_loss(
+        &self,
+        running_since: Option<Instant>,
+        rejected_id: Option<Uuid>,
+    ) -> Option<LikelyLoss> {
         let last_tried_at = self.dead_lettered_at.unwrap_or(Instant::Infinity);
         if self.began_receptors && running_since.is_some_and(|since| since < last_tried_at) {
             return Some(LikelyLoss::Receptors);
         }
 
-        let rejected = self.rejected_id?;
+        if !self.is_published {
+            return None;
+        }
+        let rejected = rejected_id?;
         Some(LikelyLoss::Publish { rejected })
     }
 

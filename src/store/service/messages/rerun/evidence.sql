@@ -2,12 +2,23 @@
 -- and its stream, to tell whether it can and should run again (facts §1.17, §1.18, §1.20).
 --
 -- Scalar subqueries and OFFSET 0 keep the planner from scanning whole tables for a few thousand messages.
+, newest_event AS MATERIALIZED (
+    -- The flags of each stream's newest event that isn't compacted. The planner may sort a whole stream to find it, so
+    -- that must happen only once.
+    SELECT jsonb_object_agg(stream.id, (
+        SELECT e.flags FROM event_rows AS e
+        WHERE e.stream_id = stream.id AND NOT is_compacted(e.flags)
+        ORDER BY e.version DESC
+        LIMIT 1
+    )) AS flags_by_stream
+    FROM (SELECT DISTINCT m.stream_id FROM message AS m WHERE m.stream_id IS NOT NULL) AS stream (id)
+)
 SELECT
     m.dead_letter_id AS id, m.source_table, m.stream_id, m.failure_reason, known.is_event,
     event.event_id IS NOT NULL AS is_stored,
     coalesce(m.source_table = 'wh_inbox' AND m.attempts_when_dlq > 0, false) AS was_claimed,
     has_begun_receptors(m) AS began_receptors,
-    m.dead_lettered_at, m.rejected_id,
+    m.dead_lettered_at, m.is_published IS TRUE AS is_published,
 
     -- The body. The type of an offloaded message may already be that of the original one (facts §15.4).
     (is_projection_item(m) AND lacks_body(event.event_id)) IS TRUE AS body_gone,
@@ -39,10 +50,8 @@ SELECT
             -- An inbox dead letter doesn't keep its flags, so only its reason tells.
             ELSE has_reason(m, 'mixed-stream-refused') AND event.event_id IS NULL
         END
-        FROM event_rows AS newest
-        WHERE newest.stream_id = m.stream_id AND NOT is_compacted(newest.flags)
-        ORDER BY newest.version DESC
-        LIMIT 1
+        FROM (SELECT (n.flags_by_stream ->> m.stream_id::text)::int FROM newest_event AS n) AS newest (flags)
+        WHERE newest.flags IS NOT NULL
     ) END IS TRUE AS differs_in_kind,
 
     -- Whether the message has run: true if the service recorded that, false if it would have, and null otherwise.

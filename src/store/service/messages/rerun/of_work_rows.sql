@@ -2,7 +2,7 @@
 WITH message AS (
     SELECT asked.id AS dead_letter_id, asked.source_table, asked.id AS source_id, w.*,
            NULL::int AS failure_reason, NULL::int AS attempts_when_dlq, NULL::timestamptz AS last_recovery_at,
-           NULL::timestamptz AS dead_lettered_at, NULL::uuid AS rejected_id
+           NULL::timestamptz AS dead_lettered_at, false AS is_published
     FROM unnest($tables::text[], $ids::uuid[]) AS asked (source_table, id)
     CROSS JOIN LATERAL (
         SELECT w.stream_id, w.message_type::text, NULL::text AS perspective_name, w.metadata,
