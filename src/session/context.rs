@@ -285,6 +285,10 @@ impl Context<'_> {
             ));
         }
 
+        for error in self.store.skipped_checks() {
+            self.console.warn(&error);
+        }
+
         if !self.store.denied_objects().is_empty() {
             self.console.warn(&format!(
                 "some checks were skipped because this role lacks grants; see {doctor}"

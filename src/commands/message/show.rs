@@ -371,7 +371,7 @@ async fn read_indirect_delays(
 
     let mut circumstances = streams::fetch_circumstances(tx).await?;
     if is_being_sent {
-        delays::look_for_outage(tx, &mut circumstances).await?;
+        delays::try_to_look_for_outage(tx, &mut circumstances).await?;
     }
 
     let mut notes = Vec::new();

@@ -23,6 +23,8 @@ pub(in crate::store) struct ScanBounds {
     /// Where scans stop, by column.
     pub cutoffs: BTreeMap<&'static str, ScanCutoff>,
     omissions: SharedNotes,
+    /// The errors of the optional checks that have timed out.
+    pub skipped_checks: SharedNotes,
 }
 
 impl ScanBounds {

@@ -54,6 +54,23 @@ impl ReadTx<'_> {
         }
     }
 
+    /// Runs a check that only feeds a warning, and whose statements are prefetched. If it times out,
+    /// the result is empty, and the command ends by saying so.
+    pub async fn skip_on_timeout<T: Default>(
+        &mut self,
+        check: impl AsyncFnOnce(&mut Self) -> Result<T>,
+    ) -> Result<T> {
+        match check(self).await {
+            Err(error) if error.status() == ExitStatus::Timeout && !self.is_aborted => {
+                self.bounds
+                    .skipped_checks
+                    .insert(error.message_with_causes());
+                Ok(T::default())
+            }
+            result => result,
+        }
+    }
+
     /// Drops the prefetched results, because a lock or a change can make them stale.
     pub(in crate::store) fn forget_prefetched(&mut self) {
         self.prefetched.0.clear();

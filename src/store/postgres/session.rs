@@ -274,6 +274,11 @@ impl Store {
         self.bounds.omissions()
     }
 
+    /// The errors of the optional checks that have timed out so far.
+    pub fn skipped_checks(&self) -> Vec<String> {
+        self.bounds.skipped_checks.to_vec()
+    }
+
     pub fn progress(&self) -> ConnectionProgress {
         self.progress.clone()
     }

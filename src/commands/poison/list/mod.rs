@@ -539,7 +539,7 @@ async fn read_obstacles(
 
     let mut circumstances = streams::fetch_circumstances(tx).await?;
     if has_unsent {
-        delays::look_for_outage(tx, &mut circumstances).await?;
+        delays::try_to_look_for_outage(tx, &mut circumstances).await?;
     }
 
     let mut stalled = BTreeSet::new();

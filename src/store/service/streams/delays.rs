@@ -142,10 +142,22 @@ pub async fn look_for_outage(
     tx: &mut ReadTx<'_>,
     circumstances: &mut ServiceCircumstances,
 ) -> Result<()> {
-    let [unsent, unstamped] = tx.batch(ERROR_CONTEXT, outage_queries(tx)).await?;
+    const OUTAGE_CONTEXT: &str = "check whether the outbox is being sent";
+
+    tx.prefetch(OUTAGE_CONTEXT, outage_queries(tx).into()).await;
+    let [unsent, unstamped] = tx.batch(OUTAGE_CONTEXT, outage_queries(tx)).await?;
     circumstances.unstamped = read(ERROR_CONTEXT, &unstamped)?.pop().unwrap_or_default();
     circumstances.diagnose_unsent(read(ERROR_CONTEXT, &unsent)?);
     Ok(())
+}
+
+/// Like [`look_for_outage`], for a report that is still useful if the search times out.
+pub async fn try_to_look_for_outage(
+    tx: &mut ReadTx<'_>,
+    circumstances: &mut ServiceCircumstances,
+) -> Result<()> {
+    tx.skip_on_timeout(async |tx| look_for_outage(tx, circumstances).await)
+        .await
 }
 
 /// The query for the owners of the partitions, as [`OwnedPartitions`].

@@ -189,12 +189,12 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
     }
 
     if !tx.is_aborted() && stream_facts.lanes.iter().any(may_depend_on_broker) {
-        delays::look_for_outage(tx, &mut stream_facts.circumstances).await?;
+        delays::try_to_look_for_outage(tx, &mut stream_facts.circumstances).await?;
     }
     let is_affected = |lane| may_depend_on_window(lane, &stream_facts.circumstances);
     if !tx.is_aborted() && stream_facts.lanes.iter().any(is_affected) {
         let circumstances = &mut stream_facts.circumstances;
-        circumstances.crowded_queues = claim_window::find_crowded(tx, circumstances).await?.queues;
+        circumstances.crowded_queues = claim_window::try_to_find_crowded(tx, circumstances).await?;
     }
     Ok(stream_facts)
 }
@@ -316,8 +316,8 @@ pub async fn fetch_circumstances_and_prefetch_health(
     tx.prefetch("check the service's health", queries).await;
 
     let mut circumstances = fetch_circumstances(tx).await?;
-    delays::look_for_outage(tx, &mut circumstances).await?;
-    circumstances.crowded_queues = claim_window::find_crowded(tx, &circumstances).await?.queues;
+    delays::try_to_look_for_outage(tx, &mut circumstances).await?;
+    circumstances.crowded_queues = claim_window::try_to_find_crowded(tx, &circumstances).await?;
     Ok(circumstances)
 }
 

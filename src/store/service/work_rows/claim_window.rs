@@ -107,6 +107,8 @@ pub async fn find_crowded(
     tx: &mut ReadTx<'_>,
     circumstances: &ServiceCircumstances,
 ) -> Result<Crowding> {
+    tx.prefetch(ERROR_CONTEXT, crowding_queries(tx).into())
+        .await;
     let first_results = tx.batch(ERROR_CONTEXT, crowding_queries(tx)).await?;
 
     let mut crowding = Crowding::default();
@@ -117,6 +119,7 @@ pub async fn find_crowded(
             .is_some_and(|first| first.is_lower_bound && first.blocked >= USUAL_WINDOW)
         {
             let query = contents_query(tx, table, LARGEST_WINDOW);
+            tx.prefetch(ERROR_CONTEXT, vec![query.clone()]).await;
             contents = tx.fetch_all(ERROR_CONTEXT, query).await?.pop();
         }
         let Some(contents) = contents else { continue };
@@ -128,6 +131,8 @@ pub async fn find_crowded(
         let has_stopped = has_stopped(tx, table, &contents, circumstances).await?;
         if has_stopped || contents.lasting >= USUAL_WINDOW {
             let narrowed_by = if contents.blocked < USUAL_WINDOW {
+                tx.prefetch(ERROR_CONTEXT, vec![blocking_event_query(tx)])
+                    .await;
                 find_blocking_event(tx).await?
             } else {
                 None
@@ -145,6 +150,15 @@ pub async fn find_crowded(
         }
     }
     Ok(crowding)
+}
+
+/// Like [`find_crowded`], for a report that is still useful if the search times out.
+pub async fn try_to_find_crowded(
+    tx: &mut ReadTx<'_>,
+    circumstances: &ServiceCircumstances,
+) -> Result<Vec<CrowdedQueue>> {
+    let crowding = tx.skip_on_timeout(async |tx| find_crowded(tx, circumstances).await);
+    Ok(crowding.await?.queues)
 }
 
 columns!(BlockingEvent {
