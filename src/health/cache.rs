@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::checks::InvariantGaps;
 use super::saga_counts::SagaCounts;
 use crate::domain::claim_window::BusyCause;
+use crate::domain::diagnosis::HealthTopic;
 use crate::domain::diagnosis::{BrokerOutage, ServiceCircumstances};
 use crate::domain::invariant::Invariant;
 use crate::domain::redact::Redactor;
@@ -99,6 +100,8 @@ pub struct ServiceCache {
     pub invariant_gaps: InvariantGaps,
     /// The blocked messages that keep the service busy, if the `stopped-queue` check found any.
     pub busy_cause: Option<BusyCause>,
+    /// The topics for which only some rows were searched, without a result.
+    pub partly_checked: Vec<HealthTopic>,
     has_looked_for_outage: bool,
     sagas: CacheEntry<SagaCounts>,
     pub states: CacheEntry<WorkCountsByTable>,
@@ -114,6 +117,7 @@ impl ServiceCache {
             partial_tables: Vec::new(),
             invariant_gaps: InvariantGaps::default(),
             busy_cause: None,
+            partly_checked: Vec::new(),
             has_looked_for_outage: false,
             sagas: CacheEntry::Empty,
             states: CacheEntry::Empty,

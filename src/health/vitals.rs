@@ -8,6 +8,7 @@ use super::checks::InvariantGaps;
 use crate::base::instant::Instant;
 use crate::domain::claim_window::BusyCause;
 use crate::domain::dead_letter_state::DeadLetterTotals;
+use crate::domain::diagnosis::HealthTopic;
 use crate::domain::diagnosis::{
     ClaimObstacle, LaneSurvey, ServiceCircumstances, WaitCause, diagnose_row,
 };
@@ -40,6 +41,8 @@ pub struct ServiceVitals {
     pub shares_dead_letters_with: Vec<String>,
     pub invariant_gaps: InvariantGaps,
     pub busy_cause: Option<BusyCause>,
+    /// The topics for which only some rows were searched, without a result.
+    pub partly_checked: Vec<HealthTopic>,
     /// How many stuck sagas wait for a message on hold.
     pub postponed_saga_count: usize,
     /// The tables that other sessions have locked. They are looked up only after a lock timeout.
@@ -135,6 +138,7 @@ impl ServiceVitals {
             table_locks,
             invariant_gaps: round.cache.invariant_gaps,
             busy_cause: round.cache.busy_cause,
+            partly_checked: round.cache.partly_checked,
             partial_tables: round.cache.partial_tables,
             work_counts: states,
             circumstances,

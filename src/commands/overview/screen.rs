@@ -33,6 +33,11 @@ pub(super) fn draw_full(service: &ServiceVitals, database: &str, layout: &Layout
     remarks.extend(describe_shared_table(service));
     remarks.extend(describe_never_checked(service));
     remarks.extend(describe_inapplicable_checks(service));
+    for name in service.partly_checked.iter().map(|topic| topic.name()) {
+        remarks.push(format!(
+            "The check '{name}' searched only some rows. Run `check {name}` to search all."
+        ));
+    }
     if !service.partial_tables.is_empty() {
         remarks.push("Counts may be too low. Use --thorough to count everything.".to_owned());
     }

@@ -41,7 +41,8 @@ pub(super) const SCHEDULES: HealthCheck = topic_check!(
 );
 pub(super) const EVENT_BODIES: HealthCheck = topic_check!(
     HealthTopic::EventBodies, warning: "0", critical: "",
-    "Projection items whose event has no body. It reads at most 20,000 rows unless you name it."
+    "Projection items whose event has no body. Unless you name it, it examines at most 20,000 \
+     retried items."
 );
 pub(super) const REWINDS: HealthCheck = topic_check!(
     HealthTopic::Rewinds, warning: "0", critical: "",
@@ -97,6 +98,7 @@ async fn run(
             CheckReading::from_problem([MeasuredValue::from_count(problem.count)], problem)
         }
         None if symptoms.partial => {
+            cache.partly_checked.push(topic);
             let all_clear = topic.all_clear_message();
             let name = topic.name();
             let message = format!("{all_clear} in the rows searched (`check {name}` searches all)");
