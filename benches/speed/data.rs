@@ -130,6 +130,12 @@ impl Bench {
 
     /// Creates a database of `era` and fills it from the script `data`, scaled by `size`.
     pub fn create(&self, era: &str, name: &str, data: &str, size: &str) {
+        self.create_without_analyzing(era, name, data, size);
+        self.run(name, &[("-c", "VACUUM ANALYZE"), ("-c", "CHECKPOINT")]);
+    }
+
+    /// Like [`create`](Self::create), but keeps the statistics that the script leaves.
+    pub fn create_without_analyzing(&self, era: &str, name: &str, data: &str, size: &str) {
         self.run(
             "postgres",
             &[("-c", &format!("CREATE DATABASE {name} TEMPLATE template0"))],
@@ -179,15 +185,7 @@ impl Bench {
         }
 
         let data = root.join(data);
-        self.run(
-            name,
-            &[
-                ("-c", size),
-                ("-f", data.to_str().unwrap()),
-                ("-c", "VACUUM ANALYZE"),
-                ("-c", "CHECKPOINT"),
-            ],
-        );
+        self.run(name, &[("-c", size), ("-f", data.to_str().unwrap())]);
     }
 
     /// Replaces the database `to` with a copy of `from`, and flushes pending writes.

@@ -12,7 +12,8 @@
 //! `large` measures only the reports on ten million rows and `scans` only the commands
 //! that read every row (see [`large`]). `fleet` measures only ten databases at once, and
 //! `watch` only the triage screen. `year` simulates a year of jobs (see [`year`]). `baseline`
-//! compares two builds (see [`baseline`]).
+//! compares two builds (see [`baseline`]). `outage` measures how commands scale on the data of an
+//! outage (see [`outage`]).
 //!
 //! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead
 //! letters and streams.
@@ -27,6 +28,7 @@ mod fleet;
 mod large;
 mod many;
 mod measure;
+mod outage;
 mod tables;
 mod terminal;
 mod tls;
@@ -54,6 +56,9 @@ fn main() {
 
     if words.iter().any(|word| word == "baseline") {
         return baseline::run(outbox_rows());
+    }
+    if words.iter().any(|word| word == "outage") {
+        return outage::run();
     }
     if words.iter().any(|word| word == "large") {
         return large::run();

@@ -18,7 +18,7 @@ INSERT INTO wh_outbox (message_id, destination, message_type, envelope_type, eve
                        partition_number, status, attempts, error, failure_reason, scheduled_for, instance_id, lease_expiry, created_at)
 SELECT id, (ARRAY['payments', 'shipping', 'mail'])[1 + i % 3], pg_temp.queued_type(i), pg_temp.envelope_type(i),
        body, pg_temp.metadata(body), pg_temp.scope(i), stream,
-       i % streams % 10000,
+       compute_partition(stream),
        CASE WHEN failed THEN 32769 ELSE 1 END,
        CASE WHEN failed THEN 1 + pg_temp.pick(i + 1, 20) ELSE 0 END,
        CASE WHEN failed THEN pg_temp.publish_error(i) END,
