@@ -4,6 +4,7 @@
 mod approvals;
 mod bulk;
 mod catalog;
+mod cliffs;
 mod emission_order;
 mod expand;
 mod harness;

@@ -11,13 +11,14 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 /// The values of some of a statement's parameters, as text.
-type Values = Vec<(&'static str, String)>;
+pub type Values = Vec<(&'static str, String)>;
 
 macro_rules! values {
     ($($name:literal => $value:expr),* $(,)?) => {
         vec![$(($name, $value.to_string())),*]
     };
 }
+pub(crate) use values;
 
 fn array(elements: &[impl Display]) -> String {
     let elements: Vec<String> = elements
@@ -61,9 +62,9 @@ async fn explain_query(db: &TestDatabase, query: Query, values: Values) -> Strin
     explain(db, &sql, values).await
 }
 
-/// The plan of a statement as whizbang runs it, which is with its values. A parameter without a
-/// value is false or null, which turns a condition of a filter off.
-async fn explain(db: &TestDatabase, sql: &str, values: Values) -> String {
+/// Writes the values into a statement, because whizbang has it planned with them. A parameter
+/// without a value is false or null, which turns a condition of a filter off.
+pub async fn with_values(db: &TestDatabase, sql: &str, values: Values) -> String {
     let (numbered, names) = number_parameters(sql);
     for (name, _) in &values {
         assert!(names.iter().any(|known| known == name), "{name}: {sql}");
@@ -76,14 +77,19 @@ async fn explain(db: &TestDatabase, sql: &str, values: Values) -> String {
         panic!("the parameters have no types: {sql}");
     };
 
-    let sql = replace_parameters(sql, |name| {
+    replace_parameters(sql, |name| {
         let type_name = types[names.iter().position(|known| known == name)?].name();
         Some(match values.iter().find(|(given, _)| *given == name) {
             Some((_, value)) => format!("('{value}'::{type_name})"),
             None if type_name == "BOOL" => "false".to_owned(),
             None => format!("(NULL::{type_name})"),
         })
-    });
+    })
+}
+
+async fn explain(db: &TestDatabase, sql: &str, values: Values) -> String {
+    let sql = with_values(db, sql, values).await;
+    let mut connection = db.connect().await;
     let lines: Vec<String> = sqlx::query_scalar(AssertSqlSafe(format!("EXPLAIN {sql}")))
         .fetch_all(&mut connection)
         .await
@@ -140,11 +146,7 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         for min_attempts in [None, Some(10)] {
             let values = Vec::from_iter(min_attempts.map(|min| ("min_attempts", min.to_string())));
             let plan = explain_query(&db, find_query("verdict_filter::WORK_ROWS"), values).await;
-            assert_eq!(
-                plan.contains("NOT (SubPlan") || plan.contains("NOT EXISTS"),
-                min_attempts.is_none(),
-                "{plan}"
-            );
+            assert_eq!(plan.contains("Anti Join"), min_attempts.is_none(), "{plan}");
         }
     }
 }
@@ -255,9 +257,9 @@ async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     assert!(!plan.contains("Seq Scan on wh_outbox"), "{plan}");
 
     // The rows are read once, however many results derive from them.
+    let scans = |index| plan.matches(index).count();
     assert_eq!(
-        plan.matches("on idx_outbox_scheduled_for").count()
-            + plan.matches("using idx_outbox_scheduled_for").count(),
+        scans("idx_outbox_scheduled_for") + scans("idx_outbox_stream_blocked"),
         1,
         "{plan}"
     );

@@ -28,6 +28,7 @@ mod no_ops;
 pub mod notify;
 mod odd_databases;
 mod other_ids;
+mod outage;
 mod pager;
 mod postponed;
 mod production;

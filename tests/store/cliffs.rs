@@ -1,0 +1,221 @@
+//! On the data of an outage, no statement reads a table once for each row of another.
+//!
+//! The tests count rows instead of measuring time. `cargo bench -- outage` has the times.
+
+use serde_json::Value;
+use sqlx::{AssertSqlSafe, Executor};
+use uuid::Uuid;
+
+use crate::plans::{Values, values, with_values};
+use crate::queries::{find_query, probe_capabilities};
+use crate::support::database::{SCHEMA, TestDatabase};
+use crate::support::outage::{self, HOT_STREAM, ROWS};
+
+/// The most rows that one step of a plan may handle. An index also has the old versions of rows.
+const LINEAR: u32 = 3 * ROWS;
+const OPEN_OUTBOX_LETTERS: &str =
+    "FROM wh_dead_letters WHERE source_table = 'wh_outbox' AND recovery_status < 3";
+
+/// Runs a statement, and checks that no step of its plan handles more than `limit` rows. `name` is
+/// that of the query, and of its table if it takes one.
+async fn assert_reads_at_most(db: &TestDatabase, limit: u32, name: &str, values: Values) {
+    let mut words = name.split(' ');
+    let query = find_query(words.next().unwrap());
+    let sql = query.sql_for(&probe_capabilities(db).await, words.next());
+    let sql = with_values(db, &sql, values).await;
+
+    let mut connection = db.connect().await;
+    connection.execute("SET jit = off").await.unwrap();
+    let explain = format!("EXPLAIN (ANALYZE, TIMING OFF, FORMAT JSON) {sql}");
+    let plan: Value = sqlx::query_scalar(AssertSqlSafe(explain))
+        .fetch_one(&mut connection)
+        .await
+        .unwrap();
+
+    let rows = rows_of_largest_step(&plan[0]["Plan"]);
+    assert!(rows > 10.0, "{name} had nothing to do: {plan:#}");
+    assert!(rows <= limit.into(), "{name} handled {rows} rows: {plan:#}");
+}
+
+fn rows_of_largest_step(step: &Value) -> f64 {
+    let number = |key| step[key].as_f64().unwrap_or(0.0);
+    let per_loop = number("Actual Rows")
+        + number("Rows Removed by Filter")
+        + number("Rows Removed by Join Filter");
+    let own = per_loop.max(1.0) * number("Actual Loops");
+
+    let inputs = step["Plans"].as_array().into_iter().flatten();
+    inputs.map(rows_of_largest_step).fold(own, f64::max)
+}
+
+async fn select(db: &TestDatabase, values: &str) -> String {
+    db.scalar(&format!("SELECT ARRAY(SELECT {values})::text"))
+        .await
+}
+
+/// Records an operation on the outbox messages that `messages` selects with their streams.
+async fn record(db: &TestDatabase, action: &str, messages: &str) -> Uuid {
+    let id = Uuid::now_v7();
+    db.execute(&format!(
+        "ALTER TABLE whizbang_operator.items SET (autovacuum_enabled = off);
+         INSERT INTO whizbang_operator.operations (operation_id, action, service, actor, os_user,
+             host, reason, tool_version, era, selection)
+         VALUES ('{id}', '{action}', '{SCHEMA}', 'a', 'a', 'h', 'r', '1', 'E',
+             jsonb_build_object('quarantine', '{HOT_STREAM}'));
+         INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, result,
+             before, message_id, stream_id)
+         SELECT '{id}', row_number() OVER (), '', 'outbox', 'done', '{{}}', {messages}"
+    ))
+    .await;
+    id
+}
+
+fn in_hot_stream() -> String {
+    format!("FROM wh_outbox WHERE stream_id = '{HOT_STREAM}'")
+}
+
+fn first_batch() -> Values {
+    values!["before_id" => Uuid::max(), "batch_size" => 200]
+}
+
+#[suite::test(quick, era(S))]
+async fn the_search_for_rejections_reads_no_healthy_rows(db: TestDatabase) {
+    outage::fill(&db, "hot");
+    assert_reads_at_most(&db, ROWS / 10, "rejections::FIND", values![]).await;
+}
+
+#[suite::test(quick, era(S))]
+async fn find_needs_no_hash_of_all_blocked_streams(db: TestDatabase) {
+    outage::fill(&db, "failing");
+    db.execute(&format!(
+        "UPDATE wh_outbox SET scheduled_for = 'infinity'
+         WHERE get_byte(uuid_send(message_id), 15) < 160;
+         ANALYZE wh_outbox;
+         ALTER DATABASE {0} SET work_mem = '64kB'; ALTER DATABASE {0} SET hash_mem_multiplier = 1",
+        db.name()
+    ))
+    .await;
+
+    assert_reads_at_most(&db, LINEAR, "batch::OUTBOX", first_batch()).await;
+}
+
+#[suite::test(quick, era(S))]
+async fn find_reads_only_its_batch_of_a_drained_inbox(db: TestDatabase) {
+    outage::fill(&db, "drained");
+    assert_reads_at_most(&db, ROWS / 5, "batch::INBOX", first_batch()).await;
+}
+
+async fn assert_neighbours_are_linear(db: &TestDatabase) {
+    let values = values![
+        "dead_letters" => select(db, &format!("dead_letter_id {OPEN_OUTBOX_LETTERS}")).await,
+        "streams" => select(db, &format!("DISTINCT stream_id {OPEN_OUTBOX_LETTERS}")).await,
+    ];
+    assert_reads_at_most(db, 2 * LINEAR, "replay_facts::OUTBOX_NEIGHBOURS", values).await;
+}
+
+#[suite::test(quick, era(S))]
+async fn a_replay_reads_a_long_stream_once(db: TestDatabase) {
+    outage::fill(&db, "hot");
+    assert_neighbours_are_linear(&db).await;
+}
+
+#[suite::test(quick, era(S))]
+async fn a_replay_reads_a_drained_outbox_once(db: TestDatabase) {
+    outage::fill(&db, "drained");
+    assert_neighbours_are_linear(&db).await;
+}
+
+#[suite::test(quick, era(S))]
+async fn a_replay_reads_a_long_projection_once(db: TestDatabase) {
+    outage::fill(&db, "hot");
+    db.execute(
+        "UPDATE wh_dead_letters
+         SET source_table = 'wh_perspective_events', perspective_name = 'Shop.Orders.OrderSummary'",
+    )
+    .await;
+
+    let letters = format!("FROM wh_dead_letters WHERE stream_id = '{HOT_STREAM}'");
+    let values = values![
+        "dead_letters" => select(&db, &format!("dead_letter_id {letters}")).await,
+        "events" => select(&db, &format!("source_id {letters}")).await,
+    ];
+    assert_reads_at_most(&db, ROWS, "replay_facts::LATER_ITEMS", values).await;
+}
+
+#[suite::test(quick, era(S))]
+async fn the_claim_window_reads_drained_queues_once(db: TestDatabase) {
+    outage::fill(&db, "drained");
+    for queue in ["outbox_queue", "projection_queue"] {
+        let name = format!("claim_window::CONTENTS {queue}");
+        let values = values!["places" => 1000, "smallest_window" => 8];
+        assert_reads_at_most(&db, LINEAR, &name, values).await;
+    }
+}
+
+#[suite::test(quick, era(S))]
+async fn a_promote_needs_no_statistics_about_its_own_items(db: TestDatabase) {
+    outage::fill(&db, "failing");
+    record(&db, "park", "message_id, stream_id FROM wh_outbox").await;
+    db.execute("ANALYZE whizbang_operator.items").await;
+
+    let values = values![
+        "operation" => record(&db, "promote", "source_id, stream_id FROM wh_dead_letters").await,
+        "dead_letters" => select(&db, "dead_letter_id FROM wh_dead_letters").await,
+    ];
+    assert_reads_at_most(&db, ROWS, "promotion::OTHER_TEXTS", values).await;
+}
+
+#[suite::test(quick, era(S))]
+async fn a_stream_that_fills_the_audit_log_is_read_once(db: TestDatabase) {
+    outage::fill(&db, "hot");
+    record(
+        &db,
+        "park",
+        &format!("message_id, stream_id {}", in_hot_stream()),
+    )
+    .await;
+    db.execute("ANALYZE whizbang_operator.items").await;
+
+    let ids = select(&db, &format!("message_id {} LIMIT 500", in_hot_stream())).await;
+    assert_reads_at_most(&db, ROWS, "waits::RELEASES", values!["ids" => ids]).await;
+}
+
+#[suite::test(quick, era(S))]
+async fn the_kind_of_a_long_stream_is_looked_up_once(db: TestDatabase) {
+    outage::fill(&db, "hot");
+    // The planner chooses a bitmap and a sort by itself once most streams are short enough.
+    db.execute(&format!(
+        "ALTER DATABASE {} SET enable_indexscan = off",
+        db.name()
+    ))
+    .await;
+
+    let ids = select(&db, &format!("dead_letter_id {OPEN_OUTBOX_LETTERS}")).await;
+    assert_reads_at_most(
+        &db,
+        ROWS / 2,
+        "rerun::OF_DEAD_LETTERS",
+        values!["ids" => ids],
+    )
+    .await;
+}
+
+#[suite::test(quick, era(S))]
+async fn the_rows_of_a_parked_stream_are_chosen_without_statistics(db: TestDatabase) {
+    outage::fill(&db, "hot");
+    record(
+        &db,
+        "park",
+        &format!("message_id, stream_id {}", in_hot_stream()),
+    )
+    .await;
+    db.execute(
+        "ANALYZE whizbang_operator.operations;
+         UPDATE pg_class SET reltuples = 0, relpages = 1
+         WHERE oid = 'whizbang_operator.items'::regclass",
+    )
+    .await;
+
+    let values = values!["service" => SCHEMA, "stream" => HOT_STREAM];
+    assert_reads_at_most(&db, ROWS, "selection::SELECT_QUARANTINED", values).await;
+}
