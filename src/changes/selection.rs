@@ -175,7 +175,7 @@ pub struct SelectionArgs<F: ItemFilter> {
     #[command(flatten)]
     postponed: PostponedArgs,
     #[command(flatten)]
-    bulk: BulkArgs,
+    pub bulk: BulkArgs,
 }
 
 impl<F: ItemFilter> SelectionArgs<F> {
@@ -217,7 +217,7 @@ impl<F: ItemFilter> SelectionArgs<F> {
     }
 
     /// Validates the combination of ids and filter, and reads the ids if there are any.
-    fn resolve<V: Verb>(self, context: &mut Context<'_>, verb: &V) -> Result<SelectedItems> {
+    pub fn resolve<V: Verb>(self, context: &mut Context<'_>, verb: &V) -> Result<SelectedItems> {
         let Self {
             ids,
             filter,

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::Args;
 use uuid::Uuid;
 
+use crate::changes;
 use crate::changes::engine::declined::MAX_SUGGESTED_IDS;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb, warn_about_left_behind};
@@ -52,7 +53,7 @@ impl ReplayArgs {
             includes_outage: self.is_confirmed_at_prompt(context),
             ..self.options
         };
-        let replay = ReplayVerb::new(options, &context.settings)?;
+        let mut replay = ReplayVerb::new(options, &context.settings)?;
 
         if self.follow && !context.console.layout().is_human_readable() {
             return Err(
@@ -64,7 +65,10 @@ impl ReplayArgs {
         }
 
         let filter_flags = self.selection.format_filter(&["--status", "--table"]);
-        let mut conclusion = self.selection.run(context, &replay, &self.change).await?;
+        let bulk = self.selection.bulk.clone();
+        let items = self.selection.resolve(context, &replay)?;
+        replay.set_members(&items.members);
+        let mut conclusion = changes::run(context, &replay, &items, &self.change, &bulk).await?;
         if replay.may_leave_letters_behind() {
             warn_about_left_behind(context, &conclusion).await;
         }

@@ -3,10 +3,13 @@
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::emission_order::kill;
 use super::{OUT_OF_ORDER, expect_done, expect_refused, first_item, replay_command};
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
+use crate::support::living_service::LivingService;
+use crate::support::message::Message;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{Worker, publish};
@@ -98,4 +101,37 @@ async fn an_inbox_message_is_never_resent(db: TestDatabase) {
     let refused = expect_refused(&db, id, &RESEND, "recovered");
 
     assert!(!first_item(&refused).to_string().contains("--resend"));
+}
+
+#[suite::test(each_era(D, S, EPlus))]
+async fn the_events_of_a_stream_are_resent_in_their_order(db: TestDatabase) {
+    let events = Message::events_with_ids([1, 2, 3]);
+    for event in &events {
+        event.send(&db).await;
+    }
+    let mut worker = Worker::start(&db).await;
+    kill(&mut worker, &events).await;
+    worker.crash().await;
+    let [first, second, third] = events.map(|event| event.id);
+    let mut service = LivingService::start(&db).await;
+
+    for flags in [&[][..], &["--resend"], &["--resend", "--chunk", "1"]] {
+        let replay = replay_command(&db, &[third, first, second], flags);
+        replay.run().expect_status(0);
+        service.work().await;
+        assert_eq!(
+            std::mem::take(&mut service.ran),
+            [first, second, third],
+            "{flags:?}"
+        );
+    }
+
+    let preview = replay_command(&db, &[second, third], &["--resend", "--dry-run"]);
+    preview
+        .run()
+        .assert_stdout_contains("only if none of its resent messages had arrived");
+    // The third event isn't named, so it has arrived.
+    replay_command(&db, &[first, second], &["--resend"])
+        .run()
+        .expect_status(6);
 }

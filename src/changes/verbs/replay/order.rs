@@ -46,7 +46,10 @@ impl StreamOrder {
         let ids: BTreeSet<&Uuid> = dead_letter_ids.iter().collect();
         let requested = select_dead_letters(lookup, |id| ids.contains(id));
         let mut queries = vec![replay_facts::details_query(lookup, dead_letter_ids)];
-        queries.extend(replay_order::stream_letters_query(&requested));
+        queries.extend(replay_order::stream_letters_query(
+            &requested,
+            &lookup.awaiting_resend,
+        ));
         queries.extend(instances::never_ran_query(tx));
         tx.prefetch("read the dead letters", queries).await;
 
@@ -64,7 +67,8 @@ impl StreamOrder {
         let ids: Vec<Uuid> = details.keys().copied().collect();
         let surroundings = replay_facts::fetch_neighbours(tx, lookup, &ids).await?;
 
-        let mut stream_letters = replay_order::fetch_stream_letters(tx, &letters).await?;
+        let mut stream_letters =
+            replay_order::fetch_stream_letters(tx, &letters, &lookup.awaiting_resend).await?;
         drop_foreign(tx, &mut stream_letters, details).await?;
         let sampled_types = types_to_sample(&letters, details, &stream_letters);
         let doubtful = unstored_letters(&stream_letters, details, None);

@@ -19,7 +19,7 @@ use crate::domain::audit_record::ReplayRecord;
 use crate::domain::change::{ItemTarget, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::judgement::{ErrorCause, Judge};
-use crate::domain::objection::ObjectionCode;
+use crate::domain::objection::{ObjectionCode, Warning};
 use crate::domain::recovery_policy::policy_for;
 use crate::domain::replay::choice::{DeadLetterChoice, can_be_resent, choose, replay_table};
 use crate::domain::replay::earlier::{RequeueBatch, RequeueTime};
@@ -119,14 +119,16 @@ fn find_unreadable(letters: &[UnreadableLetter], requested_id: Uuid) -> Option<&
         .find(|letter| letter.dead_letter_id == requested_id || letter.source_id == requested_id)
 }
 
-/// Resolves the ids, collects the objections, and places each message.
+/// Resolves the ids, collects the objections, and places each message. `resent_ids` are the ids
+/// of all chunks, if the operation is a resend.
 pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     options: &ReplayOptions,
-    judge: Option<&Judge>,
+    resent_ids: &[Uuid], judge: Option<&Judge>,
 ) -> Result<Vec<PlannedItem<ReplayItem>>> {
-    let (candidates, choices) = resolve_ids(tx, ids, options).await?;
+    let (mut candidates, choices) = resolve_ids(tx, ids, options).await?;
+    candidates.awaiting_resend = replay_owners::find_awaiting_resend(tx, resent_ids).await?;
     let letters: Vec<&DeadLetter> = choices
         .iter()
         .filter_map(|(_, choice)| choice.as_ref())
@@ -503,6 +505,11 @@ impl<'a> ReplayPlanner<'a> {
         if can_be_overridden {
             item.warnings
                 .extend(warnings(facts, &replay.restoration, self.rules));
+        }
+        if can_be_overridden && facts.is_resent && replay.has_dead_neighbours {
+            item.warnings.push(Warning::general(
+                "The order of a stream holds only if none of its resent messages had arrived.",
+            ));
         }
         // Warn that a message may run twice even if `--again` allows it.
         if can_be_overridden && self.options.overrides.again {

@@ -42,6 +42,8 @@ use crate::store::{AuditedTx, ReadTx};
 
 pub struct ReplayVerb {
     options: ReplayOptions,
+    /// The ids of all chunks, if this is a resend.
+    resent_ids: Vec<Uuid>,
     /// The kinds of saga that are checked, which a plan records.
     saga_names: Vec<String>,
     late_types: LateTypes,
@@ -66,6 +68,7 @@ pub fn from_plan(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
     let late_types = list(MAY_ARRIVE_LATE).filter_map(|pattern| pattern.parse().ok());
     let verb = ReplayVerb {
         late_types: LateTypes(late_types.collect()),
+        resent_ids: list("resent").filter_map(|id| id.parse().ok()).collect(),
         ..ReplayVerb::new(ReplayOptions::from_recorded(parameters)?, settings)?
     };
 
@@ -91,6 +94,7 @@ impl ReplayVerb {
 
         Ok(Self {
             options,
+            resent_ids: Vec::new(),
             saga_names: sagas.iter().map(|saga| saga.name.clone()).collect(),
             late_types: settings.late_types.or_default().value.clone(),
             judge: settings.judge.if_known().cloned(),
@@ -98,6 +102,16 @@ impl ReplayVerb {
             retried_anyway: RetriedAnyway::default(),
             has_met_other_letters: Cell::new(false),
         })
+    }
+
+    /// Tells a resend which messages it covers. Otherwise, each would seem to have run before the
+    /// others.
+    pub fn set_members(&mut self, members: &MemberSelection) {
+        if self.options.overrides.resend
+            && let MemberSelection::Ids(ids) = members
+        {
+            self.resent_ids.clone_from(ids);
+        }
     }
 
     /// Whether later dead letters may remain in the streams. If not, that needs no further query.
@@ -161,6 +175,9 @@ impl Verb for ReplayVerb {
     fn parameters(&self) -> Value {
         let mut parameters = json!(self.options);
         parameters["overrides"] = json!(self.overrides());
+        if !self.resent_ids.is_empty() {
+            parameters["resent"] = json!(self.resent_ids);
+        }
         if !self.saga_names.is_empty() {
             parameters["sagas"] = json!(self.saga_names);
         }
@@ -188,7 +205,8 @@ impl Verb for ReplayVerb {
         tx: &mut ReadTx<'_>,
         batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
-        let mut planned = plan(tx, batch.ids, &self.options, self.judge.as_deref()).await?;
+        let judge = self.judge.as_deref();
+        let mut planned = plan(tx, batch.ids, &self.options, &self.resent_ids, judge).await?;
         for item in &mut planned {
             if item.facts.as_ref().is_some_and(|it| it.has_dead_neighbours) {
                 self.has_met_other_letters.set(true);
@@ -256,6 +274,7 @@ impl Verb for ReplayVerb {
             ..self.options
         };
         let mut verb = Self::new(options, settings).ok()?;
+        verb.resent_ids.clone_from(&self.resent_ids);
         if !has_prompt {
             verb.retried_anyway = self.retried_anyway.clone();
         }

@@ -123,6 +123,8 @@ impl OperationTerms {
             (HOLD_KEY, operation) => self.add("Related hold", format_value(operation)),
             ("holds", ids) => self.add("Holds messages", format_value(ids)),
             ("quarantine" | "blocked_stream", stream) => self.add("Stream", format_value(stream)),
+            // These are the items themselves.
+            ("resent", _) => {}
             ("sagas", names) => self.add("Sagas checked", format_value(names)),
             (MAY_ARRIVE_LATE, types) => {
                 let types = format!("{} (from the configuration)", format_value(types));

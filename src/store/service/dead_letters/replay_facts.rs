@@ -111,6 +111,7 @@ pub fn details_query(candidates: &ReplayCandidates, ids: &[Uuid]) -> Statement {
         .param("image_operations", operations)
         .param("image_ordinals", ordinals)
         .param("item_events", event_ids(candidates, ids))
+        .param("awaiting_resend", &candidates.awaiting_resend)
 }
 
 /// The event of each dead letter that is a projection item.
@@ -344,7 +345,7 @@ pub async fn fetch_neighbours(
 
     let outbox = letters_from(candidates, "wh_outbox", &requested);
     if !outbox.is_empty() {
-        let query = bind_outbox_line(tx, OUTBOX_NEIGHBOURS, &outbox)
+        let query = bind_outbox_line(tx, OUTBOX_NEIGHBOURS, &outbox, &candidates.awaiting_resend)
             .param("live_instances", live_instances.clone());
 
         let key = (OUTBOX_NEIGHBOURS, dead_letter_ids(&outbox));
@@ -389,6 +390,7 @@ pub(super) fn bind_outbox_line(
     tx: &ReadTx<'_>,
     query: Query,
     letters: &[&DeadLetter],
+    awaiting_resend: &[Uuid],
 ) -> Statement {
     let streams: BTreeSet<Uuid> = letters
         .iter()
@@ -396,6 +398,7 @@ pub(super) fn bind_outbox_line(
         .collect();
     statement(query)
         .param("dead_letters", dead_letter_ids(letters))
+        .param("awaiting_resend", awaiting_resend.to_vec())
         .param("full_scan", !tx.capabilities().has_outbox_stream_index())
         .param("streams", Vec::from_iter(streams))
 }

@@ -93,7 +93,10 @@ impl StreamLetterRow {
 
 /// The query behind [`fetch_stream_letters`], for prefetching. Returns `None` if no dead letter has
 /// a stream.
-pub fn stream_letters_query(letters: &[&DeadLetter]) -> Option<Statement> {
+pub fn stream_letters_query(
+    letters: &[&DeadLetter],
+    awaiting_resend: &[Uuid],
+) -> Option<Statement> {
     let streams: BTreeSet<Uuid> = letters
         .iter()
         .filter_map(|letter| letter.stream())
@@ -109,6 +112,7 @@ pub fn stream_letters_query(letters: &[&DeadLetter]) -> Option<Statement> {
     let query = statement(OPEN_LETTERS)
         .param("dead_letters", ids)
         .param("streams", Vec::from_iter(streams))
+        .param("awaiting_resend", awaiting_resend.to_vec())
         .param("any_received", any_for_inbox);
     Some(query)
 }
@@ -118,8 +122,9 @@ pub fn stream_letters_query(letters: &[&DeadLetter]) -> Option<Statement> {
 pub async fn fetch_stream_letters(
     tx: &mut ReadTx<'_>,
     letters: &[&DeadLetter],
+    awaiting_resend: &[Uuid],
 ) -> Result<Vec<StreamDeadLetter>> {
-    let Some(query) = stream_letters_query(letters) else {
+    let Some(query) = stream_letters_query(letters, awaiting_resend) else {
         return Ok(Vec::new());
     };
 
@@ -293,7 +298,7 @@ pub async fn fetch_followers(
         return Ok(BTreeMap::new());
     }
 
-    let query = bind_outbox_line(tx, FOLLOWERS, letters);
+    let query = bind_outbox_line(tx, FOLLOWERS, letters, &[]);
     let rows: Vec<Followers> = tx.fetch_all("read the streams again", query).await?;
     Ok(rows.into_iter().map(|row| (row.message_id, row)).collect())
 }

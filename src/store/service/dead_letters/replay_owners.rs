@@ -29,6 +29,8 @@ queries! {
         WHERE e.instance_id = ANY ($instances)"],
         needs: ["wh_instance_evictions"];
 
+    AWAITING_RESEND = [include_str!("replay_owners/awaiting_resend.sql")],
+        needs: ["wh_dead_letters"];
     ASSOCIATED = [include_str!("replay_owners/associated.sql")],
         needs: ["wh_message_associations", "wh_service_config", "wh_dead_letters"];
     OTHER_SCHEMAS = [include_str!("replay_owners/elsewhere.sql")];
@@ -67,6 +69,9 @@ pub struct ReplayCandidates {
     pub(in crate::store) images: BTreeMap<Uuid, (Uuid, i32)>,
     /// The events of projection items, by dead letter.
     pub(super) events: BTreeMap<Uuid, Uuid>,
+    /// The messages that the operation has yet to resend, in any of its chunks. They count as open
+    /// when order is judged, although their dead letters are closed.
+    pub awaiting_resend: Vec<Uuid>,
 }
 
 impl ReplayCandidates {
@@ -180,6 +185,15 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     });
 
     Ok(result)
+}
+
+/// Finds the messages that a resend of these ids has yet to requeue.
+pub async fn find_awaiting_resend(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Uuid>> {
+    if ids.is_empty() {
+        return Ok(Vec::new());
+    }
+    let query = statement(AWAITING_RESEND).param("ids", ids.to_vec());
+    tx.fetch_ids("read the messages to resend", query).await
 }
 
 type WorkRowKey = (Uuid, Option<WorkTable>);

@@ -23,7 +23,7 @@ WITH dead AS MATERIALIZED (
     SELECT d.stream_id, d.source_id, letter_emission_time(d) AS emitted_at, edited_copy_of(d) AS edited_copy
     FROM wh_dead_letters AS d
     WHERE d.stream_id = ANY (ARRAY(SELECT DISTINCT w.stream_id FROM waiting AS w))
-      AND d.source_table = 'wh_outbox' AND stands_for_message(d)
+      AND d.source_table = 'wh_outbox' AND (stands_for_message(d) OR d.source_id = ANY ($awaiting_resend))
 ), message AS (
     SELECT DISTINCT ON (m.stream_id, m.message_id)
            m.*, m.was_recovered OR m.message_id = ANY (ARRAY(

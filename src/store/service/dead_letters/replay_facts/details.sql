@@ -83,6 +83,7 @@ SELECT
         WHERE CASE d.source_table
             -- An outbox message has run if it neither waits nor is dead.
             WHEN 'wh_outbox' THEN coalesce(
+                nullif(follower.id::uuid = ANY ($awaiting_resend), false),
                 (SELECT true FROM outbox_rows AS w
                  WHERE w.message_id = follower.id::uuid AND w.processed_at IS NULL AND w.published_at IS NULL),
                 (SELECT true FROM open_letters_of(follower.id::uuid, d.stream_id) AS found LIMIT 1)

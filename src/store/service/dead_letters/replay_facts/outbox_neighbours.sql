@@ -49,6 +49,7 @@
             ORDER BY e.version DESC OFFSET 0
         ) AS later
         WHERE coalesce(
+            nullif(later.event_id = ANY ($awaiting_resend), false),
             (SELECT nullif(w.processed_at IS NULL, false) FROM outbox_rows AS w WHERE w.message_id = later.event_id),
             (SELECT true FROM open_letters_of(later.event_id, later.stream_id) AS found LIMIT 1)
         ) IS NULL

@@ -20,7 +20,8 @@ WITH letter AS NOT MATERIALIZED (
         -- The newest dead letter of a message stands for it. Era B has no index to look up the others, but they are in
         -- the same stream.
         SELECT l.*, l.dead_letter_id = ANY ($dead_letters) AS is_given,
-               (l.is_unclosed AND l.dead_lettered_at = max(l.dead_lettered_at) OVER same_message) IS NOT FALSE AS has_yet_to_run,
+               ((l.is_unclosed OR l.queue = 'wh_outbox' AND l.source_id = ANY ($awaiting_resend))
+                AND l.dead_lettered_at = max(l.dead_lettered_at) OVER same_message) IS NOT FALSE AS has_yet_to_run,
                bool_or(l.queue = 'wh_outbox' AND l.emitted_at IS NULL AND l.version IS NULL)
                    OVER (PARTITION BY l.stream_id) AS needs_saved_places
         FROM letter AS l
