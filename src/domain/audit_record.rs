@@ -31,6 +31,9 @@ pub struct ReplayRecord<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_event: Option<bool>,
     pub lost: &'a [&'static str],
+    /// Whether the operator accepted that an instance would skip the message's receptors.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub skips_receptors: bool,
     pub owner: &'static str,
     pub owner_evidence: &'a str,
     pub later_ran: &'static str,

@@ -44,6 +44,7 @@ pub mod partitions;
 pub mod postponement;
 pub mod recovery_policy;
 pub mod redact;
+pub mod rejection;
 pub mod replay;
 pub mod request;
 pub mod rerun;

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::change::PlannedItem;
+use super::change::{ChangeAction, PlannedItem};
 use super::failure_reason::FailureReason;
+use super::rejection::{Rejection, UNLESS_FIXED};
 use super::replay::order::LaterRan;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
@@ -108,34 +109,43 @@ pub enum LikelyLoss {
     /// Its error shows that an instance had begun to run its receptors, and that instance may still
     /// be running (facts §18.10).
     Receptors,
-    /// It returns to the outbox, and the error of this message shows that RabbitMQ may still reject
-    /// publishes (facts §18.9).
-    Publish { rejected: Uuid },
+    /// It returns to the outbox, and RabbitMQ may still reject publishes (facts §18.9).
+    Publish(Rejection),
 }
 
 impl LikelyLoss {
-    pub fn objection(self, dead_letter_id: Uuid) -> Objection {
-        let hold = command!("dlq hold {dead_letter_id}");
-        let (code, message) = match self {
-            Self::Receptors => (
-                ObjectionCode::ReceptorsSkipped,
-                format!(
+    /// Objects to the change, and names the way out.
+    pub fn objection(self, dead_letter_id: Uuid, action: ChangeAction) -> Objection {
+        match self {
+            Self::Receptors => {
+                let hold = command!("dlq hold {dead_letter_id}");
+                let message = format!(
                     "An instance that may have tried it is still running, and would complete it \
                      without running its receptors. It has to be on hold until the service has \
                      been restarted. If it isn't yet, run {hold}."
-                ),
+                );
+                Objection::unless(ALLOW_LOSSY, ObjectionCode::ReceptorsSkipped, message)
+            }
+            // The flag is right only after the fix, so no summary suggests it by itself.
+            Self::Publish(rejection) => {
+                let message = rejection.explain_refusal(action);
+                Objection::unless(ALLOW_LOSSY, ObjectionCode::PublishesRejected, message)
+                    .with_suggestion(None)
+            }
+        }
+    }
+
+    /// The same objection, for an operator who has overridden it and needs no way out.
+    pub fn accepted_objection(self) -> Objection {
+        let (code, one, many) = match self {
+            Self::Receptors => (
+                ObjectionCode::ReceptorsSkipped,
+                "Its receptors will be skipped if it goes to an instance that has tried it before.",
+                "Their receptors will be skipped by any instance that has tried them before.",
             ),
-            Self::Publish { rejected } => (
-                ObjectionCode::PublishesRejected,
-                format!(
-                    "The error of message {rejected} shows that RabbitMQ has rejected publishes. \
-                     Until the exchange or the permission is fixed, the service can delete this \
-                     one without delivering it. This refusal ends when that message has been sent, \
-                     or 30 minutes after it was dead-lettered."
-                ),
-            ),
+            Self::Publish(_) => (ObjectionCode::PublishesRejected, UNLESS_FIXED, UNLESS_FIXED),
         };
-        Objection::unless(ALLOW_LOSSY, code, message)
+        Objection::unless(ALLOW_LOSSY, code, one).with_plural(many)
     }
 
     /// For the changes that have no flag to accept the loss.
@@ -146,7 +156,7 @@ impl LikelyLoss {
                  message will complete it without running its receptors.",
                 "Restart the service first, or it may skip their receptors.",
             ),
-            Self::Publish { .. } => Warning::new(
+            Self::Publish(_) => Warning::new(
                 "RabbitMQ has rejected publishes, so the service could delete this message \
                  without delivering it.",
                 "RabbitMQ has rejected publishes, so they could be lost.",

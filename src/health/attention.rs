@@ -16,7 +16,7 @@ use crate::output::format::{Column, Field, NestedRows};
 use crate::store::service::partial_reads::TablePart;
 
 /// The order in which to deal with equally severe checks.
-const CHECKS_BY_URGENCY: [&str; 34] = [
+const CHECKS_BY_URGENCY: [&str; 35] = [
     "standby",
     "rejected-publishes",
     "instances",
@@ -27,6 +27,7 @@ const CHECKS_BY_URGENCY: [&str; 34] = [
     "damaged-messages",
     "lossy-recovery",
     "rejected-retries",
+    "past-rejections",
     "skipped-receptors",
     "event-bodies",
     "paused-types",

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::{ChangeAction, PlannedItem};
-use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
 use crate::domain::replay::late_types::LateTypes;
 use crate::domain::rerun::{self, LikelyLoss, MessageSource, RerunEvidence, RerunRoute};
 use crate::domain::saga::SagaDefinition;
@@ -206,7 +206,21 @@ async fn check_evidence<V: Verb>(
                     | ChangeAction::Unhold
                     | ChangeAction::Sweep
                     | ChangeAction::ReleaseCohort,
-                ) => item.objections.push(loss.objection(id)),
+                ) => {
+                    if verb.overrides().contains(&rerun::ALLOW_LOSSY) {
+                        let objection = loss.accepted_objection();
+                        item.warnings.insert(
+                            0,
+                            Warning {
+                                kind: WarningKind::AcceptedLoss,
+                                ..objection.to_warning()
+                            },
+                        );
+                        item.objections.push(objection);
+                    } else {
+                        item.objections.push(loss.objection(id, verb.action()));
+                    }
+                }
                 (Some(loss), _) => item.warnings.insert(0, loss.warning()),
             }
         }

@@ -3,7 +3,9 @@
 use crate::base::sentences::list_in_prose;
 use crate::changes::engine::preview::Preview;
 use crate::domain::error_activity::ActivitySummary;
+use crate::domain::error_text::is_lasting_rejection;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::rejection::RETRY_ADVICE;
 
 #[derive(Default)]
 pub(super) struct CauseSummary {
@@ -13,6 +15,7 @@ pub(super) struct CauseSummary {
     is_estimated: bool,
     /// Whether the change runs so many at once that it should try a few first.
     lacks_canary: bool,
+    has_rejected_publish: bool,
     pub evidence: Option<ActivitySummary>,
 }
 
@@ -22,6 +25,7 @@ impl CauseSummary {
             counts: preview.description.cause_counts(),
             is_estimated: preview.is_estimated(),
             lacks_canary: preview.canary_size == 0 && preview.member_count > 1,
+            has_rejected_publish: preview.description.has_error(is_lasting_rejection),
             evidence: preview.description.evidence,
             total: if preview.is_estimated() {
                 preview.description.cause_total()
@@ -63,7 +67,12 @@ impl CauseSummary {
                     (_, false) => format!("{count} of them"),
                 };
                 let predicate = wording.predicate(count);
-                Some(format!("{subject} {predicate}. {}", wording.advice))
+                let advice = if self.has_rejected_publish {
+                    RETRY_ADVICE
+                } else {
+                    wording.advice
+                };
+                Some(format!("{subject} {predicate}. {advice}"))
             }
             _ => {
                 let total: i64 = lasting.iter().map(|(count, _)| count).sum();

@@ -32,6 +32,7 @@ use crate::base::sentences::as_clause;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::objection::ObjectionCode;
+use crate::domain::objection::WarningKind;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
@@ -303,7 +304,9 @@ impl<'a> ItemReport<'a> {
         {
             // A runner doesn't know what its requester was shown.
             warnings.retain(|warning| {
-                !previewed.is_empty() && !shown.contains(&(requested_id, &warning.about_many))
+                warning.kind == WarningKind::AcceptedLoss
+                    || !previewed.is_empty()
+                        && !shown.contains(&(requested_id, &warning.about_many))
             });
         }
         outcomes

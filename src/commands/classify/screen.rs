@@ -32,7 +32,7 @@ pub(super) fn draw(rows: &[ClassificationRow], layout: &Layout) -> Screen {
             ("Rule", Some(Text::data(describe_rule(judgement)))),
         ];
 
-        screen.heading(cause.advice());
+        screen.heading(cause.advice(row.error.as_deref()));
         screen.gap().indented(|body| {
             body.append(error_excerpt::draw(row.error.as_deref()))
                 .gap()

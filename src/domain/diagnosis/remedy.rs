@@ -489,6 +489,12 @@ impl RemedyInputs<'_> {
     }
 
     fn retry(&self) -> LaneRemedy {
+        if self.facts.row.is_rejected_by_broker() {
+            return self.ineffective_remedy(
+                "retry",
+                "until the broker is fixed, this could delete it and its followers as sent",
+            );
+        }
         if self.facts.wait.is_paused() {
             return self.ineffective_remedy(
                 "retry",

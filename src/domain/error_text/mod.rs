@@ -72,8 +72,8 @@ pub fn error_label(text: &str) -> Option<String> {
     brief::label(ErrorText::parse(text).chains.first()?)
 }
 
-/// How the error of a receptor begins.
-pub const RECEPTOR_FAILURE: &str = "Lifecycle stage";
+/// A regular expression for the error of a receptor. Maintenance may put its own sentence first.
+pub const RECEPTOR_FAILURE: &str = "(^|last error: )Lifecycle stage";
 
 /// Whether RabbitMQ has rejected a publish. It reports that on a later message (facts §18.9).
 pub fn is_about_earlier_message(text: &str) -> bool {
@@ -89,23 +89,6 @@ pub fn is_lasting_rejection(text: &str) -> bool {
     static PATTERN: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(&format!("(?s){LASTING_REJECTION}")).ok());
     is_about_earlier_message(text) && PATTERN.as_ref().is_some_and(|it| it.is_match(text))
-}
-
-/// What such an error in the outbox means.
-pub const ONGOING_LOSS: &str = "The service loses messages until the exchange or the permission is \
-    fixed, or the service is stopped.";
-
-/// The same, for a list that may not show the error.
-pub fn describe_rejection() -> String {
-    format!("RabbitMQ rejects publishes. {ONGOING_LOSS}")
-}
-
-/// What [`park_rejected`] is for.
-pub const PARK_PURPOSE: &str = "park all messages with this error, to protect them";
-
-/// The arguments that park the messages with such an error.
-pub fn park_rejected() -> String {
-    format!("park --table outbox --error-matches '{LASTING_REJECTION}'")
 }
 
 /// Warns about the loss that an error shows, if it [`is_about_earlier_message`].

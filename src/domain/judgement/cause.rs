@@ -1,5 +1,7 @@
 //! The causes of errors, as screens name them and `--cause` selects them.
 
+use crate::domain::error_text::is_lasting_rejection;
+use crate::domain::rejection::RETRY_ADVICE;
 use std::fmt;
 
 use clap::ValueEnum;
@@ -59,8 +61,9 @@ impl ErrorCause {
     }
 
     /// Says what the cause means for running the message again.
-    pub fn advice(self) -> &'static str {
+    pub fn advice(self, error: Option<&str>) -> &'static str {
         match self {
+            _ if error.is_some_and(is_lasting_rejection) => RETRY_ADVICE,
             Self::Transient => "The error looks transient, so a retry may succeed.",
             Self::NeedsAFix => "Retries will fail until this error is fixed.",
             Self::Rejected => {

@@ -245,6 +245,7 @@ impl ObjectionCode {
             Self::Expectation
                 | Self::Malformed
                 | Self::NotMoved
+                | Self::PublishesRejected
                 | Self::SagaUnknown
                 | Self::ServerRefused
                 | Self::Unreadable

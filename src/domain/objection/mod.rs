@@ -242,6 +242,8 @@ pub enum WarningKind {
     AllowedToBeLate,
     /// The item is requeued in order, but the service may sort it by its id.
     SortedById,
+    /// The operator has accepted a loss. The result repeats that, because it looks like a success.
+    AcceptedLoss,
 }
 
 impl Warning {
@@ -261,6 +263,10 @@ impl Warning {
             kind: WarningKind::Minor,
             ..self
         }
+    }
+
+    pub fn reads_like(&self, other: &Self) -> bool {
+        self.about_one == other.about_one && self.about_many == other.about_many
     }
 
     /// Whether a screen lists it with the warnings about its item.

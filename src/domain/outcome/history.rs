@@ -35,6 +35,8 @@ pub struct ChangedMessage {
     pub attempts: i32,
     /// Whether a replay has left it to the service to requeue the message.
     pub is_left_to_service: bool,
+    /// Whether a replay was forced, although an instance would skip the receptors.
+    pub skips_receptors: bool,
 }
 
 /// What its dead letters show, including those that were purged.
@@ -193,6 +195,9 @@ impl MessageHistory {
             Run::NotYet
         } else if letters.is_damaged {
             Run::Failed(Failure::Damaged)
+        } else if self.change.skips_receptors && !letters.is_still_dead && letters.incarnations == 0
+        {
+            Run::Doubtful(Doubt::ReceptorsSkipped)
         } else if let Some((table, evidence)) = table.zip(self.find_evidence(rules)) {
             Run::HandedOver(table, evidence)
         } else if letters.is_still_dead {

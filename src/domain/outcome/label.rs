@@ -62,7 +62,7 @@ fn label_without_place(run: Run) -> OutcomeLabel {
         Run::HandedOver(WorkTable::Outbox, _) => OutcomeLabel::Sent,
         Run::HandedOver(WorkTable::Inbox, _) => OutcomeLabel::HandedToReceptors,
         Run::HandedOver(WorkTable::Perspective, _) => OutcomeLabel::Applied,
-        Run::Untraced => OutcomeLabel::Gone,
+        Run::Untraced | Run::Doubtful(Doubt::ReceptorsSkipped) => OutcomeLabel::Gone,
         Run::NotYet | Run::Withdrawn(_) | Run::Doubtful(Doubt::LetterMissing) => {
             OutcomeLabel::NotFound
         }

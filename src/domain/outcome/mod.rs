@@ -115,6 +115,7 @@ pub enum Doubt {
     PrunedPurge,
     /// The change left it a dead letter, which no longer exists.
     LetterMissing,
+    ReceptorsSkipped,
 }
 
 impl Doubt {
@@ -123,6 +124,10 @@ impl Doubt {
             Self::NeverClosed => {
                 "The service hasn't closed the dead letter of a message that has left its queue. \
                  That message may have been deleted instead of being run."
+            }
+            Self::ReceptorsSkipped => {
+                "The replay was forced with `--allow-lossy`. An instance that had tried a message \
+                 before completes it without running its receptors."
             }
             Self::NoHandler => "The service deletes inbox messages whose type has no handler.",
             Self::PastRetention => {

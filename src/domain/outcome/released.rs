@@ -38,7 +38,7 @@ impl Outcome {
             Run::NotYet => MessageFate::Waiting,
             Run::HandedOver(_, Evidence::DeadLetter | Evidence::NoNewerLetter)
             | Run::Untraced
-            | Run::Doubtful(Doubt::LetterMissing) => MessageFate::Settled,
+            | Run::Doubtful(Doubt::LetterMissing | Doubt::ReceptorsSkipped) => MessageFate::Settled,
             Run::HandedOver(..) => MessageFate::Processed,
             Run::Doubtful(_) => MessageFate::MaybeDeleted,
         }

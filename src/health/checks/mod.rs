@@ -47,6 +47,7 @@ pub const CHECKS: &[HealthCheck] = &[
     // A headline names the first of equally bad results, and `dead-letters` sounds harmless.
     recovery::RECEPTORS,
     recovery::REJECTED,
+    rejected_publishes::UNRESOLVED,
     dead_letters::CHECK,
     recovery::AT_RISK,
     recovery::DAMAGED,

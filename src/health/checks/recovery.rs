@@ -112,7 +112,7 @@ fn prefetch_totals(tx: &ReadTx<'_>, options: &CheckOptions, is_enabled: bool) ->
     Vec::from_iter(is_enabled.then(query))
 }
 
-fn looks_for_damage(options: &CheckOptions) -> bool {
+pub(super) fn looks_for_damage(options: &CheckOptions) -> bool {
     options.is_check_command || includes_optional_checks(options)
 }
 
@@ -178,7 +178,7 @@ async fn count_skipped_receptors(
         count = damage::count_skipped_receptors(tx, since).await?;
         command = format!(
             "dlq hold --table inbox --status will-be-retried --since {} \
-             --error-matches '^{RECEPTOR_FAILURE}'",
+             --error-matches '{RECEPTOR_FAILURE}'",
             since.rfc3339_seconds()
         );
     }
@@ -212,8 +212,8 @@ async fn count_rejected_retries(
         "dead letter could be lost in the service's retry",
         "dead letters could be lost in the service's retry",
     );
-    let remedy = "RabbitMQ has rejected publishes. Unless the exchange or the permission has been \
-                  fixed, hold the dead letters, and replay them after the fix.";
+    let remedy = "RabbitMQ has rejected publishes. Unless that has been fixed, hold the dead \
+                  letters, and replay them after the fix.";
     Ok(reading(
         count,
         was_requested,
@@ -297,7 +297,7 @@ async fn count_detached(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result
     Ok(reading(count, was_requested, message, command, remedy))
 }
 
-fn reading(
+pub(super) fn reading(
     count: i64,
     was_requested: bool,
     message: String,

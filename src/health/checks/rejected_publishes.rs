@@ -1,12 +1,14 @@
 //! Checks whether RabbitMQ rejects what the service publishes. The service doesn't wait for the
 //! broker's confirmation, so it deletes a rejected message as sent (facts §18.9).
 
+use super::recovery::{looks_for_damage, reading};
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
-use crate::domain::error_text::{ONGOING_LOSS, park_rejected};
+use crate::domain::rejection::{AFTER_FIX, ONGOING_LOSS, POSSIBLE_LOSS, park_rejected};
 use crate::domain::tables::WorkTable;
-use crate::error::Result;
+use crate::error::{ExitStatus, Result};
 use crate::store::ReadTx;
+use crate::store::service::messages::rejections;
 use crate::store::service::work_rows::overview;
 
 pub(super) const CHECK: HealthCheck = HealthCheck {
@@ -15,11 +17,26 @@ pub(super) const CHECK: HealthCheck = HealthCheck {
         "rejected-publishes",
         "",
         "0",
-        "Outbox messages that aren't parked, and whose error shows that RabbitMQ rejects \
+        "Outbox messages that aren't parked, and whose error shows that RabbitMQ has rejected \
          publishes because of a missing exchange or permission. Other messages are then lost.",
     )],
     prefetch: |tx, options| overview::count_queries(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+pub(super) const UNRESOLVED: HealthCheck = HealthCheck {
+    name: "past-rejections",
+    measures: &[MeasureDefinition::count(
+        "past-rejections",
+        "0",
+        "",
+        "1 if only parked messages, or dead letters of the last 30 minutes, show that RabbitMQ has \
+         rejected publishes. Other messages may still be lost.",
+    )],
+    prefetch: |tx, options| {
+        Vec::from_iter(looks_for_damage(options).then(|| rejections::query(tx)))
+    },
+    run: |tx, cache| Box::pin(find_unresolved(tx, cache)),
 };
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
@@ -43,9 +60,39 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let headline = "RabbitMQ has rejected publishes, so messages have been lost";
     let message = format!("{headline} ({messages} with that error)");
     let remedy = format!(
-        "{ONGOING_LOSS} Parking protects only the {messages} with that error, and any followers."
+        "{ONGOING_LOSS} Parking protects only the {messages} with that error, and any followers. \
+         {AFTER_FIX}"
     );
     Ok(CheckReading::new(values, message, park_rejected())
         .with_advice(headline, None)
         .with_remedy(&remedy))
+}
+
+async fn find_unresolved(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
+    let was_requested = cache.options.requested_by_name;
+    if !looks_for_damage(&cache.options) {
+        return Ok(CheckReading::omitted());
+    }
+    let has_alarm = match cache.states(tx).await {
+        Err(_) if !was_requested => return Ok(CheckReading::omitted()),
+        counts => counts?[&WorkTable::Outbox].rejected > 0,
+    };
+
+    let rejection = match rejections::find_unresolved(tx).await {
+        // The `dead-letters` check already reports this error.
+        Err(error) if !was_requested && error.status() == ExitStatus::Forbidden => None,
+        found => found?,
+    };
+    let Some(rejection) = rejection.filter(|_| !has_alarm) else {
+        let message = "no rejected publish shows only in parked messages or dead letters";
+        return Ok(reading(0, was_requested, message.to_owned(), "", ""));
+    };
+
+    let command = if rejection.is_dead_letter {
+        format!("dlq show {}", rejection.message_id)
+    } else {
+        "stream blocked --table outbox".to_owned()
+    };
+    let message = "RabbitMQ has rejected publishes, and may still do so".to_owned();
+    Ok(reading(1, was_requested, message, &command, POSSIBLE_LOSS))
 }

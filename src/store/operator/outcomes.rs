@@ -42,6 +42,7 @@ columns!(ChangedMessage {
     own_letter_id,
     attempts,
     is_left_to_service,
+    skips_receptors,
 });
 
 columns!(LetterTraces {

@@ -7,6 +7,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 
 const RECEPTOR_ERROR: &str = "Lifecycle stage PreInbox failed: System.TimeoutException: no answer";
 
@@ -103,4 +104,28 @@ async fn a_retry_that_would_skip_them_is_reported_until_it_is_held(db: TestDatab
     let hold = hold.args(["--yes", "-o", "json"]).run();
     assert_eq!(hold.json()["summary"]["done"], 1);
     run("check skipped-receptors").expect_status(0);
+}
+
+#[suite::test(era(S))]
+async fn the_sentence_of_maintenance_hides_no_receptor(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let error = format!("MaxAttemptsExceeded: attempts=11 > max=10, last error: {RECEPTOR_ERROR}");
+    let letter = db.insert(DeadLetter::inbox().error(&error)).await;
+
+    expect_refused_item(&db, letter, &[OUT_OF_ORDER], "receptors-skipped");
+}
+
+#[suite::test(era(C))]
+async fn a_forced_replay_is_not_said_to_reach_its_receptors(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let letter = restorable(&db, RECEPTOR_ERROR).await;
+
+    let forced = replay(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(0);
+    forced.assert_stdout_contains("receptors will be skipped");
+    db.execute("DELETE FROM wh_inbox").await;
+
+    let report = forced.json();
+    let operation = report["summary"]["operation_id"].as_str().unwrap();
+    let watch = Whizbang::new(&db).args(["operation", "watch", operation]);
+    Screens::new().add(&watch.run());
 }

@@ -22,6 +22,7 @@ mod set_aside;
 mod stopped_queue;
 mod unsupported;
 mod waits;
+mod way_back;
 mod week;
 
 use chrono::{DateTime, Duration, Utc};

@@ -36,7 +36,7 @@ async fn a_rejected_publish_is_critical_until_its_message_is_parked(db: TestData
     assert!(blocked.next_steps()[0].contains("park"), "{blocked:#?}");
     assert!(!blocked.stdout.contains("whizbang promote"));
     let retry = run(&db, &format!("retry {id} --dry-run"));
-    assert!((retry.stdout + &retry.stderr).contains("delete it as sent"));
+    assert!((retry.stdout + &retry.stderr).contains("delete messages as sent"));
 
     let report = run(&db, "check rejected-publishes -o json").json();
     let suggestion = report["data"][0]["command"].as_str().unwrap();
@@ -75,6 +75,7 @@ async fn no_list_reassures_or_releases_the_followers(db: TestDatabase) {
         let preview = run(&db, &format!("promote {head} --dry-run{flags}"));
         let screen = preview.stdout + &preview.stderr;
         assert_eq!(screen.contains("deleted as sent"), warns, "{screen}");
+        assert!(!screen.contains("`--with-followers`"), "{screen}");
     }
 }
 

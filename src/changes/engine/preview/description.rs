@@ -205,6 +205,11 @@ impl ChangeDescription {
         destinations.into_iter().flatten().collect()
     }
 
+    pub fn has_error(&self, is_wanted: impl Fn(&str) -> bool) -> bool {
+        let subjects = self.cases.iter().filter_map(|case| case.subject.as_ref());
+        subjects.filter_map(|it| it.error.as_deref()).any(is_wanted)
+    }
+
     /// Counts the items by error. Each error is given as the headline of one item.
     pub fn error_counts(&self) -> Vec<(String, i64)> {
         let signature_of = |subject: &ItemSubject| subject.error.as_deref().and_then(signature);

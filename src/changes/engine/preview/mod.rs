@@ -466,7 +466,7 @@ impl Preview {
         let overridden: Vec<Warning> = item
             .overridden_objections(overrides)
             .map(Objection::to_warning)
-            .filter(|warning| !item.warnings.contains(warning))
+            .filter(|warning| !item.warnings.iter().any(|it| it.reads_like(warning)))
             .collect();
         self.warnings
             .add(item.requested_id, item.warnings.iter().chain(&overridden));

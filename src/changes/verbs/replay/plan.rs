@@ -31,6 +31,7 @@ use crate::domain::replay::order::LaterRan;
 use crate::domain::replay::placement::{StreamPlacement, WaitingNeighbours};
 use crate::domain::replay::restore::{ColumnRestoration, plan_restoration};
 use crate::domain::replay::warnings::warnings;
+use crate::domain::rerun::LikelyLoss;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::{WorkTable, short_table_name};
 use crate::error::{Error, Result};
@@ -125,7 +126,8 @@ pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     options: &ReplayOptions,
-    resent_ids: &[Uuid], judge: Option<&Judge>,
+    resent_ids: &[Uuid],
+    judge: Option<&Judge>,
 ) -> Result<Vec<PlannedItem<ReplayItem>>> {
     let (mut candidates, choices) = resolve_ids(tx, ids, options).await?;
     candidates.awaiting_resend = replay_owners::find_awaiting_resend(tx, resent_ids).await?;
@@ -599,6 +601,7 @@ impl ReplayItem {
             inferred: &self.restoration.inferred,
             is_event: self.inferred_kind(),
             lost: &self.restoration.lost,
+            skips_receptors: facts.evidence.likely_loss == Some(LikelyLoss::Receptors),
             owner: facts.choice.chosen.owner.name(),
             owner_evidence: &facts.choice.chosen.owner_evidence,
             later_ran: facts.later_ran.0.name(),

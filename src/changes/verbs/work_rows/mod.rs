@@ -32,6 +32,7 @@ use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::overtaking;
 use crate::domain::postponement::Postponement;
+use crate::domain::rejection::{AFTER_FIX, UNLESS_FIXED};
 use crate::domain::replay::warnings::streamless_warning;
 use crate::domain::rerun::at_most_once_objection;
 use crate::domain::tables::WorkTable;
@@ -189,14 +190,8 @@ pub fn object_if_coalescing(row: &WorkRow) -> Option<Objection> {
 
 /// Warns that letting a row run can lose it, if the broker has been rejecting publishes.
 pub fn rejection_warning(row: &WorkRow) -> Option<Warning> {
-    row.is_rejected_by_broker().then(|| {
-        Warning::new(
-            "Unless the exchange or the permission has been fixed, RabbitMQ rejects it, and the \
-             service may delete it as sent.",
-            "Unless the exchange or the permission has been fixed, RabbitMQ rejects them, and the \
-             service may delete them as sent.",
-        )
-    })
+    row.is_rejected_by_broker()
+        .then(|| Warning::general(format!("{UNLESS_FIXED} {AFTER_FIX}")))
 }
 
 /// Describes the group in which the row waits to be coalesced, if any.

@@ -179,8 +179,8 @@ impl PromoteRule {
 
         if row.is_rejected_by_broker() && row.can_have_followers() && !self.options.with_followers {
             item.warnings.push(Warning::general(
-                "While RabbitMQ rejects publishes, the followers can be deleted as sent. Use \
-                 `park` or `--with-followers` until the exchange or the permission is fixed.",
+                "Until the broker is fixed, the followers can be deleted as sent. Use `park` \
+                 instead, which also keeps them waiting.",
             ));
         }
 

@@ -62,7 +62,7 @@ impl ReplayAdvice {
                 _,
             ) if details.favors_replay() => with_obstacle(match loss {
                 LikelyLoss::Receptors => "Restart the service before you replay it.",
-                LikelyLoss::Publish { .. } => "Don't replay it yet.",
+                LikelyLoss::Publish(_) => "Don't replay it yet.",
             }),
             (None, _) if details.favors_replay() => only("A replay could not be checked."),
             (Some(replay), _) if details.favors_replay() => {

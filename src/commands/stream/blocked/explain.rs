@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::lane_report::LaneReport;
 pub use super::lane_report::{KIND, remedy_lines, useful_remedies};
-use super::queue::{deliberate_park, lost_park};
+use super::queue::{deliberate_park, lost_park, way_back_steps};
 use super::screen::StreamScreen;
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_clause;
@@ -24,7 +24,7 @@ use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::judge_for;
 use crate::flags::ids::lookup_status;
-use crate::output::format::{ColumnLookup, InService, Layout, Screen, Summary};
+use crate::output::format::{ColumnLookup, InService, Layout, NextStep, Screen, Summary};
 use crate::output::terminal::Console;
 use crate::reporting::answer::{draw_answer, interleave_steps, show_answer};
 use crate::reporting::other_ids;
@@ -32,6 +32,7 @@ use crate::reporting::verdicts::judge_rows;
 use crate::session::context::Context;
 use crate::settings::Settings;
 use crate::store::ReadTx;
+use crate::store::service::messages::rejections;
 use crate::store::service::streams::{
     self, DiagnosisSubject, ResolvedStream, StreamFacts, StreamScanLimit,
 };
@@ -74,16 +75,17 @@ pub async fn run(
         || columns.needs(ColumnLookup::Verdict)
         || verdict_filter.has_client_side_conditions();
 
+    let operator = context.operator().unwrap_or_default();
     let examine = async |tx: &mut ReadTx<'_>| {
-        examine(
-            tx,
-            id,
-            search,
-            &filter.tables,
-            &verdict_filter,
-            needs_verdicts,
-        )
-        .await
+        let tables = &filter.tables;
+        let mut diagnosis =
+            examine(tx, id, search, tables, &verdict_filter, needs_verdicts).await?;
+        let mut heads = diagnosis.lanes.iter().filter_map(|it| it.0.subject_row());
+        if let Some(head) = heads.find(|head| head.is_rejected_by_broker()) {
+            let parked = rejections::fetch_parked(tx, &operator).await?;
+            diagnosis.way_back = way_back_steps(&parked, Some(head.message_id), &diagnosis.service);
+        }
+        Ok(diagnosis)
     };
     let diagnoses = context.store.read_each(examine).await?;
     print(context, id, filter, &diagnoses).await
@@ -115,6 +117,8 @@ pub(super) struct StreamDiagnosis {
     pub problems: Vec<String>,
     /// The queues of these lanes that blocked messages have stopped, or can stop.
     pub crowded_queues: Vec<CrowdedQueue>,
+    /// The steps for the time after the fix, if it was parked because of a rejected publish.
+    pub way_back: Vec<NextStep>,
 }
 
 impl StreamDiagnosis {
@@ -307,6 +311,7 @@ async fn examine(
         is_known,
         problems,
         crowded_queues,
+        way_back: Vec::new(),
     })
 }
 

@@ -27,9 +27,12 @@ use crate::domain::diagnosis::{
     BrokerOutage, LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, WaitLabel,
     diagnose_row,
 };
-use crate::domain::error_text::{PARK_PURPOSE, describe_rejection, park_rejected};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::Judgement;
+use crate::domain::postponement::Operator;
+use crate::domain::rejection::{
+    PARK_PURPOSE, POSSIBLE_LOSS, ParkedRejection, describe_rejection, park_rejected,
+};
 use crate::domain::tables::{WorkTable, short_table_name};
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
@@ -51,6 +54,7 @@ use crate::reporting::verdicts::{
 use crate::session::context::Context;
 use crate::store::Store;
 use crate::store::service::health::{self, CheckupExtent};
+use crate::store::service::messages::rejections;
 use crate::store::service::streams::{self, LanePosition};
 use crate::store::service::work_rows;
 use crate::store::{DecodedRow, ReadTx};
@@ -146,11 +150,13 @@ impl StreamBlockedArgs {
             tables_with_unindexed_rows: None,
         };
 
+        let is_for_people = context.console.layout().is_human_readable();
         let conditions = with_tenant(self.conditions, self.tenant);
         let mut list = BlockedStreams {
             filter,
             conditions,
             verdict_filter,
+            operator: is_for_people.then(|| context.operator().unwrap_or_default()),
             ..BlockedStreams::default()
         };
 
@@ -187,6 +193,10 @@ struct BlockedStreams {
     by_service: BTreeMap<String, ServiceSurvey>,
     /// The services whose broker rejects publishes.
     rejected_services: BTreeSet<String>,
+    /// The rows that are parked with such an error, by service.
+    parked_rejections: BTreeMap<String, Vec<ParkedRejection>>,
+    /// The operator, whose own parks the steps may end. It is `None` if no steps are shown.
+    operator: Option<Operator>,
     /// The first stuck lane that was shown, or else the first lane.
     worst_shown: Option<ShownLane>,
 }
@@ -227,6 +237,13 @@ impl BlockedStreams {
             self.warn_about(name, &as_clause(&describe_rejection()), context.console);
             let park = command!("{}", park_rejected()).for_service(name.as_str());
             context.suggest(&park, PARK_PURPOSE);
+        }
+        for (name, parked) in &self.parked_rejections {
+            let console = &mut *context.console;
+            console.abbreviate(IdSpace::Messages, parked.iter().map(|row| row.message_id));
+            let warning = format!("RabbitMQ has rejected publishes. {POSSIBLE_LOSS}");
+            self.warn_about(name, &warning, console);
+            console.suggest(queue::way_back_steps(parked, None, name));
         }
         for (name, service) in &self.by_service {
             if let Some(warning) = &service.stuck_instance {
@@ -464,6 +481,12 @@ impl listing::PagedList for BlockedStreams {
             .collect();
         if heads.iter().any(|head| head.is_losing_messages(tx.now())) {
             self.rejected_services.insert(service.clone());
+        } else if let Some(operator) = &self.operator
+            && after.is_none()
+            && heads.iter().any(|head| head.is_rejected_by_broker())
+        {
+            let parked = rejections::fetch_parked(tx, operator).await?;
+            self.parked_rejections.insert(service.clone(), parked);
         }
         let needs_verdicts =
             shown.needs(ColumnLookup::Verdict) || self.verdict_filter.has_client_side_conditions();

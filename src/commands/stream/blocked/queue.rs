@@ -1,5 +1,7 @@
 //! Draws one queue of a stream: the message that holds it up, those behind it, and why.
 
+use uuid::Uuid;
+
 use super::lane_report::{raw_columns, useful_remedies};
 use crate::base::duration::format_largest_unit;
 use crate::base::text::counted;
@@ -8,8 +10,9 @@ use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{
     LaneCondition, LaneDiagnosis, ParkedBy, RowFacts, WaitCause, WaitLabel,
 };
-use crate::domain::error_text::{ONGOING_LOSS, describe_earlier_loss};
+use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::rejection::{AFTER_FIX, ONGOING_LOSS, POSSIBLE_LOSS, ParkedRejection, way_back};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
@@ -107,7 +110,9 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     let loss = facts.row.error.as_deref().and_then(describe_earlier_loss);
     screen.lines(loss);
     if facts.row.is_losing_messages(layout.now) {
-        screen.line(ONGOING_LOSS);
+        screen.lines([ONGOING_LOSS, AFTER_FIX]);
+    } else if facts.row.is_rejected_by_broker() {
+        screen.line(POSSIBLE_LOSS);
     }
     let error_cause = error_cause.and_then(|it| it.if_informative(facts.row.error.as_deref()));
     let lasting_failure = facts.wait.lasting_failure(layout.now);
@@ -120,7 +125,7 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
             format_largest_unit(time)
         ));
     } else if !matches!(cause, WaitCause::BrokerDown { .. }) {
-        screen.lines(error_cause.map(ErrorCause::advice));
+        screen.lines(error_cause.map(|it| it.advice(facts.row.error.as_deref())));
     }
     let may_pass = loss.is_none()
         && lasting_failure.is_none()
@@ -438,6 +443,18 @@ pub fn deliberate_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
     let (facts, cause) = lane.subject.as_ref()?;
     let park = facts.parked_by.as_ref();
     park.filter(|_| !facts.wait.is_paused() && is_scheduled(cause))
+}
+
+/// The commands that send the messages which were parked because of a rejected publish.
+pub(super) fn way_back_steps(
+    parked: &[ParkedRejection],
+    trial: Option<Uuid>,
+    service: &str,
+) -> Vec<NextStep> {
+    let steps = way_back(parked, trial).into_iter();
+    steps
+        .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
+        .collect()
 }
 
 /// The commands for the queues that blocked messages have stopped, or can stop.

@@ -121,6 +121,7 @@ impl<'a> StreamScreen<'a> {
 
     pub fn next_steps(&self) -> Vec<NextStep> {
         let mut steps = interleave_steps(self.drawn.iter().map(|(lane, _)| remedy_steps(lane)));
+        steps.splice(..0, self.diagnosis.way_back.iter().cloned());
         let service = self.diagnosis.service.as_str();
 
         if !self.diagnosis.crowded_queues.is_empty() {

@@ -29,7 +29,8 @@ SELECT i.ordinal, o.action, o.started_at,
        CASE WHEN latest.copy_id IS NULL
             THEN coalesce(i.dead_letter_id, try_uuid(i.before ->> 'recovered_from_dead_letter_id')) END AS own_letter_id,
        coalesce((i.after ->> 'attempts')::int, (i.before ->> 'attempts')::int, 0) AS attempts,
-       was_handed_over(i) AND latest.copy_id IS NULL AS is_left_to_service
+       was_handed_over(i) AND latest.copy_id IS NULL AS is_left_to_service,
+       (i.after ? 'skips_receptors' AND latest.copy_id IS NULL) IS TRUE AS skips_receptors
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 LEFT JOIN latest ON latest.original_id = i.message_id

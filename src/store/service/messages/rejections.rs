@@ -1,25 +1,52 @@
 //! Looks for signs that RabbitMQ rejects the service's publishes (facts §18.9).
 
-use uuid::Uuid;
-
+use crate::domain::postponement::Operator;
+use crate::domain::rejection::{ParkedRejection, Rejection};
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
-use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::{Statement, statement};
+use crate::store::postgres::read::{ReadTx, columns};
+use crate::store::postgres::statement::{Statement, statement, statement_if};
 
 queries! {
     FIND = [include_str!("rejections/find.sql")], needs: ["wh_dead_letters"];
+    PARKED = [include_str!("rejections/parked.sql")], needs: ["wh_dead_letters"];
 }
 
+columns!(Rejection {
+    message_id,
+    is_dead_letter,
+    is_old_park
+});
+columns!(ParkedRejection {
+    message_id,
+    stream_id,
+    is_protective,
+    dead_letter_since
+});
+
 /// Finds a message whose error shows a rejection that may not have been fixed yet.
-pub async fn find_unresolved(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {
+pub async fn find_unresolved(tx: &mut ReadTx<'_>) -> Result<Option<Rejection>> {
     let key = (FIND, Vec::new());
     let rows = tx.fetch_remembered("look for rejected publishes", key, query(tx));
-    Ok(rows.await?.pop().map(|(id,)| id))
+    Ok(rows.await?.pop())
 }
 
 /// The query behind [`find_unresolved`], for prefetching.
 pub fn query(tx: &ReadTx<'_>) -> Statement {
     let is_needed = tx.capabilities().has_dead_letters() && !tx.remembers(FIND, &[]);
     statement(if is_needed { FIND } else { NOTHING })
+}
+
+/// Lists the parked rows that have such an error, oldest first.
+pub async fn fetch_parked(
+    tx: &mut ReadTx<'_>,
+    operator: &Operator,
+) -> Result<Vec<ParkedRejection>> {
+    let capabilities = tx.capabilities();
+    let role = operator.required_role(&capabilities.session_role);
+    let query = statement_if(capabilities.has_dead_letters(), PARKED)
+        .param("service", capabilities.service.clone())
+        .param("actor", operator.name.clone())
+        .param("role", role.map(str::to_owned));
+    tx.fetch_all("read the parked messages", query).await
 }

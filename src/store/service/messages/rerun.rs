@@ -9,6 +9,7 @@ use uuid::Uuid;
 use super::rejections;
 use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::rejection::Rejection;
 use crate::domain::rerun::{
     LikelyLoss, MessageSource, RerunEvidence, StreamLifecycle, StreamPurge, StreamRestore,
     SupersedingEvent,
@@ -170,13 +171,13 @@ async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<Evidence
         running_since = instances::fetch_running_since(tx).await?;
     }
 
-    let mut rejected_id = None;
+    let mut rejection = None;
     if rows.iter().any(|row| row.is_published) {
-        rejected_id = rejections::find_unresolved(tx).await?;
+        rejection = rejections::find_unresolved(tx).await?;
     }
 
     let into_entry = |row: RerunEvidenceRow| {
-        let loss = row.likely_loss(running_since, rejected_id);
+        let loss = row.likely_loss(running_since, rejection);
         (
             row.id,
             row.into_evidence(knows_archive, refuses_mixing, loss),
@@ -219,7 +220,7 @@ impl RerunEvidenceRow {
     fn likely_loss(
         &self,
         running_since: Option<Instant>,
-        rejected_id: Option<Uuid>,
+        rejection: Option<Rejection>,
     ) -> Option<LikelyLoss> {
         let last_tried_at = self.dead_lettered_at.unwrap_or(Instant::Infinity);
         if self.began_receptors && running_since.is_some_and(|since| since < last_tried_at) {
@@ -229,8 +230,7 @@ impl RerunEvidenceRow {
         if !self.is_published {
             return None;
         }
-        let rejected = rejected_id?;
-        Some(LikelyLoss::Publish { rejected })
+        rejection.map(LikelyLoss::Publish)
     }
 
     fn into_evidence(

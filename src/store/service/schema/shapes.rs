@@ -230,7 +230,7 @@ const NO_OPERATIONS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service,
            NULL::jsonb AS parameters, NULL::timestamptz AS started_at,
            NULL::timestamptz AS settled_at, NULL::uuid AS parent_id, NULL::text AS database_role,
-           NULL::int AS done
+           NULL::int AS done, NULL::jsonb AS selection
     WHERE false";
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,

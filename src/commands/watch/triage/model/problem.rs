@@ -233,6 +233,7 @@ fn label_of_check(check: &'static str) -> &'static str {
         "oldest" => "Queue delay",
         "parked-overdue" => "Parked too long",
         "partition-map" => "Partition map",
+        "past-rejections" => "Past rejections",
         "paused-types" => "Paused types",
         "pending-approvals" => "Approvals",
         "poison" => "Failing messages",

@@ -92,8 +92,8 @@ pub(super) fn describe_activity(input: &DetailsInput<'_>) -> Option<Text> {
 /// The advice for the selected errors, if they have been judged.
 pub(super) fn on_errors(input: &DetailsInput<'_>) -> Option<String> {
     let facts = input.facts?;
-    let mut items = input.selection.items.iter();
-    let has_error = items.any(|item| item.error().is_some_and(|error| !error.trim().is_empty()));
+    let mut errors = input.selection.items.iter().filter_map(|item| item.error());
+    let error = errors.find(|error| !error.trim().is_empty());
 
     let is_run_refused = facts
         .previews
@@ -114,10 +114,10 @@ pub(super) fn on_errors(input: &DetailsInput<'_>) -> Option<String> {
         Some(cause) if activity.favors_replay(cause) && activity.has_passed() => {
             Some("The error has passed, so another attempt should succeed.".to_owned())
         }
-        Some(ErrorCause::Unknown) if !has_error => {
+        Some(ErrorCause::Unknown) if error.is_none() => {
             Some("Look for the cause in the service's log before another attempt.".to_owned())
         }
-        Some(cause) => Some(cause.advice().to_owned()),
+        Some(cause) => Some(cause.advice(error).to_owned()),
         None if facts.causes.is_empty() => None,
         None => Some("The causes differ. Press Enter, and decide about each one.".to_owned()),
     }
