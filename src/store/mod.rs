@@ -47,8 +47,10 @@
 //! The tables of a service in trouble are large, and their statistics may be old. A statement that
 //! runs often must not read one from end to end: ask for a value by a subquery rather than by
 //! `EXISTS`, give both ends of a range rather than a limit, and write `OFFSET 0` where the planner
-//! would begin at the wrong end. `tests/store/plans.rs` checks this. A report that has to scan can
-//! stop early: see `service::partial_reads`.
+//! would begin at the wrong end. If a queue was empty when it was analyzed, all its partial
+//! indexes look free, so a lookup for each row tests `is_unprocessed`, which none of them matches.
+//! `tests/store/plans.rs` and `cliffs.rs` check this. A report that has to scan can stop early: see
+//! `service::partial_reads`.
 
 /// Declares [`Query`] constants, and registers them for the tests.
 macro_rules! queries {

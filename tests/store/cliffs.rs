@@ -145,6 +145,12 @@ async fn a_replay_reads_a_long_projection_once(db: TestDatabase) {
 #[suite::test(quick, era(S))]
 async fn the_claim_window_reads_drained_queues_once(db: TestDatabase) {
     outage::fill(&db, "drained");
+    // On larger tables, the planner chooses nested loops by itself.
+    db.execute(&format!(
+        "ALTER DATABASE {0} SET enable_hashjoin = off; ALTER DATABASE {0} SET enable_mergejoin = off",
+        db.name()
+    ))
+    .await;
     for queue in ["outbox_queue", "projection_queue"] {
         let name = format!("claim_window::CONTENTS {queue}");
         let values = values!["places" => 1000, "smallest_window" => 8];

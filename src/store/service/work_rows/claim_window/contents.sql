@@ -17,9 +17,19 @@ WITH seen AS MATERIALIZED (
     WHERE b.stream_id = ANY (ARRAY(SELECT DISTINCT s.stream_id FROM seen AS s)) AND b.scheduled_for > now()
     ORDER BY b.stream_id, b.perspective_name, b.place
 ), blocked AS MATERIALIZED (
-    SELECT s.rank, s.stream_id, h.is_lasting
-    FROM seen AS s
-    JOIN head AS h ON h.stream_id = s.stream_id AND h.perspective_name = s.perspective_name AND h.place < s.place
+    -- Each row learns of its head through a window, because a join might compare all rows with all heads.
+    SELECT m.rank, m.stream_id, m.is_lasting
+    FROM (
+        SELECT m.rank, m.stream_id, bool_or(m.is_lasting) OVER (
+                   PARTITION BY m.stream_id, m.perspective_name ORDER BY m.place, m.rank NULLS LAST
+               ) AS is_lasting
+        FROM (
+            SELECT s.rank, s.stream_id, s.perspective_name, s.place, NULL::boolean AS is_lasting FROM seen AS s
+            UNION ALL
+            SELECT NULL, h.stream_id, h.perspective_name, h.place, h.is_lasting FROM head AS h
+        ) AS m
+    ) AS m
+    WHERE m.rank IS NOT NULL AND m.is_lasting IS NOT NULL
 ), overdue AS (
     SELECT s.id, s.rank
     FROM seen AS s
