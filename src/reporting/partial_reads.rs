@@ -34,7 +34,7 @@ pub fn choose_depth(context: &mut Context<'_>, is_human_readable: bool) -> Resul
 
 /// Whether the flags rule out a partial read. The exit code of a `--fail-if-*` flag must cover all
 /// rows.
-fn needs_all_rows(context: &Context<'_>) -> bool {
+pub fn needs_all_rows(context: &Context<'_>) -> bool {
     context.globals.output.thorough || context.argv.iter().any(|arg| arg.starts_with("--fail-if-"))
 }
 

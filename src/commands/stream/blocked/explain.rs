@@ -28,6 +28,7 @@ use crate::output::format::{ColumnLookup, InService, Layout, NextStep, Screen, S
 use crate::output::terminal::Console;
 use crate::reporting::answer::{draw_answer, interleave_steps, show_answer};
 use crate::reporting::other_ids;
+use crate::reporting::partial_reads::needs_all_rows;
 use crate::reporting::verdicts::judge_rows;
 use crate::session::context::Context;
 use crate::settings::Settings;
@@ -50,6 +51,8 @@ pub struct LaneFilter {
     pub tables: Vec<WorkTable>,
     /// Matched against the error of the lane's subject row.
     pub classes: ClassFilter,
+    /// Whether to exit with 12 if `stream blocked` would list one of these lanes.
+    pub fail_if_found: bool,
 }
 
 /// Explains the stream that `id` belongs to, in each selected service that has it.
@@ -85,6 +88,9 @@ pub async fn run(
             let parked = rejections::fetch_parked(tx, &operator).await?;
             diagnosis.way_back = way_back_steps(&parked, Some(head.message_id), &diagnosis.service);
         }
+        if filter.fail_if_found {
+            diagnosis.is_listed = diagnosis.find_in_list(tx, id, search).await?;
+        }
         Ok(diagnosis)
     };
     let diagnoses = context.store.read_each(examine).await?;
@@ -113,6 +119,8 @@ pub(super) struct StreamDiagnosis {
     pub gaps: Vec<String>,
     /// Whether the service has the id, or might have it because a search didn't finish.
     is_known: bool,
+    /// Whether the list of blocked streams has one of the lanes. Only `--fail-if-found` asks.
+    is_listed: bool,
     /// Problems of the service as a whole.
     pub problems: Vec<String>,
     /// The queues of these lanes that blocked messages have stopped, or can stop.
@@ -128,6 +136,33 @@ impl StreamDiagnosis {
             DiagnosisSubject::Stream(stream) => Some(stream),
             DiagnosisSubject::Message(_) => None,
         }
+    }
+
+    /// Runs the search of the list, so that both forms of the command agree.
+    async fn find_in_list(
+        &self,
+        tx: &mut ReadTx<'_>,
+        id: Uuid,
+        search: StreamScanLimit,
+    ) -> Result<bool> {
+        let lanes = self.lanes.iter().map(|(lane, _)| lane);
+        let Some(stream) = self.stream(id).filter(|_| !self.lanes.is_empty()) else {
+            return Ok(self.has_blocked_lane());
+        };
+
+        let filter = streams::BlockedFilter {
+            tables: lanes.map(|lane| lane.lane.table).collect(),
+            streams: Some(vec![stream]),
+            scan_limit: Some(search.scan_limit),
+            ..streams::BlockedFilter::default()
+        };
+        let circumstances = streams::fetch_circumstances(tx).await?;
+        let listed = streams::find_blocked(tx, &filter, None, &circumstances, 1).await?;
+        Ok(!listed.lanes.is_empty() || !listed.gaps.is_empty() && self.has_blocked_lane())
+    }
+
+    fn has_blocked_lane(&self) -> bool {
+        self.lanes.iter().any(|(lane, _)| is_blocked(lane))
     }
 
     fn abbreviate_ids(&self, id: Uuid, console: &mut Console) {
@@ -234,7 +269,14 @@ async fn print(
             context.console.note(&note);
         }
     }
-    Ok(status)
+    let is_undecided = !gaps.is_empty() && !diagnoses.iter().any(StreamDiagnosis::has_blocked_lane);
+    Ok(if diagnoses.iter().any(|diagnosis| diagnosis.is_listed) {
+        ExitStatus::Found
+    } else if is_undecided && needs_all_rows(context) {
+        ExitStatus::Partial
+    } else {
+        status
+    })
 }
 
 /// Whether to draw the screen. Here `--wide` only adds to it, because the report has too many
@@ -309,6 +351,7 @@ async fn examine(
         lanes,
         gaps,
         is_known,
+        is_listed: false,
         problems,
         crowded_queues,
         way_back: Vec::new(),

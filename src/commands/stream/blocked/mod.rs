@@ -48,6 +48,7 @@ use crate::output::terminal::Console;
 use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::reporting::partial_reads::needs_all_rows;
 use crate::reporting::verdicts::{
     ERROR_CAUSE, RULE, VERDICT, cause_cell, judge_rows, rule_cell, verdict_cell,
 };
@@ -98,7 +99,8 @@ pub struct StreamBlockedArgs {
     /// Include projections that an instance is processing
     #[arg(long, conflicts_with = "id")]
     working: bool,
-    /// Timeout for each unindexed search [default: 2s; without ID, 500ms, skipping large tables]
+    /// Timeout for each unindexed search [default: 2s; without ID, 500ms, skipping large tables;
+    /// with --thorough or --fail-if-found, the statement timeout]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     scan_limit: Option<Duration>,
     #[command(flatten)]
@@ -107,6 +109,10 @@ pub struct StreamBlockedArgs {
 
 impl StreamBlockedArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        if needs_all_rows(context) {
+            self.scan_limit
+                .get_or_insert(context.store.timeouts().statement);
+        }
         if self.oldest {
             let oldest_by_service = context
                 .store
@@ -127,6 +133,7 @@ impl StreamBlockedArgs {
             let filter = explain::LaneFilter {
                 tables: self.tables,
                 classes: self.classes.into(),
+                fail_if_found: self.page.fail_if_found,
             };
             return explain::run(context, id, self.scan_limit, &filter).await;
         }
@@ -165,6 +172,11 @@ impl StreamBlockedArgs {
         list.report_crowded_queues(context);
         list.report_pauses(context);
         list.suggest_next_steps(context);
+
+        let has_gaps = list.by_service.values().any(|it| !it.gaps.is_empty());
+        if has_gaps && list.worst_shown.is_none() && needs_all_rows(context) {
+            return Ok(ExitStatus::Partial);
+        }
         Ok(status)
     }
 }
