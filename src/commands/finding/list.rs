@@ -33,6 +33,9 @@ use crate::store::operator::findings::{self, FindingFilter};
 use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
+#[command(mut_arg("fail_if_found", |arg| arg.help(
+    "Exit with 12 if anything is found, even a closed finding (see --state)"
+)))]
 pub struct FindingListArgs {
     #[command(flatten)]
     filter: FindingFilterArgs,
@@ -98,7 +101,16 @@ impl FindingListArgs {
             postponed_sagas: find_postponed_sagas(context).await,
             shown: FindingTotals::default(),
         };
-        listing::run(context, &mut findings, &self.page).await
+        let status = listing::run(context, &mut findings, &self.page).await?;
+
+        let are_all_closed = findings.shown.critical + findings.shown.warnings == 0;
+        if status == ExitStatus::Found && are_all_closed && findings.filter.states.is_empty() {
+            context.console.warn(
+                "the listed findings are closed, but `--fail-if-found` counts them. To leave them \
+                 out, add `--state open`",
+            );
+        }
+        Ok(status)
     }
 }
 

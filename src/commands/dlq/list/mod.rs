@@ -42,6 +42,9 @@ use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{DecodedRow, ReadTx, Store};
 
 #[derive(Args, Clone, Debug)]
+#[command(mut_arg("fail_if_found", |arg| arg.help(
+    "Exit with 12 if anything is found, even a closed dead letter (see --status)"
+)))]
 pub struct DlqListArgs {
     #[command(flatten)]
     filter: DeadLetterFilterArgs,
@@ -81,6 +84,13 @@ impl DlqListArgs {
 
         let mut list = DeadLetterListing::new(filter, self.sort, filter_flags);
         let status = listing::run(context, &mut list, &self.page).await?;
+        let are_all_closed = list.shown_totals.closed == list.shown_ids.len() as u64;
+        if status == ExitStatus::Found && are_all_closed && list.filter.statuses.is_empty() {
+            context.console.warn(
+                "the listed dead letters are closed, but `--fail-if-found` counts them. To count \
+                 only those that need a decision, add `--status undecided`",
+            );
+        }
 
         if let Some(file) = &self.fail_if_new
             && record_new(context, &mut list, self.page.limit(), file).await?
