@@ -52,6 +52,8 @@ pub struct StepAccess {
     pub dry_run_flag: Option<&'static str>,
     /// Whether the command would prompt for confirmation, because it has no `--yes`.
     pub lacks_yes: bool,
+    /// Whether the command only saves a plan, and so skips nothing yet.
+    pub is_plan_only: bool,
     /// Whether the command is `check` or `invariant check`, whose exit code is its result.
     pub is_check: bool,
 }
@@ -62,6 +64,19 @@ impl RunbookStep {
         output.exit_code == 0
             || self.allowed_exit_codes.contains(&output.exit_code)
             || (self.allow_skipped && output.has_only_skipped_items())
+    }
+
+    /// Whether the items that a dry run has skipped would make the real step fail.
+    pub fn would_fail_for_skips(&self, preview: &StepOutput) -> bool {
+        let has_any = |key| preview.summary.get(key).and_then(Value::as_i64) > Some(0);
+        let status = if has_any("ready") {
+            ExitStatus::Partial
+        } else {
+            ExitStatus::Conflict
+        };
+        let is_applied = self.access.dry_run_flag.is_some() && !self.access.is_plan_only;
+        let is_allowed = self.allow_skipped || self.allowed_exit_codes.contains(&(status as u8));
+        is_applied && has_any("skipped") && !is_allowed
     }
 
     /// Whether a step that failed has still done its work, and merely reports what it found or

@@ -433,12 +433,14 @@ fn step_access(invocation: &Invocation) -> StepAccess {
         None
     };
 
+    let is_plan_only = invocation.has(Flag::PlanOnly);
     StepAccess {
         // This ignores the options, because existing runbooks rely on when they need a reason and
         // get an operation.
         makes_change: invocation.command.spec().effect.is_change(),
         dry_run_flag: dry_run_flag.map(Flag::name),
-        lacks_yes: invocation.is_change() && !invocation.has(Flag::Yes),
+        lacks_yes: invocation.is_change() && !invocation.has(Flag::Yes) && !is_plan_only,
+        is_plan_only,
         is_check: matches!(
             invocation.command,
             CommandId::Check | CommandId::InvariantCheck

@@ -32,6 +32,9 @@ pub(super) const SKIPPED_MESSAGE: &str = "The runbook stopped because the step s
                                --dry-run says why. To continue anyway, set this in the step: \
                                allow_skipped = true";
 
+const WOULD_STOP_MESSAGE: &str = "This step would stop the job, because it skips messages. To \
+                                  continue anyway, set this in the step: allow_skipped = true";
+
 pub(super) const FOUND_MESSAGE: &str =
     "The step failed because --fail-if-found or --fail-if-new found a match";
 
@@ -279,7 +282,8 @@ impl RunbookRun<'_> {
 
         let status = step_exit_status(step, &output);
         let (result, explanation) = if step.is_success(&output) {
-            (StepResult::Done, None)
+            let would_stop = self.dry_run && step.would_fail_for_skips(&output);
+            (StepResult::Done, would_stop.then_some(WOULD_STOP_MESSAGE))
         } else {
             (StepResult::Failed, explain_failure(&output))
         };
@@ -345,7 +349,11 @@ impl RunbookRun<'_> {
         }
 
         if self.dry_run {
-            launcher.run(&without_fail_if_new(step), &extra_flags).await
+            let mut step = without_fail_if_new(step);
+            let mut command = TypedCommand::new(&step.args);
+            command.remove(Flag::PlanOnly);
+            step.args = command.into_words();
+            launcher.run(&step, &extra_flags).await
         } else {
             launcher.run(step, &extra_flags).await
         }
