@@ -68,15 +68,17 @@ impl RunbookStep {
 
     /// Whether the items that a dry run has skipped would make the real step fail.
     pub fn would_fail_for_skips(&self, preview: &StepOutput) -> bool {
-        let has_any = |key| preview.summary.get(key).and_then(Value::as_i64) > Some(0);
-        let status = if has_any("ready") {
+        let count = |key| preview.summary.get(key).and_then(Value::as_i64);
+        // For a stored plan, `skipped` counts only what earlier runs have skipped.
+        let has_skips = count("skipped") > Some(0) || count("judged") > count("ready").or(Some(0));
+        let status = if count("ready") > Some(0) {
             ExitStatus::Partial
         } else {
             ExitStatus::Conflict
         };
         let is_applied = self.access.dry_run_flag.is_some() && !self.access.is_plan_only;
         let is_allowed = self.allow_skipped || self.allowed_exit_codes.contains(&(status as u8));
-        is_applied && has_any("skipped") && !is_allowed
+        is_applied && has_skips && !is_allowed
     }
 
     /// Whether a step that failed has still done its work, and merely reports what it found or

@@ -22,7 +22,7 @@ use crate::domain::consent::{AuditPosition, ConfirmedPreview};
 use crate::domain::saga::repair::RepairFacts;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::{ActionReason, ChangeArgs};
-use crate::output::format::Screen;
+use crate::output::format::{Screen, Summary};
 use crate::session::context::Context;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec};
@@ -62,6 +62,15 @@ pub struct OneStepChange {
     revision: Option<String>,
     facts: Option<RepairFacts>,
     previewed_at: Option<AuditPosition>,
+    /// What a dry run has found out about the remaining items of a stored operation.
+    forecast: Option<Forecast>,
+}
+
+#[derive(Clone, Copy, Default)]
+pub struct Forecast {
+    pub checked_count: u64,
+    /// `None` if the items could not be checked.
+    pub ready_count: Option<u64>,
 }
 
 impl OneStepChange {
@@ -119,6 +128,7 @@ impl OneStepChange {
             revision: None,
             facts: None,
             previewed_at: None,
+            forecast: None,
         })
     }
 
@@ -156,6 +166,14 @@ impl OneStepChange {
     pub fn screen(self, screen: Screen) -> Self {
         Self {
             screen: Some(screen),
+            ..self
+        }
+    }
+
+    #[must_use]
+    pub fn forecast(self, forecast: Forecast) -> Self {
+        Self {
+            forecast: Some(forecast),
             ..self
         }
     }
@@ -408,7 +426,15 @@ impl OneStepChange {
                 PreviewCounts::ready(ready).into()
             }
             (OneStepItems::Stored(tally), _) => {
-                report::report_recorded(context, id, action.name(), *tally).await?;
+                let forecast = self.forecast.unwrap_or(Forecast {
+                    checked_count: ready,
+                    ready_count: Some(ready),
+                });
+                let fields = Summary::from_iter([
+                    ("judged".to_owned(), forecast.checked_count.into()),
+                    ("ready".to_owned(), forecast.ready_count.into()),
+                ]);
+                report::report_recorded_with(context, id, action.name(), *tally, fields).await?;
                 PreviewCounts::ready(ready).into()
             }
         };

@@ -113,6 +113,7 @@ const ITEM_SUMMARY_FIELDS: &[(&str, &str)] = &[
         "ids that match no row or several rows, and rows the server refused to change",
     ),
     ("pending", "in a preview: items that would be changed"),
+    ("ready", "only in a preview: the same as pending"),
 ];
 
 /// The report of a change that was applied in one transaction.
@@ -198,6 +199,7 @@ pub static PLAN: ReportKind<PlanRow> = ReportKind {
             "items checked individually, which are a sample if there are very many",
         ),
         ("ready", "checked items that would be changed"),
+        ("skipped", "checked items that would be skipped"),
     ],
 };
 
@@ -244,6 +246,14 @@ pub static RESULTS: ReportKind<ResultRow> = ReportKind {
             "ids that match no row or several rows, and rows the server refused to change",
         ),
         ("pending", "items remaining"),
+        (
+            "judged",
+            "only in a dry run: remaining items that were checked, or a sample of very many",
+        ),
+        (
+            "ready",
+            "only in a dry run: checked items that would be changed; null if that is unknown",
+        ),
         (
             "warnings",
             "warnings about the items just changed, each with a count, the first id and a message; \

@@ -350,6 +350,10 @@ impl<'a> ItemReport<'a> {
             summary.insert(key.to_owned(), value);
         }
 
+        if self.stage == ReportStage::Preview {
+            summary.insert("ready".to_owned(), json!(reported.tally().pending));
+        }
+
         console.emit(self.stage.kind(), &rows, None, &summary)
     }
 }
@@ -407,6 +411,7 @@ pub(super) fn report_run(
         groups,
         stored_tally,
         Some(remarks),
+        Summary::new(),
     );
 
     // A step of a runbook doesn't record its skips.
@@ -444,11 +449,30 @@ pub async fn report_recorded(
     action: &str,
     tally: ItemTally,
 ) -> Result<()> {
+    report_recorded_with(context, operation, action, tally, Summary::new()).await
+}
+
+/// Like [`report_recorded`], with more fields in the summary.
+pub async fn report_recorded_with(
+    context: &mut Context<'_>,
+    operation: Uuid,
+    action: &str,
+    tally: ItemTally,
+    more_fields: Summary,
+) -> Result<()> {
     let groups = context
         .store
         .read_without_service(async |tx| bulk::fetch_results(tx, operation).await)
         .await?;
-    print_groups(context, Some(operation), action, groups, tally, None)
+    print_groups(
+        context,
+        Some(operation),
+        action,
+        groups,
+        tally,
+        None,
+        more_fields,
+    )
 }
 
 /// Counts the items of a recorded operation that were not changed, with the reasons.
@@ -469,6 +493,7 @@ fn print_groups(
     mut groups: Vec<ResultGroup>,
     stored_tally: ItemTally,
     remarks: Option<&RunRemarks>,
+    more_fields: Summary,
 ) -> Result<()> {
     context.console.abbreviate(IdSpace::Operations, operation);
     let tally = count_handed_over_as_pending(&mut groups, stored_tally);
@@ -483,7 +508,15 @@ fn print_groups(
         ))
     } else {
         let warnings = remarks.map(|remarks| &remarks.warnings);
-        emit_groups(context, operation, action, groups, tally, warnings)
+        emit_groups(
+            context,
+            operation,
+            action,
+            groups,
+            tally,
+            warnings,
+            more_fields,
+        )
     };
 
     if needs_totals_line(context.console.layout()) || write_result.is_err() {
@@ -564,6 +597,7 @@ fn emit_groups(
     mut groups: Vec<ResultGroup>,
     tally: ItemTally,
     warnings: Option<&ItemWarnings>,
+    more_fields: Summary,
 ) -> Result<()> {
     if context.console.layout().format == Format::Ids {
         // Print the operation id only once.
@@ -583,6 +617,7 @@ fn emit_groups(
     }
     let warnings = warnings.map_or(Value::Null, ItemWarnings::to_json);
     summary.insert("warnings".to_owned(), warnings);
+    summary.extend(more_fields);
 
     context.console.emit(&RESULTS, &rows, None, &summary)
 }

@@ -117,6 +117,7 @@ impl PreviewReport<'_> {
         summary.insert("digest".to_owned(), json!(digest));
         summary.insert("judged".to_owned(), json!(preview.checked_count));
         summary.insert("ready".to_owned(), json!(preview.ready_count()));
+        summary.insert("skipped".to_owned(), json!(preview.skipped_count()));
 
         context.console.emit(&PLAN, &rows, None, &summary)?;
         context.console.note(&self.format_totals());

@@ -96,11 +96,11 @@ impl OperationApplyArgs {
             let preview = remaining::draw(context, self.id, &operation, style).await;
             (position, preview)
         } else if self.change.dry_run && context.console.layout().shows_screen() {
-            let style = PreviewScreen::dry_run;
-            (
-                None,
-                remaining::draw(context, self.id, &operation, style).await,
-            )
+            let preview = remaining::draw(context, self.id, &operation, PreviewScreen::dry_run);
+            (None, preview.await)
+        } else if self.change.dry_run {
+            change = change.forecast(remaining::forecast(context, self.id, &operation).await);
+            (None, None)
         } else {
             let confirmed = context
                 .prior_consent()

@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use crate::changes::engine::interference::{Baseline, GuardedVerb};
+use crate::changes::engine::one_step::Forecast;
 use crate::changes::engine::preview::Preview;
 use crate::changes::engine::stored_plan::StoredPlan;
 use crate::changes::report::preview_screen::PreviewScreen;
@@ -75,6 +76,25 @@ pub(super) fn repair_to_make(operation: &OperationProgress) -> Option<RepairOpti
         return None;
     }
     recorded::parse_options(&operation.parameters).ok()
+}
+
+/// Counts the remaining items that would be changed, as far as they can be previewed.
+pub(super) async fn forecast(
+    context: &mut Context<'_>,
+    id: Uuid,
+    operation: &OperationProgress,
+) -> Forecast {
+    let has_preview =
+        |action: &ChangeAction| !action.is_repair() && *action != ChangeAction::Import;
+    if let Some(action) = operation.action().filter(has_preview)
+        && let Ok(preview) = read_preview(context, id, action, operation).await
+    {
+        return Forecast {
+            checked_count: preview.checked_count,
+            ready_count: Some(preview.ready_count()),
+        };
+    }
+    Forecast::default()
 }
 
 async fn read_preview(
