@@ -24,6 +24,8 @@ pub enum NoOp {
     GivenUpByService,
     /// The dead letter's message is back in its work table.
     Requeued,
+    /// The service has been asked to requeue its message, and has yet to do so.
+    HandedOver,
     /// An operator has put it on hold. A promoted one is held too, but only until its replay.
     OnHold,
     /// Held until an operator decides, and not merely promoted or reserved for an operation.
@@ -84,6 +86,7 @@ impl NoOp {
             Self::GivenUpByOperator => "already given up",
             Self::GivenUpByService => "already given up by the service",
             Self::Requeued => "already requeued",
+            Self::HandedOver => "already handed to the service",
             Self::HeldByOperator | Self::HeldUntilDeploy => "already on hold",
             Self::OnHold => "on hold",
             Self::NotHeld => "not held",

@@ -45,6 +45,7 @@ pub mod selected;
 pub mod side_effects;
 pub mod stored_plan;
 mod trial;
+mod unselected;
 
 use std::ops::ControlFlow;
 
@@ -152,6 +153,7 @@ pub async fn run(
     bulk: &BulkArgs,
 ) -> Result<Conclusion> {
     let mode = RunMode::choose(&context.route, flags, bulk);
+    let widened;
     let mut change = ChangeRun::new(context, &mode, verb, chosen, flags, bulk)?;
     change.check_flags(context)?;
     if change.named_ids.is_some_and(<[Uuid]>::is_empty) && chosen.malformed.is_empty() {
@@ -171,6 +173,11 @@ pub async fn run(
     }
 
     change.count_no_ops(context).await?;
+    if let Some(selected) = change.take_back_from_service(context).await? {
+        widened = selected;
+        change.selected = &widened;
+        change.count_no_ops(context).await?;
+    }
     change.count_excluded(context).await?;
     if flags.yes {
         // A prompt shows this warning below its preview.
@@ -356,7 +363,13 @@ impl<'a> ChangeRun<'a> {
     fn check_match_count(&self, count: u64, count_is_optional: bool) -> Result<()> {
         let postponed = self.no_ops.postponed_count();
         let on_hold = self.no_ops.count(NoOp::OnHold);
-        let ignored = [self.no_ops.total(), postponed, postponed + on_hold];
+        let handed_over = self.no_ops.count(NoOp::HandedOver);
+        let ignored = [
+            self.no_ops.total(),
+            postponed,
+            postponed + on_hold,
+            handed_over,
+        ];
         let expected = match self.flags.expect {
             Some(expected) if ignored.iter().any(|ignored| expected == count + ignored) => {
                 Some(count)

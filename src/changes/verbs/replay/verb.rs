@@ -195,7 +195,7 @@ impl Verb for ReplayVerb {
         selected
             .one_per_message(overrides.again)
             .without_no_ops(NoOp::closed_states(overrides.override_disposition))
-            .without_no_ops([NoOp::Requeued, NoOp::Edited])
+            .without_no_ops([NoOp::Requeued, NoOp::HandedOver, NoOp::Edited])
             .without_no_ops(skips_held.then_some(NoOp::OnHold))
             .sparing_postponed((!overrides.override_disposition).then_some(ChangeEffect::Replay))
     }

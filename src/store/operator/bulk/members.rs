@@ -243,8 +243,10 @@ impl SparedPostponements {
 /// A dead-letter filter, with the further restrictions that a change adds.
 #[derive(Clone, Debug)]
 pub struct MatchingDeadLetters {
-    filter: DeadLetterFilter,
+    pub filter: DeadLetterFilter,
     no_ops: Vec<NoOp>,
+    /// The exceptions to [`NoOp::HandedOver`], which a replay would not leave to the service.
+    pub taken_back: Vec<Uuid>,
     spared: SparedPostponements,
     one_per_message: bool,
     include_recovered: bool,
@@ -257,6 +259,7 @@ impl MatchingDeadLetters {
             filter,
             no_ops: Vec::new(),
             spared: SparedPostponements::default(),
+            taken_back: Vec::new(),
             one_per_message: false,
             include_recovered: true,
             sweep_generation: None,
@@ -271,6 +274,7 @@ impl MatchingDeadLetters {
         self.spared
             .bind(tx, bind_filter(tx, query, &self.filter, admitted))
             .param("no_op_states", no_op_names(&self.no_ops))
+            .param("taken_back", &self.taken_back)
             .param("lasting_holds", kind_names(lasting_holds))
             .param("one_per_message", self.one_per_message)
             .param("include_recovered", self.include_recovered)

@@ -28,7 +28,7 @@ pub use self::canary::{
 pub use self::cancel::require_no_effect;
 pub use self::member_list::MemberList;
 pub use self::members::{BreakerRows, MemberSelection, SparedPostponements};
-pub use self::no_ops::count_no_ops;
+pub use self::no_ops::{count_no_ops, find_handed_over};
 pub use self::progress::{
     OperationProgress, OperationStanding, ResultGroup, fetch_changed_paces, fetch_middle_ordinal,
     fetch_operation, fetch_results, fetch_standing, fetch_totals,

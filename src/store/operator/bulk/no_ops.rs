@@ -4,8 +4,10 @@
 use std::cmp::Reverse;
 
 use sqlx::FromRow;
+use uuid::Uuid;
 
 use super::MemberSelection;
+use super::members::MatchingDeadLetters;
 use super::spared::TAILS;
 use crate::domain::no_op::NoOpCounts;
 use crate::domain::postponement::{PostponedMatches, PostponementKind};
@@ -21,6 +23,10 @@ queries! {
         FROM matching AS d
         WHERE d.no_op IS NOT NULL OR d.spared_kind IS NOT NULL
         GROUP BY 1, 2, 3"],
+        needs: ["wh_dead_letters"];
+
+    HANDED_OVER = [FILTERED_DEAD_LETTERS, MATCHING, "
+        SELECT d.dead_letter_id AS id FROM matching AS d WHERE d.no_op = 'handed-over'"],
         needs: ["wh_dead_letters"];
 
     FOLLOWERS = [TAILS, "
@@ -91,4 +97,15 @@ pub async fn count_no_ops(
         postponed: postponed.collect(),
         are_followers: matches!(members, MemberSelection::WithFollowers(_)),
     })
+}
+
+/// Finds the matches that are left out because they wait for the service to requeue them.
+pub async fn find_handed_over(
+    tx: &mut ReadTx<'_>,
+    matching: &MatchingDeadLetters,
+    admitted: &AdmittedRows,
+) -> Result<Vec<Uuid>> {
+    let query = matching.bind(tx, HANDED_OVER, admitted);
+    tx.fetch_ids("find the matches that were handed over", query)
+        .await
 }
