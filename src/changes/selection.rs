@@ -262,7 +262,8 @@ impl<F: ItemFilter> SelectionArgs<F> {
         }
 
         if has_filter || all {
-            let example = command!("dlq list --type 'Orders.*' --limit 100 -o ids");
+            let example =
+                command!("dlq list --type 'Orders.*' --status undecided --limit 100 -o ids");
             return Err(Error::usage("ids can't be combined with a filter")
                 .hint(format!("pipe in the ids from a filtered list: {example}")));
         }

@@ -135,7 +135,10 @@ impl PromoteRule {
         let mut effect = batch.queues.describe_unblocked(row, removed);
         match self.options.fate {
             PromotedFate::Hold => {
-                effect.push("The promoted message won't run until someone replays it.");
+                effect.push(
+                    "The promoted message waits for a replay, and a job's replay by filter can \
+                     include it. If it must never run, use `--give-up` or `dlq give-up`.",
+                );
             }
             PromotedFate::GiveUp => effect.push("It is given up, and will never be retried."),
             PromotedFate::Service => effect.push(format!(
