@@ -7,6 +7,7 @@ mod misplaced_url;
 mod missing_flags;
 mod parse;
 mod passwords;
+mod production;
 pub mod report_kinds;
 mod short_ids;
 
@@ -34,7 +35,7 @@ use crate::invocation::short_ids::IdAbbreviations;
 use crate::invocation::suggest::{
     command, program_name, set_interactive, set_program_name, with_program_name,
 };
-use crate::invocation::{CommandId, Invocation, unquoted_reason};
+use crate::invocation::{CommandId, Flag, Invocation, unquoted_reason};
 use crate::notify;
 use crate::output::format::{Format, Layout};
 use crate::output::terminal::{Console, StandardStreams, is_closed_pipe};
@@ -307,13 +308,20 @@ fn run_on_database(
             command = ParsedCommand::from_argv(&short_ids.expand(context).await?)?;
         }
 
+        production::refuse_accidental_change(context, &command.invocation)?;
+
         // A requester's change either goes to a runner, or fails before its preview.
         let invocation = &command.invocation;
         if invocation.is_change() || find_unrequestable(invocation).is_none() {
             request::choose_route(context, invocation).await?;
         }
 
-        command.run(context).await
+        let is_dry_run = invocation.has(Flag::DryRun) && invocation.command != CommandId::Runbook;
+        let conclusion = command.run(context).await?;
+        if is_dry_run {
+            production::name_target(context).await;
+        }
+        Ok(conclusion)
     };
 
     launch.run(console, async |context| match run(context).await {

@@ -66,7 +66,12 @@ pub fn build_environment<'v>(
         }
     }
 
-    env.without_empty_vars()
+    let env = env.without_empty_vars();
+    // The child has to refuse the same changes as its parent would.
+    match context.settings.empty_target_variable(&context.env) {
+        Some(name) => env.with_var(name, ""),
+        None => env,
+    }
 }
 
 /// Stops the child when dropped, which happens when this process is interrupted or times out.

@@ -119,6 +119,10 @@ impl Env {
         Some(Sourced::new(value.to_owned(), Origin::Variable(name)))
     }
 
+    pub(super) fn is_set_but_empty(&self, name: &str) -> bool {
+        self.raw_var(name).is_some_and(|value| value.is_empty())
+    }
+
     pub(super) fn is_invalid_utf8(&self, name: &str) -> bool {
         self.raw_var(name)
             .is_some_and(|value| value.to_str().is_none())

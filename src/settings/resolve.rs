@@ -97,6 +97,15 @@ impl Settings {
             .is_some_and(|name| demo::is_demo(&name.value))
     }
 
+    /// The variable that was probably meant to choose a database, if it is empty and the default
+    /// profile for production is used instead.
+    pub fn empty_target_variable(&self, env: &Env) -> Option<&'static str> {
+        let origin = &self.profile.as_ref()?.origin;
+        let is_default = !matches!(origin, Origin::Flag(_) | Origin::Variable(_));
+        let mut names = ["WHIZBANG_DATABASE_URL", "WHIZBANG_PROFILE"].into_iter();
+        names.find(|name| is_default && self.is_production() && env.is_set_but_empty(name))
+    }
+
     /// Whether the profile says that it is production, or else has an environment of that name.
     pub fn is_production(&self) -> bool {
         match &self.production {
