@@ -30,6 +30,11 @@ pub enum InvalidWhere {
     Unexpected(char),
     #[error("an index must be a whole number, such as `items[0]`")]
     BadIndex,
+    #[error(
+        "only `=` can compare, and without spaces, as in `payload.Total=500`; quote a key that \
+         really ends in `{0}`"
+    )]
+    Operator(char),
     /// PostgreSQL text cannot contain NUL.
     #[error("a condition cannot contain a NUL character")]
     Nul,
@@ -154,6 +159,9 @@ fn parse_plain_key(text: &str) -> Result<(String, &str), InvalidWhere> {
     loop {
         let rest = chars.as_str();
         match chars.next() {
+            Some(c @ ('>' | '<' | '!' | ' ')) if chars.as_str().starts_with('=') => {
+                return Err(InvalidWhere::Operator(c));
+            }
             Some('\\') => key.push(chars.next().ok_or(InvalidWhere::NoValue)?),
             Some(c @ ('"' | ']')) => return Err(InvalidWhere::Unexpected(c)),
             None if key.is_empty() => return Err(InvalidWhere::NoValue),
@@ -231,6 +239,10 @@ mod tests {
             ("\"a\"b=x", InvalidWhere::Unexpected('b')),
             ("a[0]b=x", InvalidWhere::Unexpected('b')),
             ("a]=x", InvalidWhere::Unexpected(']')),
+            ("a.b>=5", InvalidWhere::Operator('>')),
+            ("a<=5", InvalidWhere::Operator('<')),
+            ("a!=x", InvalidWhere::Operator('!')),
+            ("a = x", InvalidWhere::Operator(' ')),
             ("a[x]=1", InvalidWhere::BadIndex),
             ("a[0=1", InvalidWhere::BadIndex),
             ("a=\0", InvalidWhere::Nul),

@@ -47,6 +47,7 @@ pub mod stored_plan;
 mod trial;
 mod unselected;
 
+use std::cell::Cell;
 use std::ops::ControlFlow;
 
 use serde_json::{Value, json};
@@ -111,6 +112,8 @@ struct ChangeRun<'a> {
     /// The filter of a change that has a preview, until its times are printed.
     previewed_filter: Option<&'a MessageFilter>,
     foreseen_skips: ForeseenSkips,
+    /// The number of items that the filter has selected, once they have been counted.
+    match_count: Cell<Option<u64>>,
 }
 
 /// What this process does with a change.
@@ -201,6 +204,7 @@ pub async fn run(
     context.console.mark_change_end();
 
     change.note_ignored_matches(context);
+    change.explain_lack_of_matches(context).await;
     if is_own_run && matches!(&result, Ok(conclusion) if conclusion.status == ExitStatus::Conflict)
     {
         change.suggest_after_refusal(context).await;
@@ -274,6 +278,7 @@ impl<'a> ChangeRun<'a> {
             no_ops: NoOpCounts::default(),
             no_op_notes: Vec::new(),
             admitted: None,
+            match_count: Cell::new(None),
             excluded: ExclusionCounts::default(),
             previewed_filter: if shows_times {
                 chosen.members.message_filter()
@@ -361,6 +366,7 @@ impl<'a> ChangeRun<'a> {
     /// It may also include only those that earlier versions counted: the postponed ones, and in
     /// 0.3.0 those on hold too.
     fn check_match_count(&self, count: u64, count_is_optional: bool) -> Result<()> {
+        self.match_count.set(Some(count));
         let postponed = self.no_ops.postponed_count();
         let on_hold = self.no_ops.count(NoOp::OnHold);
         let handed_over = self.no_ops.count(NoOp::HandedOver);

@@ -4,12 +4,15 @@ use super::ChangeRun;
 use super::any_verb::{BatchTerms, PreviewState};
 use super::bulk::DEFAULT_CHUNK_SIZE;
 use super::selected::SelectedItems;
+use crate::domain::filter::MessageFilter;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::ObjectionCode;
+use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::bulk::{MemberSelection, find_handed_over};
+use crate::store::service::dead_letters;
 
 impl ChangeRun<'_> {
     /// Adds the matches that wait for the service, but that the change would not just hand over
@@ -42,5 +45,28 @@ impl ChangeRun<'_> {
         };
         matching.taken_back = context.store.read(find).await?;
         Ok((!matching.taken_back.is_empty()).then_some(selected))
+    }
+
+    /// Prints the hint that a list with the same filter would, if that list is empty too.
+    pub(super) async fn explain_lack_of_matches(&self, context: &mut Context<'_>) {
+        let members = &self.selected.members;
+        let is_empty = self.match_count.get() == Some(0) && self.no_ops.total() == 0;
+        let filter = members.message_filter().filter(|_| is_empty);
+        let Some(hint) = filter.and_then(MessageFilter::note_when_nothing_found) else {
+            return;
+        };
+
+        // A list also has the dead letters that a change leaves out without counting them.
+        let filter = match members {
+            MemberSelection::DeadLetters(matching) => &matching.filter,
+            MemberSelection::Finished(filter) => filter,
+            _ => return context.console.note(hint),
+        };
+        let list = async |tx: &mut ReadTx<'_>| {
+            dead_letters::list(tx, filter, TimeOrder::Newest, None, 1).await
+        };
+        if context.store.read(list).await.is_ok_and(|it| it.is_empty()) {
+            context.console.note(hint);
+        }
     }
 }
