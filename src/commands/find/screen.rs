@@ -124,6 +124,16 @@ fn explain_empty_result(query: &ContentSearch) -> Vec<String> {
             command!("message show {text}")
         ));
     }
+    let may_be_type = text.starts_with(char::is_alphabetic)
+        && text
+            .chars()
+            .all(|c| c.is_alphanumeric() || "._+".contains(c));
+    if may_be_type && !may_be_short_id {
+        let list = command!("dlq list --type '*{text}*'");
+        rules.push(format!(
+            "Message types aren't searched. For those, run {list}."
+        ));
+    }
     if query.has_number_at_an_end() {
         rules.push("A number doesn't match if it is part of a longer number.".to_owned());
     }
@@ -207,6 +217,9 @@ fn headline(
         .any(|line| line.group.field() == Some(&MatchedField::Stream));
 
     match lines.first() {
+        None if is_complete && query.words.len() > 1 => {
+            format!("No single message{of_tenant} contains all the words of \"{text}\".")
+        }
         None if is_complete => format!("No messages{of_tenant} contain \"{text}\"."),
         None if gap == Some(SearchGap::Hops) => {
             format!("\"{text}\" is not in any payload or error{of_tenant}, but may be in the hops.")
