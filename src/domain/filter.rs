@@ -180,6 +180,8 @@ pub struct WorkFilter {
     pub handlers: Vec<Glob>,
     /// Only rows with the Failed bit and a schedule.
     pub failed_only: bool,
+    /// Only rows with the Failed bit, even if `retry` has cleared their schedule.
+    pub has_failed: bool,
 }
 
 /// Inclusive bounds on the number of attempts.

@@ -524,6 +524,7 @@ impl WorkFilterArgs {
             tables: self.tables,
             handlers: self.handlers,
             failed_only: self.failed_only,
+            has_failed: false,
         })
     }
 }

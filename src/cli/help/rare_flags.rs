@@ -57,6 +57,7 @@ const OTHERS: &[&str] = &[
     "except-tenant",
     "except-type",
     "failed-only",
+    "has-failed",
     "failed-with",
     "failure-reason",
     "generation",

@@ -169,28 +169,16 @@ impl PoisonHistogramArgs {
     }
 
     fn list_command(&self) -> GroupListCommand {
-        let mut replaced = vec!["--failed-only"];
-        replaced.extend(self.by.flag());
+        let mut replaced = Vec::from_iter(self.by.flag());
         match self.by {
             PoisonGroupBy::Attempts => replaced.push("--min-attempts"),
             PoisonGroupBy::Signature => replaced.push("--signature"),
             _ => {}
         }
 
-        // The list has a minimum of attempts by default, and the histogram has none.
-        let conditions = self.filter.conditions_by_flag();
-        let sets_attempts = self.by == PoisonGroupBy::Attempts
-            || conditions.contains_key("attempts")
-            || conditions.contains_key("min-attempts");
-        let attempts = if sets_attempts {
-            ""
-        } else {
-            " --min-attempts 0"
-        };
-
         let flags = self.filter.format_flags(&replaced);
         GroupListCommand {
-            command: format!("poison list{attempts} --failed-only{flags}"),
+            command: format!("poison list --has-failed{flags}"),
             flag: self.by.flag(),
         }
     }

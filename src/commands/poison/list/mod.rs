@@ -66,6 +66,9 @@ pub struct PoisonListArgs {
     /// attempts
     #[arg(long, conflicts_with_all = ["min_attempts", "attempts", "never_attempted"])]
     by_signature: bool,
+    /// List the rows that have failed at least once, which `poison histogram` counts
+    #[arg(long, conflicts_with = "by_signature")]
+    has_failed: bool,
     #[command(flatten)]
     filter: WorkFilterArgs,
     /// Sort order
@@ -99,6 +102,8 @@ impl PoisonListArgs {
             if filter.messages.error_contains.is_empty() {
                 filter.messages.error_contains.push(String::new());
             }
+        } else if self.has_failed {
+            filter.has_failed = true;
         } else if !filter.messages.has_attempt_conditions() {
             if is_filtered && context.console.layout().is_human_readable() {
                 hidden_note = hidden::describe_fewer_attempts(&mut context.store, &filter).await?;
@@ -108,7 +113,8 @@ impl PoisonListArgs {
         }
 
         // With a minimum of zero, the list has healthy messages too.
-        let can_promote_all = !self.by_signature && filter.messages.attempts.min > Some(0);
+        let can_promote_all =
+            !self.by_signature && !self.has_failed && filter.messages.attempts.min > Some(0);
         let mut list = PoisonListing {
             promote_flags: can_promote_all.then_some(promote_flags),
             filter,

@@ -113,6 +113,7 @@ pub(super) fn bind_work_filter_with_cutoff(
         .param("tables", non_empty(tables))
         .param("handler_patterns", like_patterns(&filter.handlers))
         .param("failed_only", filter.failed_only)
+        .param("has_failed", filter.has_failed)
         .param("admitted_keys", admitted.work_row_keys());
     bind_exclusions(statement, &filter.messages.exclusions)
 }

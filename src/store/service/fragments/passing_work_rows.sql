@@ -18,6 +18,7 @@
       AND ($older_than::timestamptz IS NULL OR w.created_at < $older_than)
       AND ($newer_than::timestamptz IS NULL OR w.created_at > $newer_than)
       AND ($tables::text[] IS NULL OR w.source_table = ANY ($tables))
+      AND ($has_failed IS NOT TRUE OR has_failed(w))
       AND (NOT $failed_only OR has_failed(w) AND w.scheduled_for IS NOT NULL)
       -- Those that meet the conditions on signatures and verdicts, which verdict_filter/mod.rs evaluates.
       AND ($admitted_keys::text[] IS NULL OR w.source_table || ' ' || w.message_id = ANY ($admitted_keys))

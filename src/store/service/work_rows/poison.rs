@@ -122,7 +122,7 @@ async fn narrow_for_list(
         return None;
     }
 
-    let part = if is_indexed || filter.failed_only {
+    let part = if is_indexed || filter.failed_only || filter.has_failed {
         TablePart::Failed
     } else {
         TablePart::Outbox
