@@ -9,11 +9,10 @@ use uuid::Uuid;
 
 use super::change::ChangeAction;
 use super::error_text::LASTING_REJECTION;
-use crate::base::instant::Instant;
 use crate::invocation::suggest::{SuggestedCommand, command};
 
 /// The most ids that a step lists.
-const MAX_LISTED_IDS: usize = 20;
+const MAX_LISTED_IDS: usize = 40;
 
 /// What the error means while its message isn't parked.
 pub const ONGOING_LOSS: &str = "The service loses messages until you stop it, or restore the \
@@ -91,75 +90,105 @@ impl Rejection {
 pub struct ParkedRejection {
     pub message_id: Uuid,
     pub stream_id: Option<Uuid>,
-    /// Whether it was parked only by the suggested filter or by this operator. Any other park may
-    /// have a reason that outlasts the fix.
-    pub is_protective: bool,
-    /// When the oldest open outbox dead letter of its stream failed.
-    pub dead_letter_since: Option<Instant>,
+    /// The operation that has parked it with [`park_rejected`], if it has no other park. Any other
+    /// may have a reason that outlasts the fix.
+    pub protected_by: Option<Uuid>,
+    /// The open outbox dead letters of its stream.
+    pub dead_letter_ids: Vec<Uuid>,
+    /// Whether someone has held or promoted one of those for a reason of their own.
+    pub has_withheld_letter: bool,
 }
 
-/// The steps that send the parked messages after the fix, with their purposes. `trial` is the
-/// message whose stream goes first, and defaults to the oldest.
-pub fn way_back(
-    parked: &[ParkedRejection],
-    trial: Option<Uuid>,
-) -> Vec<(SuggestedCommand, &'static str)> {
-    let mut rows = Vec::from_iter(parked.iter().filter(|row| row.is_protective));
-    let has_other_parks = rows.len() < parked.len();
-    let is_trial = |row: &&ParkedRejection| trial.is_none_or(|id| id == row.message_id);
-    let Some(first) = rows.iter().copied().find(is_trial) else {
+impl ParkedRejection {
+    fn awaits_only_fix(&self) -> bool {
+        self.protected_by.is_some() && !self.has_withheld_letter
+    }
+
+    fn lane(&self) -> Uuid {
+        self.stream_id.unwrap_or(self.message_id)
+    }
+}
+
+/// A command and its purpose.
+type Step = (SuggestedCommand, &'static str);
+
+/// The steps that send the parked messages after the fix. `trial` is the message whose stream goes
+/// first, and defaults to the oldest.
+///
+/// The steps name ids where a filter could match what someone has parked or held on purpose.
+pub fn way_back(parked: &[ParkedRejection], trial: Option<Uuid>) -> Vec<Step> {
+    let is_trial = |row: &&ParkedRejection| match trial {
+        Some(id) => row.message_id == id && !row.has_withheld_letter,
+        None => row.awaits_only_fix(),
+    };
+    let Some(first) = parked.iter().find(is_trial) else {
         return Vec::new();
     };
-
-    let mut steps = Vec::new();
-    if let Some(replay) = replay_dead_letters(&rows) {
-        steps.push((replay, "after the fix, replay the dead letters first"));
-    }
-
-    let unpark_one = match first.stream_id {
-        Some(stream) => command!("unpark --table outbox --stream {stream}"),
-        None => command!("unpark {} --table outbox", first.message_id),
+    let (rows, purpose) = if first.awaits_only_fix() {
+        let rows = Vec::from_iter(parked.iter().filter(|row| row.awaits_only_fix()));
+        (
+            rows,
+            "after the fix, send one stream, and check that it arrives",
+        )
+    } else {
+        (vec![first], "after the fix, send it, but ask first")
     };
-    steps.push((
-        unpark_one,
-        "after the fix, send one stream, and check that it arrives",
-    ));
 
-    let lane = |row: &ParkedRejection| row.stream_id.unwrap_or(row.message_id);
-    rows.retain(|row| lane(row) != lane(first));
-    let by_error = command!("unpark --table outbox --error-matches '{LASTING_REJECTION}'");
-    let purpose = "if it has arrived, send the rest";
-    match rows.len() {
-        0 => {}
-        _ if !has_other_parks => steps.push((by_error, purpose)),
-        1..=MAX_LISTED_IDS => {
-            let ids = Vec::from_iter(rows.iter().map(|row| row.message_id.to_string())).join(" ");
-            steps.push((command!("unpark {ids} --table outbox"), purpose));
+    let mut seen = BTreeSet::new();
+    let letters = rows.iter().flat_map(|row| &row.dead_letter_ids).copied();
+    let letters = Vec::from_iter(letters.filter(|id| seen.insert(*id)));
+    let ids = join_ids(letters.iter().copied());
+    let replay = command!("replay {ids} --table outbox --allow-lossy");
+    let mut steps = match letters.len() {
+        0 => Vec::new(),
+        1..=MAX_LISTED_IDS => vec![(
+            replay,
+            "after the fix, replay all these first, or they will be overtaken",
+        )],
+        _ => {
+            return vec![(
+                replay,
+                "after the fix, replay these, and come back here for the next ones",
+            )];
         }
-        _ => steps.push((
-            by_error,
-            "if it has arrived, send the rest (--yes would also end other people's parks)",
-        )),
-    }
+    };
+
+    let (one, rest): (Vec<_>, Vec<_>) =
+        rows.into_iter().partition(|row| row.lane() == first.lane());
+    steps.push((unpark(&one), purpose));
+    steps.extend(send_rest(&rest, parked));
     steps
 }
 
-/// Selects by a filter, which leaves other people's holds alone.
-fn replay_dead_letters(rows: &[&ParkedRejection]) -> Option<SuggestedCommand> {
-    let since = rows.iter().filter_map(|row| row.dead_letter_since).min()?;
-    let streams: BTreeSet<Uuid> = rows
-        .iter()
-        .filter_map(|row| row.dead_letter_since.and(row.stream_id))
-        .collect();
+fn send_rest(rest: &[&ParkedRejection], parked: &[ParkedRejection]) -> Option<Step> {
+    let park = rest.first()?.protected_by?;
+    let is_whole_park = rest.iter().all(|row| row.protected_by == Some(park))
+        && !parked
+            .iter()
+            .any(|row| row.protected_by == Some(park) && row.has_withheld_letter);
 
-    let filter = if streams.len() <= MAX_LISTED_IDS {
-        Vec::from_iter(streams.iter().map(|id| format!("--stream {id}"))).join(" ")
+    let command = if parked.iter().all(ParkedRejection::awaits_only_fix) {
+        command!("unpark --table outbox --error-matches '{LASTING_REJECTION}'")
+    } else if rest.len() <= MAX_LISTED_IDS {
+        unpark(rest)
+    } else if is_whole_park {
+        command!("undo {park}")
     } else {
-        format!("--since {}", since.rfc3339_seconds())
+        return Some((
+            unpark(rest),
+            "if it has arrived, send these, and come back here for the next ones",
+        ));
     };
-    Some(command!(
-        "replay --table outbox {filter} --status pending --status held --allow-lossy"
-    ))
+    Some((command, "if it has arrived, send the rest"))
+}
+
+fn unpark(rows: &[&ParkedRejection]) -> SuggestedCommand {
+    let ids = join_ids(rows.iter().map(|row| row.message_id));
+    command!("unpark {ids} --table outbox")
+}
+
+fn join_ids(ids: impl Iterator<Item = Uuid>) -> String {
+    Vec::from_iter(ids.take(MAX_LISTED_IDS).map(|id| id.to_string())).join(" ")
 }
 
 #[cfg(test)]
@@ -170,29 +199,49 @@ mod tests {
         let row = |number| ParkedRejection {
             message_id: Uuid::from_u128(number),
             stream_id: Some(Uuid::from_u128(number + 1000)),
-            is_protective: number > 0,
-            dead_letter_since: Some(Instant::from_pg_micros(0)),
+            protected_by: Some(Uuid::max()),
+            dead_letter_ids: Vec::new(),
+            has_withheld_letter: false,
         };
         (0..count).map(row).collect()
     }
 
-    #[test]
-    fn a_park_with_another_reason_gets_no_steps() {
-        assert!(way_back(&parked(1), None).is_empty());
-        assert!(way_back(&parked(3), Some(Uuid::nil())).is_empty());
+    fn last_command(rows: &[ParkedRejection]) -> String {
+        way_back(rows, None).pop().unwrap().0.line()
     }
 
     #[test]
-    fn one_stream_has_no_rest() {
-        assert_eq!(way_back(&parked(2), None).len(), 2);
+    fn a_park_with_another_reason_gets_a_step_only_on_its_own_screen() {
+        let mut rows = parked(1);
+        rows[0].protected_by = None;
+
+        assert!(way_back(&rows, None).is_empty());
+        assert!(
+            way_back(&rows, Some(Uuid::nil()))[0]
+                .1
+                .contains("ask first")
+        );
     }
 
     #[test]
-    fn many_streams_are_selected_by_filters() {
-        let steps = way_back(&parked(100), None);
+    fn the_rest_never_includes_what_someone_has_withheld() {
+        let mut rows = parked(100);
+        assert!(last_command(&rows).contains("--error-matches"));
 
-        assert!(steps[0].0.line().contains("--since"));
-        assert!(steps[2].0.line().contains("--error-matches"));
-        assert!(steps[2].1.contains("other people's parks"));
+        rows[1].protected_by = None;
+        assert!(last_command(&rows).contains("undo"));
+
+        rows[2].has_withheld_letter = true;
+        let is_named =
+            |index: usize| last_command(&rows).contains(&rows[index].message_id.to_string());
+        assert_eq!([1, 2, 3].map(is_named), [false, false, true]);
+    }
+
+    #[test]
+    fn nothing_is_unparked_before_all_dead_letters_were_named() {
+        let mut rows = parked(2);
+        rows[1].dead_letter_ids = (0..100).map(Uuid::from_u128).collect();
+
+        assert!(last_command(&rows).contains("replay"));
     }
 }

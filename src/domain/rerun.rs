@@ -114,7 +114,8 @@ pub enum LikelyLoss {
 }
 
 impl LikelyLoss {
-    /// Objects to the change, and names the way out.
+    /// Objects to the change, and names the way out. No summary suggests the flag by itself, because
+    /// it is rarely right, and accepts several losses at once.
     pub fn objection(self, dead_letter_id: Uuid, action: ChangeAction) -> Objection {
         match self {
             Self::Receptors => {
@@ -122,11 +123,12 @@ impl LikelyLoss {
                 let message = format!(
                     "An instance that may have tried it is still running, and would complete it \
                      without running its receptors. It has to be on hold until the service has \
-                     been restarted. If it isn't yet, run {hold}."
+                     been restarted. If it isn't yet, run {hold}. To accept the loss instead, use \
+                     {ALLOW_LOSSY}."
                 );
                 Objection::unless(ALLOW_LOSSY, ObjectionCode::ReceptorsSkipped, message)
+                    .with_suggestion(None)
             }
-            // The flag is right only after the fix, so no summary suggests it by itself.
             Self::Publish(rejection) => {
                 let message = rejection.explain_refusal(action);
                 Objection::unless(ALLOW_LOSSY, ObjectionCode::PublishesRejected, message)

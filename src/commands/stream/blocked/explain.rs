@@ -78,14 +78,13 @@ pub async fn run(
         || columns.needs(ColumnLookup::Verdict)
         || verdict_filter.has_client_side_conditions();
 
-    let operator = context.operator().unwrap_or_default();
     let examine = async |tx: &mut ReadTx<'_>| {
         let tables = &filter.tables;
         let mut diagnosis =
             examine(tx, id, search, tables, &verdict_filter, needs_verdicts).await?;
         let mut heads = diagnosis.lanes.iter().filter_map(|it| it.0.subject_row());
         if let Some(head) = heads.find(|head| head.is_rejected_by_broker()) {
-            let parked = rejections::fetch_parked(tx, &operator).await?;
+            let parked = rejections::fetch_parked(tx).await?;
             diagnosis.way_back = way_back_steps(&parked, Some(head.message_id), &diagnosis.service);
         }
         if filter.fail_if_found {

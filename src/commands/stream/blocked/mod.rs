@@ -29,7 +29,6 @@ use crate::domain::diagnosis::{
 };
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::Judgement;
-use crate::domain::postponement::Operator;
 use crate::domain::rejection::{
     PARK_PURPOSE, POSSIBLE_LOSS, ParkedRejection, describe_rejection, park_rejected,
 };
@@ -157,13 +156,12 @@ impl StreamBlockedArgs {
             tables_with_unindexed_rows: None,
         };
 
-        let is_for_people = context.console.layout().is_human_readable();
         let conditions = with_tenant(self.conditions, self.tenant);
         let mut list = BlockedStreams {
             filter,
             conditions,
             verdict_filter,
-            operator: is_for_people.then(|| context.operator().unwrap_or_default()),
+            shows_steps: context.console.layout().is_human_readable(),
             ..BlockedStreams::default()
         };
 
@@ -207,8 +205,7 @@ struct BlockedStreams {
     rejected_services: BTreeSet<String>,
     /// The rows that are parked with such an error, by service.
     parked_rejections: BTreeMap<String, Vec<ParkedRejection>>,
-    /// The operator, whose own parks the steps may end. It is `None` if no steps are shown.
-    operator: Option<Operator>,
+    shows_steps: bool,
     /// The first stuck lane that was shown, or else the first lane.
     worst_shown: Option<ShownLane>,
 }
@@ -493,11 +490,11 @@ impl listing::PagedList for BlockedStreams {
             .collect();
         if heads.iter().any(|head| head.is_losing_messages(tx.now())) {
             self.rejected_services.insert(service.clone());
-        } else if let Some(operator) = &self.operator
+        } else if self.shows_steps
             && after.is_none()
             && heads.iter().any(|head| head.is_rejected_by_broker())
         {
-            let parked = rejections::fetch_parked(tx, operator).await?;
+            let parked = rejections::fetch_parked(tx).await?;
             self.parked_rejections.insert(service.clone(), parked);
         }
         let needs_verdicts =

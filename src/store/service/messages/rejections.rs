@@ -1,6 +1,5 @@
 //! Looks for signs that RabbitMQ rejects the service's publishes (facts §18.9).
 
-use crate::domain::postponement::Operator;
 use crate::domain::rejection::{ParkedRejection, Rejection};
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
@@ -20,8 +19,9 @@ columns!(Rejection {
 columns!(ParkedRejection {
     message_id,
     stream_id,
-    is_protective,
-    dead_letter_since
+    protected_by,
+    dead_letter_ids,
+    has_withheld_letter
 });
 
 /// Finds a message whose error shows a rejection that may not have been fixed yet.
@@ -38,15 +38,10 @@ pub fn query(tx: &ReadTx<'_>) -> Statement {
 }
 
 /// Lists the parked rows that have such an error, oldest first.
-pub async fn fetch_parked(
-    tx: &mut ReadTx<'_>,
-    operator: &Operator,
-) -> Result<Vec<ParkedRejection>> {
+pub async fn fetch_parked(tx: &mut ReadTx<'_>) -> Result<Vec<ParkedRejection>> {
     let capabilities = tx.capabilities();
-    let role = operator.required_role(&capabilities.session_role);
+
     let query = statement_if(capabilities.has_dead_letters(), PARKED)
-        .param("service", capabilities.service.clone())
-        .param("actor", operator.name.clone())
-        .param("role", role.map(str::to_owned));
+        .param("service", capabilities.service.clone());
     tx.fetch_all("read the parked messages", query).await
 }

@@ -220,7 +220,7 @@ const NO_SCHEDULE_CHANGES: &str = "
     WHERE false";
 const NO_LETTER_DECISIONS: &str = "
     SELECT NULL::uuid AS dead_letter_id, NULL::int AS position, NULL::text AS actor,
-           NULL::text AS role, NULL::jsonb AS covered
+           NULL::text AS role, NULL::jsonb AS covered, NULL::uuid AS operation_id
     WHERE false";
 const NO_RELEASES: &str = "
     SELECT NULL::uuid AS message_id, NULL::uuid AS stream_id, NULL::text AS action,

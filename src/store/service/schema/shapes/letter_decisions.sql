@@ -1,6 +1,6 @@
 -- The details of the decisions on each dead letter that only the audit log has: the actor's role, and the postponement
 -- that a hold has covered. An unhold that has restored a postponement reports the actor and role of that postponement.
-SELECT i.dead_letter_id,
+SELECT i.dead_letter_id, i.operation_id,
        -- Each decision adds to the notes. The times of operations can't order them, because operations may overlap.
        coalesce(length(i.before ->> 'operator_notes'), 0) AS position,
        CASE WHEN o.action = 'unhold' THEN i.after #>> '{restored,actor}' ELSE o.actor END AS actor,
