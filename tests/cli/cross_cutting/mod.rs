@@ -40,6 +40,7 @@ pub mod rerun;
 mod result_check;
 mod roles;
 mod round_trips;
+mod scripts;
 mod service_health;
 mod short_ids;
 mod side_effects;
