@@ -17,6 +17,7 @@ use crate::domain::saga::need::{NeedKind, UNFINISHED_COMPENSATION};
 use crate::domain::saga::repair::{
     NextRepairStep, RepairProposal, RepairState, is_nothing_captured,
 };
+use crate::domain::saga::stuck::MAX_EXCUSED_DELAY;
 use crate::domain::saga::{SagaDefinition, UnlistedState};
 
 const MAX_NAMED_SAGAS: usize = 5;
@@ -229,6 +230,8 @@ enum Setback {
     /// It has been made, but the probes have been inconclusive for too long.
     Unconfirmed,
     Refused,
+    /// The job has been waiting for too long, for example because the saga is never quiet.
+    EndlessWait,
     SilentProbe(String),
     /// What it needs because of one of its messages, and why.
     Message(String),
@@ -265,7 +268,13 @@ impl Setback {
             return Some(Self::SilentProbe(probe.clone()));
         }
 
+        let is_long_overdue = case
+            .overdue_since
+            .is_some_and(|since| since.saturating_add(MAX_EXCUSED_DELAY) < known.at);
         match (&case.need, &case.proposal) {
+            (_, Some(RepairProposal::Wait(_))) if is_long_overdue && case.open_repair.is_none() => {
+                Some(Self::EndlessWait)
+            }
             (Some(need), _) if need.kind == NeedKind::Time => None,
             (Some(need), _) => Some(Self::Message(need.explanation())),
             (None, Some(RepairProposal::Human(why))) => Some(Self::Anomaly(why.clone())),
@@ -292,6 +301,10 @@ impl Setback {
                     .to_owned()
             }
             Self::Refused => "a decision, because its repair was refused".to_owned(),
+            Self::EndlessWait => {
+                "a decision, because it is more than a day overdue, and still isn't quiet"
+                    .to_owned()
+            }
             Self::SilentProbe(probe) => {
                 format!("a decision, because the probe {probe} gave no answer")
             }

@@ -103,9 +103,9 @@ impl SagaNeed {
             return need;
         }
 
-        let reasons = definition.judge(saga, now).unwrap_or_default().reasons;
+        let judgement = definition.judge(saga, now).unwrap_or_default();
         // If its messages are never known, that would be all that a list says about any saga.
-        let symptom = reasons.into_iter().rfind(|reason| {
+        let symptom = judgement.reasons.into_iter().rfind(|reason| {
             reason.criterion == StuckCriterion::State || definition.messages.is_none()
         });
         let abandoned = activity
@@ -128,6 +128,11 @@ impl SagaNeed {
                 (NeedKind::Compensation, "its compensation failed".to_owned())
             } else if status == SagaStatus::Compensating {
                 (NeedKind::Decision, UNFINISHED_COMPENSATION.to_owned())
+            } else if judgement.is_endless {
+                (
+                    NeedKind::Decision,
+                    "it keeps changing, but never ends".to_owned(),
+                )
             } else if let Some(probed) = probed {
                 probed_at = Some(probed.at);
                 probed.need()
@@ -146,7 +151,7 @@ impl SagaNeed {
                 (NeedKind::Decision, "nothing is queued for it".to_owned())
             };
         Self {
-            is_left_to_person: activity.doubt.is_some(),
+            is_left_to_person: activity.doubt.is_some() || judgement.is_endless,
             probed_at,
             ..Self::without_message(kind, reason, status)
         }

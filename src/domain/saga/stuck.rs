@@ -3,12 +3,17 @@
 //! A lost event leaves no error behind, so the criteria look for missing progress. A slow saga that
 //! makes progress is not stuck.
 
+use std::time::Duration;
+
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 
 /// The built-in invariant of a saga that is past its deadline, without the name of the saga.
 pub const PAST_DEADLINE: &str = "past-deadline";
+/// For how long after its SLA a saga goes unreported because it keeps changing. A saga that polls
+/// never stops changing.
+pub const MAX_EXCUSED_DELAY: Duration = Duration::from_hours(24);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
@@ -47,16 +52,21 @@ pub struct SagaJudgement {
     pub reasons: Vec<StuckReason>,
     /// The saga is past its SLA, but still makes progress.
     pub is_slow: bool,
+    /// The saga has been slow for more than [`MAX_EXCUSED_DELAY`]. It is then reported as stuck, but
+    /// not repaired.
+    pub is_endless: bool,
     /// The criteria for which the row lacks data.
     pub unknown_criteria: Vec<StuckCriterion>,
 }
 
 impl SagaJudgement {
-    /// Whether the saga is stuck past its deadline or its SLA.
+    /// Whether the saga is stuck past its deadline or its SLA, and no progress excuses that.
     pub fn is_late(&self) -> bool {
-        self.reasons
-            .iter()
-            .any(|reason| reason.criterion == StuckCriterion::Age)
+        !self.is_endless
+            && self
+                .reasons
+                .iter()
+                .any(|reason| reason.criterion == StuckCriterion::Age)
     }
 
     /// The earliest time from which the saga is stuck by any criterion.
@@ -109,8 +119,10 @@ impl SagaDefinition {
             (self.no_progress_limit, saga.last_progress_at())
             && last_progress_at.saturating_add(limit) >= now
         {
-            judgement.is_slow = true;
-        } else {
+            judgement.is_endless = sla_ends_at.saturating_add(MAX_EXCUSED_DELAY) < now;
+            judgement.is_slow = !judgement.is_endless;
+        }
+        if !judgement.is_slow {
             judgement.reasons.push(StuckReason {
                 criterion: StuckCriterion::Age,
                 why: format!(
@@ -178,8 +190,6 @@ pub fn elapsed_suffix(now: Instant, since: Instant) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
     use crate::domain::saga::checkout_definition;
 
@@ -225,6 +235,15 @@ mod tests {
             criteria_met(&saga("ON_HOLD", ago(40), ago(20))),
             ["age", "progress", "state"]
         );
+    }
+
+    #[test]
+    fn progress_excuses_a_saga_for_a_day_but_always_prevents_its_repair() {
+        assert_eq!(criteria_met(&saga("PAID", ago(1469), ago(1))), [""; 0]);
+
+        let polling = saga("PAID", ago(1471), ago(1));
+        assert_eq!(criteria_met(&polling), ["age"]);
+        assert_eq!(checkout_definition().overdue_since(&polling, NOW), None);
     }
 
     #[test]

@@ -20,7 +20,7 @@ pub use self::facts::{RepairFacts, StepAnswer, StepFacts};
 pub use self::rejection::{RepairRejection, SagaPosition};
 pub use self::sum::{CAPTURED, holds_money, is_nothing_captured};
 use super::call::ProbeAnswer;
-use super::stuck::StuckCriterion;
+use super::stuck::{SagaJudgement, StuckCriterion};
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::instant::Instant;
 use crate::base::sentences::list_in_prose;
@@ -397,7 +397,7 @@ impl SagaDefinition {
     /// When an unfinished saga became overdue, allowing for the settle time. `None` if it is not
     /// known to be overdue.
     pub fn overdue_since(&self, saga: &Saga, now: Instant) -> Option<Instant> {
-        let judgement = self.judge(saga, now)?;
+        let judgement = self.judge(saga, now).filter(SagaJudgement::is_late)?;
         let age = judgement
             .reasons
             .into_iter()
