@@ -80,26 +80,6 @@ items:
 
   - apiVersion: batch/v1
     kind: CronJob
-    metadata: { name: whizbang-quiet-sagas }
-    spec:
-      schedule: "0 1 * * *"
-      suspend: true
-      # Without this, removing `suspend` starts the last missed run at once.
-      startingDeadlineSeconds: 600
-      concurrencyPolicy: Forbid
-      jobTemplate:
-        spec:
-          backoffLimit: 0
-          activeDeadlineSeconds: 3600
-          template:
-            spec:
-              <<: *pod
-              containers:
-                - <<: *container
-                  args: [runbook, /etc/whizbang/quiet-sagas.toml, --profile, jobs]
-
-  - apiVersion: batch/v1
-    kind: CronJob
     metadata: { name: whizbang-repair-sagas }
     spec:
       schedule: "30 2 * * *"
@@ -122,7 +102,7 @@ items:
     kind: CronJob
     metadata: { name: whizbang-confirm-repairs }
     spec:
-      schedule: "45 2 * * *"
+      schedule: "45 * * * *"
       suspend: true
       # Without this, removing `suspend` starts the last missed run at once.
       startingDeadlineSeconds: 600
