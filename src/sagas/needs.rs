@@ -191,7 +191,7 @@ pub fn suggest_step(
         _ if need.kind == NeedKind::Time => (command!("saga probe {id}"), ASK_PARTICIPANTS),
         SagaStatus::CompensationFailed if definition.compensate.is_some() => (
             command!("saga compensate {id} --again"),
-            "retry it, once its error is fixed",
+            "retry it, if no refund is on its way",
         ),
         SagaStatus::Compensating => (command!("saga probe {id}"), ASK_PARTICIPANTS),
         _ if is_automatic => (

@@ -66,6 +66,17 @@ pub(super) async fn find(
         policy = open[0].repair.parse::<RepairPolicy>().ok();
     }
 
+    // A refund also counts as failed if it is merely slow.
+    if need.status == SagaStatus::CompensationFailed
+        && need.message.is_none()
+        && !definition.probes.is_empty()
+    {
+        let probe = command!("saga probe {}", quote(&saga.saga_id));
+        steps.push(NextStep::new(
+            &probe,
+            "see whether it has taken effect since",
+        ));
+    }
     steps.extend(needs::suggest_step(definition, saga, &need, policy));
     steps.extend(needs::suggest_decisions(&need));
     steps.extend(probe);
