@@ -5,7 +5,8 @@
 //! return when the time comes, or when a change releases that row.
 //!
 //! The mark is in the row itself, so that every operator can tell such a row from a parked one, and
-//! the service removes it with its next lease.
+//! the service removes it with its next lease. The schedule stays, so it ends in
+//! [`SET_ASIDE_MICROS`], which shows that it never was the row's own.
 //!
 //! Newer events overtake projection items that are set aside, so that is done only from 200, when
 //! their queue would otherwise stop. The events behind a parked inbox event stay leased. If there
@@ -27,6 +28,15 @@ pub const SMALLEST_WINDOW: i64 = 8;
 pub const USUAL_WINDOW: i64 = 200;
 /// The number of places to which the window can grow. No table shows its current size.
 pub const LARGEST_WINDOW: i64 = 8_000;
+
+/// The microseconds of the schedule of a row that was set aside. The number is arbitrary.
+pub const SET_ASIDE_MICROS: i64 = 731_417;
+
+/// Whether a row got this schedule by being set aside. One in a million other schedules looks the
+/// same, so this only affects how long a row is said to have waited.
+pub fn is_aside_schedule(time: Instant) -> bool {
+    time.to_pg_micros().rem_euclid(1_000_000) == SET_ASIDE_MICROS
+}
 
 /// The number of blocked rows in a queue from which a change sets followers aside.
 ///

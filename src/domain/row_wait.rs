@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use super::backoff::{REPEATED_FAILURE, RetryCounter, total_delay};
+use super::claim_window::is_aside_schedule;
 use super::postponement::{Postponement, PostponementKind};
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
@@ -45,11 +46,12 @@ impl RowWait {
         } else {
             None
         };
+        let own_schedule = row.own_schedule().filter(|it| !is_aside_schedule(*it));
         let is_due = row.scheduled_for <= Some(now);
 
         let mut wait = Self {
             postponement: Postponement::of_row(row, recorded.postponement, now),
-            due_since: is_due.then(|| latest(queued_at, row.own_schedule().max(freed_at))),
+            due_since: is_due.then(|| latest(queued_at, own_schedule.max(freed_at))),
             failing_since: None,
         };
         if wait.is_backing_off() || is_due && !wait.is_late(now) {

@@ -11,6 +11,8 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::housekeeping::{advance_clock, age_messages};
+use crate::support::living_service::LivingService;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
@@ -542,4 +544,32 @@ async fn the_all_clear_mentions_order_only_if_it_may_be_lost(db: TestDatabase) {
             "{all_clear}"
         );
     }
+}
+
+#[suite::test(era(S))]
+async fn check_stays_critical_beside_a_poison_message(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let head = Row::outbox()
+        .failed(TIMEOUT)
+        .attempts(7)
+        .scheduled_in("20s");
+    let head = db.insert(head.stream(stream).at("-36m")).await;
+    db.insert(Row::outbox().stream(stream).at("-35m")).await;
+    let mut service = LivingService::start(&db).await;
+    service.timing_out.insert(head);
+
+    // The breaker runs every minute. `check` runs every five, here just after the worker's retry.
+    for minute in 0..=5 {
+        Whizbang::new(&db)
+            .args(["runbook", BREAKER])
+            .run()
+            .expect_status(0);
+        advance_clock(&db, "1 minute").await;
+        age_messages(&db, "1 minute").await;
+        service.work().await;
+        if minute % 5 == 0 {
+            run(&db, "check oldest").expect_status(2);
+        }
+    }
+    assert!(service.ran.is_empty());
 }

@@ -22,7 +22,7 @@ use super::capabilities::Capabilities;
 use crate::domain::backoff::{MAX_DELAY, MAX_RETRY_WAIT, REPEATED_FAILURE};
 use crate::domain::change::{ChangeAction, MessageEffect};
 use crate::domain::circuit_breaker::renewal;
-use crate::domain::claim_window::SET_ASIDE_MARK;
+use crate::domain::claim_window::{SET_ASIDE_MARK, SET_ASIDE_MICROS};
 use crate::domain::diagnosis::cause::USUAL_WAIT;
 use crate::domain::error_text::{LASTING_REJECTION, MAX_CHARS_READ, RECEPTOR_FAILURE};
 use crate::domain::failure_reason::FailureReason;
@@ -175,6 +175,7 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "late_after" => |_, _| Some(format!("interval '{} s'", LATE_AFTER.as_secs())),
         "hold_instance" => |_, _| Some(format!("uuid '{HOLD_INSTANCE}'")),
         "aside_hold_instance" => |_, _| Some(format!("uuid '{ASIDE_HOLD_INSTANCE}'")),
+        "aside_micros" => |_, _| Some(SET_ASIDE_MICROS.to_string()),
         "aside_mark" => |_, _| Some(format!("timestamptz '{}'", SET_ASIDE_MARK.rfc3339())),
         "recovery_follows_message" => |_, it| Some(it.recovery_follows_message.to_string()),
         "reveals_damaging_retries" => |_, it| Some(it.reveals_damaging_retries.to_string()),

@@ -17,10 +17,15 @@ may_keep_failing($row) :=
     has_failed($row) AND $row.tries >= repeated_failure()
     AND $row.scheduled_for BETWEEN now() - late_after() AND now() + max_retry_wait();
 
+-- The schedule of a row that is set aside until this time. It is less than a second earlier (domain/claim_window.rs).
+aside_schedule($time) :=
+    date_trunc('second', $time - aside_micros() * interval '1 microsecond') + aside_micros() * interval '1 microsecond';
+
 -- Since when a row that is due has waited, as far as the row itself shows. Its backoff, park or schedule was no delay,
 -- but the time for which it was set aside was.
 due_since($row) :=
-    CASE WHEN $row.scheduled_for <= now() AND NOT has_aside_mark($row) THEN greatest($row.created_at, $row.scheduled_for)
+    CASE WHEN $row.scheduled_for <= now() AND NOT has_aside_mark($row) AND $row.scheduled_for <> aside_schedule($row.scheduled_for)
+         THEN greatest($row.created_at, $row.scheduled_for)
          ELSE $row.created_at
     END;
 

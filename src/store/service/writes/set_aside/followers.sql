@@ -12,7 +12,7 @@ WITH line AS (
         PARTITION BY r.stream_id, r.perspective_name ORDER BY r.place GROUPS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
     )
 )
-SELECT l.id, l.stream_id, l.is_set_aside, l.until
+SELECT l.id, l.stream_id, l.is_set_aside, aside_schedule(l.until) AS until
 FROM line AS l
-WHERE l.is_due AND l.until IS NOT NULL OR l.is_set_aside AND l.until IS DISTINCT FROM l.scheduled_for
+WHERE l.is_due AND l.until IS NOT NULL OR l.is_set_aside AND aside_schedule(l.until) IS DISTINCT FROM aside_schedule(l.scheduled_for)
 ORDER BY l.stream_id, l.place DESC
