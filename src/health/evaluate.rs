@@ -105,6 +105,8 @@ pub struct CheckResult {
     pub command: String,
     /// What needs attention if the state is not OK.
     pub advice: Option<CheckAdvice>,
+    /// See [`CheckReading::covered_by`].
+    pub covered_by: Option<&'static str>,
     /// The error's status if the check could not run.
     pub error_status: Option<ExitStatus>,
     /// The acknowledgement that currently silences this check.
@@ -133,6 +135,7 @@ impl CheckResult {
             message: error.message_with_causes(),
             command: "doctor".to_owned(),
             advice: None,
+            covered_by: None,
         });
 
         let measured: Vec<Measurement> = check
@@ -162,6 +165,7 @@ impl CheckResult {
             message: reading.message,
             command: reading.command,
             advice: reading.advice,
+            covered_by: reading.covered_by,
             error_status: failed,
             acknowledgement: None,
             is_partial: false,
@@ -181,6 +185,7 @@ impl CheckResult {
             message: error.message_with_causes(),
             command: "doctor".to_owned(),
             advice: None,
+            covered_by: None,
             error_status: Some(error.status()),
             acknowledgement: None,
             is_partial: false,

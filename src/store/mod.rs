@@ -79,7 +79,7 @@ pub use postgres::catalog::{Capabilities, ServiceBoundary};
 pub use postgres::change::{AuditedTx, CommitMode, OperationSpec};
 pub use postgres::connect::open as open_connection;
 pub use postgres::depth::ReadDepth;
-pub use postgres::failure::{LOCK_TIMEOUT_HINT, describe_without_values};
+pub use postgres::failure::{LOCK_TIMEOUT_HINT, describe_without_values, sqlstate_of};
 pub use postgres::progress::{Backend, ConnectionProgress, TxPhase, UnfinishedWork};
 pub use postgres::query::Query;
 pub use postgres::read::{DecodedRow, ReadTx, UnreadableRow};

@@ -29,6 +29,9 @@ pub(super) fn build(scope: &CheckedScope<'_>, results: &[CheckResult]) -> Alert 
             alert
                 .notes
                 .push(describe_result(result, scope.has_several_services));
+        } else if result.state != CheckState::Ok && is_covered(result, results) {
+            // It hasn't cleared, in case it was posted before.
+            alert.covered.push(key(result, scope));
         } else if result.state != CheckState::Ok {
             alert.problems.push(to_problem(result, scope));
         } else if result.failed_messages.is_some() {
@@ -45,6 +48,15 @@ pub(super) fn build(scope: &CheckedScope<'_>, results: &[CheckResult]) -> Alert 
         }
     }
     alert
+}
+
+/// Whether another result of the same service already reports the problem.
+fn is_covered(result: &CheckResult, results: &[CheckResult]) -> bool {
+    results.iter().any(|other| {
+        Some(other.name) == result.covered_by
+            && (&other.profile, &other.service) == (&result.profile, &result.service)
+            && other.state == CheckState::Critical
+    })
 }
 
 /// Identifies a check's problem across runs.

@@ -136,7 +136,7 @@ pub(super) async fn apply(
         }
         match repaired.call {
             Some(CallOutcome::Succeeded) => failed_call_count = 0,
-            Some(CallOutcome::Failed) => failed_call_count += 1,
+            Some(CallOutcome::Failed(_)) => failed_call_count += 1,
             None => {}
         }
         case.repair_report = Some(repaired);

@@ -104,6 +104,7 @@ fn build_problem(
     let is_only_new = found_matches && repeatable.args != step.args;
     let news = output.map(|it| it.news.clone()).unwrap_or_default();
     AlertProblem {
+        cleared_as: news.headline.map(|_| format!("Step `{name}` failed")),
         details: news.unfinished,
         names: news.subjects,
         key: (!is_only_new).then(|| name.clone()),

@@ -115,7 +115,10 @@ impl Sighting {
             let sighting = sightings.entry(key.clone()).or_insert_with(|| Self {
                 severity: Severity::default(),
                 patience: problem.patience,
-                headline: problem.headline().into_owned(),
+                headline: problem
+                    .cleared_as
+                    .clone()
+                    .unwrap_or_else(|| problem.headline().into_owned()),
                 causes: Some(BTreeSet::new()),
             });
             sighting.add(problem);
@@ -214,6 +217,8 @@ fn mark_news(
                 causes.sort_by_key(|cause| !cause.is_new);
             }
             let has_new_name = problem.names.iter().any(|name| !known.contains_key(name));
+            problem.has_only_shifted =
+                has_new_name && !problem.is_news && problem.names.len() <= known.len();
             problem.is_news |= has_new_name || problem.has_new_cause();
         } else if tracked.is_some_and(|tracked| tracked.status == PostStatus::Posted) {
             // What was posted had no names, so these are new.
@@ -295,6 +300,7 @@ fn observe(
             tracked.closing_note = Some(note.to_owned());
         }
         let is_unchecked = alert.acknowledged.contains(key)
+            || alert.covered.contains(key)
             || alert.unchecked.iter().any(|start| key.starts_with(start));
         match sightings.get(key) {
             Some(sighting) => {

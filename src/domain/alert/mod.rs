@@ -37,6 +37,8 @@ pub struct Alert {
     pub acknowledged: Vec<String>,
     /// The beginnings of the keys of the problems that this run couldn't look for.
     pub unchecked: Vec<String>,
+    /// The keys of the problems that are not listed, because another one says the same.
+    pub covered: Vec<String>,
     /// The problems that are absent, but would be if the service were only retrying the messages.
     pub quiet_failures: Vec<QuietFailures>,
     /// The headlines of the problems that have cleared since the last post.
@@ -80,6 +82,10 @@ pub struct AlertProblem {
     pub patience: Patience,
     /// Whether it is a reason for the post.
     pub is_news: bool,
+    /// Whether it is news only because it concerns other things than before, and no more of them.
+    pub has_only_shifted: bool,
+    /// What its all-clear calls it, if its headline can still be true then.
+    pub cleared_as: Option<String>,
     /// When an earlier run found it, if that run's post failed and this run didn't find it.
     pub unsent_since: Option<Instant>,
     /// How many things are affected, or 0 if that isn't counted.
@@ -148,6 +154,8 @@ impl AlertProblem {
             state,
             patience: Patience::None,
             is_news: false,
+            has_only_shifted: false,
+            cleared_as: None,
             unsent_since: None,
             count: 0,
             names: Vec::new(),

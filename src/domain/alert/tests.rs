@@ -229,6 +229,43 @@ fn only_a_serious_problem_that_is_not_acknowledged_is_repeated() {
 }
 
 #[test]
+fn other_sagas_are_news_but_only_more_are_worse() {
+    let night = |names: &[&str]| {
+        found([AlertProblem {
+            names: names.iter().map(|&name| name.to_owned()).collect(),
+            ..problem("sagas", CheckState::Warning, 0)
+        }])
+    };
+    let time = Instant::from_pg_micros(0);
+    let history = decide(&AlertHistory::default(), &night(&["a", "b"]), time).history;
+
+    for (names, has_only_shifted) in [(&["c"][..], true), (&["a", "b", "c"], false)] {
+        let problem = &decide(&history, &night(names), time).alert.problems[0];
+        assert!(problem.is_news);
+        assert_eq!(problem.has_only_shifted, has_only_shifted);
+    }
+}
+
+#[test]
+fn a_headline_that_moves_to_another_problem_is_not_cleared() {
+    let failure = AlertProblem {
+        cleared_as: Some("The step failed".to_owned()),
+        ..problem("step", CheckState::Critical, 1)
+    };
+    let unfinished = AlertProblem {
+        text: failure.text.clone(),
+        ..problem("unfinished", CheckState::Warning, 1)
+    };
+    let time = Instant::from_pg_micros(0);
+    let history = decide(&AlertHistory::default(), &found([failure]), time).history;
+
+    let next_night = time.saturating_add(Duration::from_hours(24));
+    let alert = decide(&history, &found([unfinished]), next_night).alert;
+
+    assert_eq!(alert.cleared, ["The step failed"]);
+}
+
+#[test]
 fn a_query_that_fails_once_is_not_posted() {
     let unknown = found([AlertProblem {
         patience: Patience::SecondRun,

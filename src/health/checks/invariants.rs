@@ -113,7 +113,12 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     };
 
     if open_count > 0 {
-        let reading = CheckReading::new(values, message, "finding list --state open");
+        let mut reading = CheckReading::new(values, message, "finding list --state open");
+        // The check and the built-in invariant have the same name.
+        let failed = super::compensation_failed::CHECK.name;
+        let is_covered =
+            |check: &LastCheck| check.open == 0 || is_of_saga(&check.invariant, failed);
+        reading.covered_by = last_checks.iter().all(is_covered).then_some(failed);
         return advise(tx, cache, reading, &last_checks).await;
     }
 

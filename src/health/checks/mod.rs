@@ -205,6 +205,8 @@ pub struct CheckReading {
     pub command: String,
     /// What needs attention if the state is not OK.
     pub advice: Option<CheckAdvice>,
+    /// Another check that reports everything that this one has found, so that a post needs only that.
+    pub covered_by: Option<&'static str>,
 }
 
 /// A short description of what needs attention, and the command to start with.
@@ -265,6 +267,7 @@ impl CheckReading {
             message,
             command: command.into(),
             advice: None,
+            covered_by: None,
         }
     }
 

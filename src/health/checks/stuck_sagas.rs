@@ -21,12 +21,16 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let includes_library_sagas = cache.options.include_library_sagas;
     let sagas = cache.sagas(tx).await?;
     let message = counted(sagas.stuck_count, "saga is stuck", "sagas are stuck");
-    let reading = saga_reading(
+    let mut reading = saga_reading(
         sagas,
         sagas.stuck_count,
         message.clone(),
         "saga stuck".to_owned(),
     );
+
+    if sagas.stuck_count == sagas.stuck_and_failed_count && sagas.read_errors.is_empty() {
+        reading.covered_by = Some(super::compensation_failed::CHECK.name);
+    }
 
     // People see the failed compensations on a line of their own, and must not count them twice.
     let advice = match sagas.other_stuck_count() {

@@ -143,6 +143,8 @@ fn describe_news(alert: &Alert, event: AlertEvent) -> String {
     };
     let change = if problem.has_new_cause() {
         ", new failures"
+    } else if problem.has_only_shifted {
+        ", new cases"
     } else if event == AlertEvent::Worse {
         ", getting worse"
     } else if event == AlertEvent::Reminder {

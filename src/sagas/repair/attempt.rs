@@ -95,13 +95,9 @@ impl RepairSession<'_> {
             Ok((effect, started_at)) => {
                 self.judge_effect(context, &effect, started_at, &mut result, prober)
                     .await?;
-                let has_succeeded =
-                    effect == RepairEffect::Made || result.state() == Some(RepairState::Done);
-                result.call = Some(if has_succeeded {
-                    CallOutcome::Succeeded
-                } else {
-                    CallOutcome::Failed
-                });
+                if result.state() == Some(RepairState::Done) {
+                    result.call = Some(CallOutcome::Succeeded);
+                }
 
                 // The effect must be recorded, even if this search fails.
                 let unheld = UnheldMessages::find(context, self.task, &[]).await;
@@ -172,7 +168,11 @@ impl RepairSession<'_> {
         let latest = RepairHistory::fetch(context, task.definition, &self.key.saga_id).await?;
         latest.check_other_plans(task, self.operation)?;
 
-        let effect = effect::apply(context, attempt, call, self.spec).await?;
+        let (effect, failure) = effect::apply(context, attempt, call, self.spec).await?;
+        result.call = Some(match effect {
+            RepairEffect::Made => CallOutcome::Succeeded,
+            _ => CallOutcome::Failed(failure),
+        });
         result.parked_ids = pending.parked_ids;
         Ok((effect, started_at))
     }

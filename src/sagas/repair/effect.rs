@@ -11,16 +11,18 @@ use crate::error::{Error, ExitStatus};
 use crate::sagas::process::{self, CommandResult, Termination};
 use crate::session::context::Context;
 use crate::store::operator::repairs::RepairAttempt;
-use crate::store::{OperationSpec, UnfinishedWork};
+use crate::store::{OperationSpec, UnfinishedWork, sqlstate_of};
 
 /// Runs the effect. A refusal means that nothing was done. An error means that the database is
 /// unreachable.
+///
+/// If the call fails, this also returns how, without anything that the call has printed.
 pub(super) async fn apply(
     context: &mut Context<'_>,
     attempt: RepairAttempt<'_>,
     call: &SagaCall,
     spec: &OperationSpec,
-) -> Result<RepairEffect, RepairStop> {
+) -> Result<(RepairEffect, Option<String>), RepairStop> {
     let progress = context.store.progress();
     let in_effect = Some(UnfinishedWork::RepairInEffect(spec.operation_id));
 
@@ -30,14 +32,16 @@ pub(super) async fn apply(
             Ok(made) => {
                 made?;
                 progress.set_unfinished(in_effect);
-                Ok(RepairEffect::Made)
+                Ok((RepairEffect::Made, None))
             }
             // Only the statement's own failure is specific to this saga. Other errors would block
             // any repair.
             Err(error) if error.status() == ExitStatus::Failed => {
                 let redactor = context.settings.redactor();
                 let why = redactor.redact_text(&error.message_with_causes());
-                Ok(RepairEffect::Failed(why))
+                let code =
+                    sqlstate_of(&error).map(|code| format!("it failed with SQLSTATE {code}"));
+                Ok((RepairEffect::Failed(why), code))
             }
             Err(error) => Err(stop_before_effect(error)),
         },
@@ -50,7 +54,7 @@ pub(super) async fn apply(
             recorded.map_err(stop_before_effect)??;
 
             let result = run_command(context, &command, call.timeout).await;
-            judge_command(context, &result)
+            Ok((judge_command(context, &result)?, result.output.err()))
         }
     }
 }

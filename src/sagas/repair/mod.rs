@@ -59,12 +59,12 @@ pub struct RepairReport {
     pub is_nothing_captured: bool,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub enum CallOutcome {
     /// It reported success, or the probes show that it took effect.
     Succeeded,
-    /// It reported a failure, or timed out.
-    Failed,
+    /// It reported a failure, or timed out. The clause says how, and is safe to post.
+    Failed(Option<String>),
 }
 
 /// Makes an attempt at the repair of operation `spec`, which is stored first if it is new.

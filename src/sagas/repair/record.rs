@@ -149,7 +149,7 @@ impl AttemptResult {
             state: self.state(),
             outcome: build_outcome(task, key, self),
             is_open: false,
-            call: self.call,
+            call: self.call.clone(),
             is_nothing_captured: is_nothing_captured(&self.after),
         }
     }

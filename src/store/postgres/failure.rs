@@ -113,6 +113,11 @@ pub fn describe_without_values(error: &Error) -> String {
     }
 }
 
+pub fn sqlstate_of(error: &Error) -> Option<&str> {
+    let cause = std::error::Error::source(error)?.downcast_ref::<ServerError>()?;
+    Some(&cause.code)
+}
+
 /// Whether our schema refused a change because it needs an approver.
 pub fn needs_approver(error: &Error) -> bool {
     has_sqlstate(error, NEEDS_APPROVER)

@@ -394,3 +394,33 @@ async fn a_paid_order_in_an_unlisted_state_is_news_after_a_cart(db: TestDatabase
 
     assert_eq!(team.run_job("a paid order", &with_running(), JOB).len(), 1);
 }
+
+#[suite::test(era(S))]
+async fn a_failed_call_is_one_problem_whose_post_quotes_nothing(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    insert_sagas::<1>(&db).await;
+    let config = prompt_config().replace(REFUND, "SELECT ('secret' || $1 || $2)::int");
+
+    let problems = team.run_job("the job", &config, JOB);
+    let post = problems[0].to_string();
+    assert!(
+        post.contains("SQLSTATE 22P02") && !post.contains("secret"),
+        "{post}"
+    );
+
+    let check = ["check", "compensation-failed", "stuck-sagas", "invariants"];
+    assert_eq!(team.run("check", &config, &check).len(), 1);
+}
+
+#[suite::test(era(S))]
+async fn an_order_that_keeps_polling_is_reported_but_not_refunded(db: TestDatabase) {
+    insert_sagas::<1>(&db).await;
+    db.execute(
+        "UPDATE checkouts
+         SET started_at = now() - interval '4 days', updated_at = now(), deadline = NULL",
+    )
+    .await;
+
+    run(&db, &prompt_config(), "check stuck-sagas").expect_status(1);
+    assert!(run_job(&db, &prompt_config()).await.is_empty());
+}

@@ -19,6 +19,8 @@ use crate::domain::saga::repair::{
 };
 use crate::domain::saga::stuck::MAX_EXCUSED_DELAY;
 use crate::domain::saga::{SagaDefinition, UnlistedState};
+use crate::invocation::suggest::{command, quote};
+use crate::sagas::repair::CallOutcome;
 
 const MAX_NAMED_SAGAS: usize = 5;
 /// What a run says if [`Reconciliation::has_stopped`] is set.
@@ -143,8 +145,8 @@ impl RefundProgress {
 }
 
 /// Names the sagas with the most money, and counts the others.
-fn add_setbacks(news: &mut StepNews, mut setbacks: Vec<(&SagaCase, Setback)>) {
-    setbacks.sort_by(|(a, _), (b, _)| compare_money(b, a));
+fn add_setbacks(news: &mut StepNews, setbacks: Vec<(&SagaCase, Setback)>) {
+    let setbacks = largest_first(setbacks);
     for (case, setback) in setbacks.iter().take(MAX_NAMED_SAGAS) {
         let money = money_at_stake(case).map(|sum| format_money(sum, currency_of(case)));
         let money = money.map(|money| format!(" ({money})"));
@@ -154,6 +156,7 @@ fn add_setbacks(news: &mut StepNews, mut setbacks: Vec<(&SagaCase, Setback)>) {
             money.unwrap_or_default(),
             setback.describe()
         ));
+        news.unfinished.extend(describe_failed_call(case));
     }
 
     let others = Vec::from_iter(setbacks.iter().skip(MAX_NAMED_SAGAS).map(|(case, _)| *case));
@@ -215,7 +218,30 @@ fn currency_of(case: &SagaCase) -> Option<&str> {
     case.saga.as_ref()?.currency.as_deref()
 }
 
-/// No exchange rates are known, so this compares the bare numbers.
+fn describe_failed_call(case: &SagaCase) -> Option<String> {
+    let CallOutcome::Failed(Some(how)) = case.repair_report.as_ref()?.call.as_ref()? else {
+        return None;
+    };
+    let show = command!("saga show {}", quote(&case.saga_id));
+    Some(format!(
+        "The job made its call, but {how}. {show} has the error."
+    ))
+}
+
+/// Takes the largest saga of each currency in turn, because no exchange rates are known.
+fn largest_first(mut setbacks: Vec<(&SagaCase, Setback)>) -> Vec<(&SagaCase, Setback)> {
+    setbacks.sort_by(|(a, _), (b, _)| compare_money(b, a));
+
+    let mut counts = BTreeMap::<_, usize>::new();
+    let mut turns = BTreeMap::<_, Vec<_>>::new();
+    for (case, setback) in setbacks {
+        let turn = counts.entry(currency_of(case)).or_default();
+        turns.entry(*turn).or_default().push((case, setback));
+        *turn += 1;
+    }
+    turns.into_values().flatten().collect()
+}
+
 fn compare_money(a: &SagaCase, b: &SagaCase) -> Ordering {
     let [a, b] = [a, b].map(|case| money_at_stake(case).unwrap_or(Amount::ZERO));
     a.exceeds(b).cmp(&b.exceeds(a))
@@ -313,3 +339,6 @@ impl Setback {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;
