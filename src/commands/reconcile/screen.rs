@@ -201,6 +201,7 @@ fn headline(kind: &str, cases: &[SagaCase], intent: RepairIntent, is_complete: b
     });
     let repaired = select(|standing| matches!(standing, CaseStanding::Repaired(_)));
 
+    let early_count = proposed.iter().filter(|case| case.is_early).count();
     let are_all_waiting = select(|standing| standing == CaseStanding::Waiting).len() == cases.len();
 
     match intent {
@@ -210,6 +211,10 @@ fn headline(kind: &str, cases: &[SagaCase], intent: RepairIntent, is_complete: b
         RepairIntent::Propose if proposed.is_empty() => {
             format!("{problems} None can be repaired automatically.")
         }
+        RepairIntent::Propose if early_count > 0 => format!(
+            "{problems} {} can be repaired, but {early_count} may be in progress.",
+            proposed.len()
+        ),
         RepairIntent::Propose => format!("{problems} {} can be repaired.", proposed.len()),
         RepairIntent::Refuse => format!("{problems} Nothing was repaired."),
         RepairIntent::Apply if repaired.is_empty() => {

@@ -73,6 +73,9 @@ impl Player {
         let is_document = line.starts_with("message report") || line.ends_with("--payload");
         assert!(fits || is_document, "{}", self.transcript);
 
+        if output.stdout.contains("7 can be repaired") {
+            output.assert_stdout_contains("may be in progress");
+        }
         for id in line.split(' ').filter(|word| is_short_id(word)) {
             assert!(output.stdout.contains(id), "{}", self.transcript);
         }
