@@ -37,7 +37,7 @@ pub const UNLESS_FIXED: &str = "Unless the permission or the exchange and its bi
 pub const RETRY_ADVICE: &str = "Until the broker is fixed, a retry can lose messages.";
 
 /// What [`park_rejected`] is for.
-pub const PARK_PURPOSE: &str = "protect these messages until the fix";
+pub const PARK_PURPOSE: &str = "protect these messages, unless the broker has been fixed";
 
 /// The alarm, for a list that may not show the error.
 pub fn describe_rejection() -> String {
@@ -95,13 +95,13 @@ pub struct ParkedRejection {
     pub protected_by: Option<Uuid>,
     /// The open outbox dead letters of its stream.
     pub dead_letter_ids: Vec<Uuid>,
-    /// Whether someone has held or promoted one of those for a reason of their own.
-    pub has_withheld_letter: bool,
+    /// One of those that someone has held or promoted for a reason of their own.
+    pub withheld_letter_id: Option<Uuid>,
 }
 
 impl ParkedRejection {
     fn awaits_only_fix(&self) -> bool {
-        self.protected_by.is_some() && !self.has_withheld_letter
+        self.protected_by.is_some() && self.withheld_letter_id.is_none()
     }
 
     fn lane(&self) -> Uuid {
@@ -118,12 +118,24 @@ type Step = (SuggestedCommand, &'static str);
 /// The steps name ids where a filter could match what someone has parked or held on purpose.
 pub fn way_back(parked: &[ParkedRejection], trial: Option<Uuid>) -> Vec<Step> {
     let is_trial = |row: &&ParkedRejection| match trial {
-        Some(id) => row.message_id == id && !row.has_withheld_letter,
+        Some(id) => row.message_id == id,
         None => row.awaits_only_fix(),
     };
     let Some(first) = parked.iter().find(is_trial) else {
         return Vec::new();
     };
+    if let Some(letter) = first.withheld_letter_id {
+        return vec![
+            (
+                command!("dlq show {letter}"),
+                "see who is holding back a dead letter of this stream",
+            ),
+            (
+                unpark(&[first]),
+                "after the fix, send the stream without it, but ask first",
+            ),
+        ];
+    }
     let (rows, purpose) = if first.awaits_only_fix() {
         let rows = Vec::from_iter(parked.iter().filter(|row| row.awaits_only_fix()));
         (
@@ -165,7 +177,7 @@ fn send_rest(rest: &[&ParkedRejection], parked: &[ParkedRejection]) -> Option<St
     let is_whole_park = rest.iter().all(|row| row.protected_by == Some(park))
         && !parked
             .iter()
-            .any(|row| row.protected_by == Some(park) && row.has_withheld_letter);
+            .any(|row| row.protected_by == Some(park) && !row.awaits_only_fix());
 
     let command = if parked.iter().all(ParkedRejection::awaits_only_fix) {
         command!("unpark --table outbox --error-matches '{LASTING_REJECTION}'")
@@ -201,7 +213,7 @@ mod tests {
             stream_id: Some(Uuid::from_u128(number + 1000)),
             protected_by: Some(Uuid::max()),
             dead_letter_ids: Vec::new(),
-            has_withheld_letter: false,
+            withheld_letter_id: None,
         };
         (0..count).map(row).collect()
     }
@@ -231,7 +243,7 @@ mod tests {
         rows[1].protected_by = None;
         assert!(last_command(&rows).contains("undo"));
 
-        rows[2].has_withheld_letter = true;
+        rows[2].withheld_letter_id = Some(Uuid::nil());
         let is_named =
             |index: usize| last_command(&rows).contains(&rows[index].message_id.to_string());
         assert_eq!([1, 2, 3].map(is_named), [false, false, true]);

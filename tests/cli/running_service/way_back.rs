@@ -132,4 +132,9 @@ async fn no_step_releases_or_overtakes_a_colleagues_hold(db: TestDatabase) {
     let blocked = run(&db, "stream blocked");
 
     assert_eq!(blocked.next_steps(), [format!("stream blocked {stream}")]);
+
+    let explained = run(&db, blocked.next_steps()[0]);
+    assert_eq!(explained.next_steps()[0], format!("dlq show {letter}"));
+    let unpark = run(&db, &format!("{} --dry-run", explained.next_steps()[1]));
+    unpark.assert_stderr_contains("will overtake the dead letters");
 }

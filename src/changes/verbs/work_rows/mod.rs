@@ -41,6 +41,7 @@ use crate::error::Result;
 use crate::flags::recorded::{self, overrides};
 use crate::invocation::suggest::command;
 use crate::store::ReadTx;
+use crate::store::service::messages::rejections;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::streams::fetch_rows_with_context;
 use crate::store::service::work_rows::parks::{RecordedSchedule, ScheduleHistory};
@@ -192,6 +193,29 @@ pub fn object_if_coalescing(row: &WorkRow) -> Option<Objection> {
 pub fn rejection_warning(row: &WorkRow) -> Option<Warning> {
     row.is_rejected_by_broker()
         .then(|| Warning::general(format!("{UNLESS_FIXED} {AFTER_FIX}")))
+}
+
+/// Warns about the rejected rows whose streams still have dead letters, which should go first.
+pub async fn warn_about_unsent_letters(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<PlannedRow>],
+) -> Result<()> {
+    let stream_of = |item: &PlannedItem<PlannedRow>| {
+        let row = &item.facts.as_ref()?.row;
+        row.stream_id.filter(|_| row.is_rejected_by_broker())
+    };
+    let streams = planned.iter().filter_map(stream_of).collect();
+    let streams = rejections::find_streams_with_letters(tx, streams).await?;
+
+    for item in planned {
+        if stream_of(item).is_some_and(|stream| streams.contains(&stream)) {
+            item.warnings.insert(0, Warning::new(
+                "It will overtake the dead letters of its stream, unless you replay those first.",
+                "They will overtake their streams' dead letters, unless you replay those first.",
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Describes the group in which the row waits to be coalesced, if any.

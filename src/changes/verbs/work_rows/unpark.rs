@@ -181,6 +181,7 @@ impl WorkRowRule for UnparkRule {
             self.attempt_limit.check(item, tx.capabilities());
         }
 
+        work_rows::warn_about_unsent_letters(tx, planned).await?;
         work_rows::warn_about_passed(tx, planned).await?;
         work_rows::warn_about_postponed(tx, planned).await
     }

@@ -9,6 +9,8 @@ use crate::output::format::layout::Layout;
 
 /// People stop reading a longer list, and then miss the step that matters.
 const MAX_STEPS: usize = 3;
+/// Without a terminal, one command with many ids must not push all purposes out of sight.
+const MAX_ALIGNED_WIDTH: usize = 400;
 const LABEL: &str = "Next:  ";
 
 /// A command that works as pasted, and what it is for.
@@ -41,7 +43,7 @@ impl NextStep {
         let widest_command = steps.iter().map(|step| width_of(&step.0)).max();
         let widest_purpose = steps.iter().map(|step| width_of(&step.1)).max();
         let purpose_offset = widest_command.unwrap_or(0) + GAP;
-        let width = layout.width.unwrap_or(usize::MAX);
+        let width = layout.width.unwrap_or(MAX_ALIGNED_WIDTH);
         let width = width.saturating_sub(LABEL.len());
         let fits_beside = purpose_offset + widest_purpose.unwrap_or(0) <= width;
 
