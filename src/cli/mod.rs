@@ -316,7 +316,7 @@ fn run_on_database(
             request::choose_route(context, invocation).await?;
         }
 
-        let is_dry_run = invocation.has(Flag::DryRun) && invocation.command != CommandId::Runbook;
+        let is_dry_run = invocation.has(Flag::DryRun) && !production::runs_steps(invocation);
         let conclusion = command.run(context).await?;
         if is_dry_run {
             production::name_target(context).await;

@@ -1,13 +1,13 @@
 //! Keeps a script from reaching production unawares.
 
 use crate::changes::consent::prompt;
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::invocation::{CommandId, Flag, Invocation};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 
 /// Refuses a change that goes to production only because a variable is empty, unless a prompt will
-/// name the database. The steps of a runbook decide for themselves.
+/// name the database.
 pub(super) fn refuse_accidental_change(
     context: &Context<'_>,
     invocation: &Invocation,
@@ -16,19 +16,15 @@ pub(super) fn refuse_accidental_change(
         && invocation.command.spec().prompts
         && !invocation.has(Flag::Yes)
         && !invocation.has(Flag::PlanOnly);
-    if !invocation.is_change() || will_prompt || invocation.command == CommandId::Runbook {
+    if !invocation.is_change() || will_prompt {
         return Ok(());
     }
-    let Some(variable) = context.settings.empty_target_variable(&context.env) else {
-        return Ok(());
-    };
+    prompt::refuse_empty_target(context)
+}
 
-    let target = &context.settings.target;
-    let message = format!(
-        "{variable} is set but empty, so this change would go to the default profile, which is \
-         production ({target})"
-    );
-    Err(Error::config(message).hint("give the variable a value, or pass `--profile`"))
+/// Whether the command runs the steps of a runbook, each of which names its own target.
+pub(super) fn runs_steps(invocation: &Invocation) -> bool {
+    invocation.command == CommandId::Runbook && !invocation.has_option("retire")
 }
 
 /// Gives a dry run the warning with which the real change names a production database.

@@ -175,6 +175,20 @@ fn ask_which_items(
     }
 }
 
+/// Fails if the target is production only because a variable is empty.
+pub fn refuse_empty_target(context: &Context<'_>) -> Result<()> {
+    let Some(variable) = context.settings.empty_target_variable(&context.env) else {
+        return Ok(());
+    };
+
+    let target = &context.settings.target;
+    let message = format!(
+        "{variable} is set but empty, so this change would go to the default profile, which is \
+         production ({target})"
+    );
+    Err(Error::config(message).hint("give the variable a value, or pass `--profile`"))
+}
+
 /// Warns if the target is in production, or replaces a default profile that is.
 pub fn warn_about_target(context: &mut Context<'_>, service: &str) {
     let target = &context.settings.target;

@@ -239,7 +239,8 @@ pub static RESULTS: ReportKind<ResultRow> = ReportKind {
         ("done", "items changed"),
         (
             "skipped",
-            "items skipped because of their state, or because the operation was cancelled",
+            "items skipped because of their state, or because the operation was cancelled; a dry \
+             run would also skip judged - ready items",
         ),
         (
             "failed",

@@ -87,6 +87,9 @@ fn build_summary(reconciliation: &Reconciliation, prober: Prober, applied: bool)
         summary.insert(name.to_owned(), json!(number));
     }
     summary.insert("applied".to_owned(), json!(applied));
+    if !applied {
+        summary.insert("ready".to_owned(), json!(reconciliation.proposed_count()));
+    }
     summary
 }
 
@@ -476,6 +479,10 @@ pub static KIND: ReportKind<SagaCase> = ReportKind {
         (
             "applied",
             "whether repairs were applied rather than only proposed",
+        ),
+        (
+            "ready",
+            "unless they were applied: repairs that are proposed, before --max-repairs",
         ),
     ],
 };

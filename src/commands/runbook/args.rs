@@ -8,6 +8,7 @@ use super::process::StepLauncher;
 use super::steps::RunbookRun;
 use super::{file, retire};
 use crate::base::text::counted;
+use crate::changes::consent::prompt;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::redact::redact_credentials;
@@ -125,6 +126,9 @@ impl RunbookArgs {
         program: clap::Command,
     ) -> Result<Conclusion> {
         if let Some(name) = &self.retire {
+            if self.yes && !self.dry_run {
+                prompt::refuse_empty_target(context)?;
+            }
             let flags = ChangeArgs {
                 reason: self.reason.clone(),
                 ticket: self.ticket.clone(),

@@ -108,6 +108,7 @@ pub static KIND: ReportKind<StepReport> = ReportKind {
         ("done", "steps that ran"),
         ("skipped", "steps whose condition was not met"),
         ("failed", "steps that failed"),
+        ("ready", "only in a dry run: the same as done"),
         (
             "pending",
             "steps that were not run, because an earlier one failed",

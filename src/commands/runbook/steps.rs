@@ -12,6 +12,7 @@ use super::report::{KIND, StepReport};
 use super::{alert, screen};
 use crate::base::ids::IdSpace;
 use crate::base::text::abbreviate;
+use crate::changes::consent::prompt;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::job::JobRun;
@@ -69,6 +70,16 @@ impl RunbookRun<'_> {
             .steps
             .iter()
             .any(|step| step.access.makes_change);
+        // Its steps would refuse too, but only after the job had been recorded as one of production.
+        let mut accesses = self.runbook.steps.iter().map(|step| step.access);
+        let is_unattended = self.yes || !context.console.is_interactive();
+        if is_unattended
+            && !self.dry_run
+            && accesses.any(|it| it.makes_change && it.dry_run_flag.is_some())
+        {
+            prompt::refuse_empty_target(context)?;
+        }
+
         let spec = if makes_changes && !self.dry_run {
             Some(self.operation_spec(context)?)
         } else {
@@ -393,8 +404,16 @@ impl RunbookRun<'_> {
             summary.insert(key.to_owned(), value);
         }
 
+        if self.dry_run {
+            summary.insert("ready".to_owned(), json!(tally.done));
+        }
+
         // Cron mails whatever is printed, so a quiet run that succeeds prints no report.
-        let is_quiet_success = context.globals.output.quiet && status == ExitStatus::Ok;
+        let would_stop =
+            |report: &StepReport| report.message.as_deref() == Some(WOULD_STOP_MESSAGE);
+        let is_quiet_success = context.globals.output.quiet
+            && status == ExitStatus::Ok
+            && !reports.iter().any(would_stop);
         if is_quiet_success && context.console.layout().is_human_readable() {
             return Ok(());
         }

@@ -74,8 +74,8 @@ async fn fail_if_found_works_in_every_form_of_every_command(db: TestDatabase) {
         format!("stream blocked {head}"),
         "stream blocked --oldest".to_owned(),
         "stream blocked --stuck".to_owned(),
-        "saga list order".to_owned(),
-        "saga stuck order".to_owned(),
+        "saga list --saga order".to_owned(),
+        "saga stuck --saga order".to_owned(),
     ]);
     for form in forms {
         for format in ["table", "json"] {
@@ -179,7 +179,7 @@ async fn the_dry_run_of_a_runbook_says_whether_it_would_stop(db: TestDatabase) {
         .unwrap();
         let line = format!("runbook {}", file.display());
 
-        let preview = run(&db, &format!("{line} --dry-run")).expect_status(0);
+        let preview = run(&db, &format!("{line} --dry-run -q")).expect_status(0);
         assert_eq!(
             preview.stdout.contains("would stop the job"),
             status != 0,
@@ -227,11 +227,19 @@ async fn an_empty_variable_changes_nothing_in_production(db: TestDatabase) {
     };
 
     for variable in ["WHIZBANG_DATABASE_URL", "WHIZBANG_PROFILE"] {
-        for line in ["park --all --yes", "reconcile order --apply", &job] {
+        for line in [
+            "park --all --yes",
+            "reconcile order --apply",
+            "runbook --retire job --yes",
+            &job,
+        ] {
             let refusal = prepare(variable, true, line).run().expect_status(78);
             refusal.assert_stderr_contains("is set but empty");
         }
     }
+
+    let recorded = "SELECT count(*) FROM whizbang_operator.operations WHERE action = 'runbook'";
+    assert_eq!(db.scalar::<i64>(recorded).await, 0);
 
     let variable = "WHIZBANG_PROFILE";
     let preview = prepare(variable, true, "park --all --dry-run").run();
@@ -240,7 +248,7 @@ async fn an_empty_variable_changes_nothing_in_production(db: TestDatabase) {
         .assert_stderr_contains("warning: production: ");
     let park = prepare(variable, true, "park --all");
     let mut prompt = park.spawn_on_terminal();
-    prompt.expect("to confirm");
+    prompt.expect("database name");
     prompt.send_line(db.name());
     prompt.finish().expect_status(0);
     prepare(variable, false, &job).run().expect_status(0);
