@@ -14,6 +14,7 @@ use crate::error::{Error, Result};
 use crate::flags::filters::{DeadLetterFilterArgs, MessageFilterArgs, WorkFilterArgs};
 use crate::flags::ids::{IdArgs, parse_id_argument};
 use crate::flags::reason::ChangeArgs;
+use crate::flags::suggested_filter::SuggestedFilter;
 use crate::input::id_list::comment_in_arguments_error;
 use crate::invocation::suggest::command;
 use crate::invocation::unquoted_reason;
@@ -286,11 +287,9 @@ impl SelectionArgs<DeadLetterFilterArgs> {
         self.ids.is_empty() && !self.filter.conditions_by_flag().contains_key("status")
     }
 
-    /// Formats the filter without the flags in `except`, unless the selection is by ids.
-    pub fn format_filter(&self, except: &[&str]) -> Option<String> {
-        self.ids
-            .is_empty()
-            .then(|| self.filter.format_flags(except))
+    /// The filter for a suggested command, unless the selection is by ids.
+    pub fn suggested_filter(&self) -> Option<SuggestedFilter> {
+        self.ids.is_empty().then(|| self.filter.to_suggestion())
     }
 }
 

@@ -12,10 +12,12 @@ use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb, warn_about_left_b
 use crate::commands::operation::watch::OperationWatchArgs;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::runbook::worst_exit_status;
+use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::SourceTable;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::reason::ChangeArgs;
+use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
@@ -64,7 +66,7 @@ impl ReplayArgs {
             );
         }
 
-        let filter_flags = self.selection.format_filter(&["--status", "--table"]);
+        let filter = self.selection.suggested_filter();
         let bulk = self.selection.bulk.clone();
         let items = self.selection.resolve(context, &replay)?;
         replay.set_members(&items.members);
@@ -73,12 +75,7 @@ impl ReplayArgs {
             warn_about_left_behind(context, &conclusion).await;
         }
         let is_sample = conclusion.preview_counts.is_some_and(|it| it.is_estimated);
-        warn_about_retries(
-            context,
-            &replay.retried_anyway.take(),
-            is_sample,
-            filter_flags,
-        );
+        warn_about_retries(context, &replay.retried_anyway.take(), is_sample, filter);
 
         if self.follow
             && let Some(operation) = conclusion.operation_id
@@ -117,19 +114,20 @@ fn warn_about_retries(
     context: &mut Context<'_>,
     letters: &BTreeMap<Uuid, SourceTable>,
     is_sample: bool,
-    filter_flags: Option<String>,
+    filter: Option<SuggestedFilter>,
 ) {
     if letters.is_empty() {
         return;
     }
 
-    let advice = match filter_flags {
-        Some(mut flags) if is_sample || letters.len() > MAX_SUGGESTED_IDS => {
-            for table in BTreeSet::from_iter(letters.values().map(|table| table.name())) {
-                flags += &format!(" --table {table}");
-            }
+    let advice = match filter {
+        Some(filter) if is_sample || letters.len() > MAX_SUGGESTED_IDS => {
+            let tables = BTreeSet::from_iter(letters.values().map(|table| table.name()));
+            let filter = filter
+                .with(FilterFlag::Table, tables)
+                .with(FilterFlag::Status, [StatusFilter::WillBeRetried]);
             // Until the replay, this filter also matches those that are in order.
-            let hold = command!("dlq hold{flags} --status will-be-retried");
+            let hold = command!("dlq hold{filter}");
             format!("To prevent that, run {hold} after the replay.")
         }
         _ => {

@@ -9,6 +9,7 @@ use uuid::Uuid;
 use super::at_least::at_least;
 use super::classes::ClassFilterArgs;
 use super::named_value::NamedValueParser;
+use super::suggested_filter::{FilterFlag, SuggestedFilter};
 use super::time::parse_bound;
 use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
 use crate::base::ids::parse_uuid;
@@ -369,29 +370,6 @@ pub struct DeadLetterFilterArgs {
     generations: Vec<String>,
 }
 
-/// Formats the conditions as flags, each with a leading space. Those in `except` are omitted,
-/// because repeating a flag would widen it.
-fn format_flags(tables: Vec<&str>, conditions: &Conditions, except: &[&str]) -> String {
-    let is_wanted = |flag: &str| {
-        !except
-            .iter()
-            .any(|other| other.strip_prefix("--") == Some(current_name(flag)))
-    };
-
-    let mut text = String::new();
-    if is_wanted("table") {
-        for table in tables {
-            text += &format!(" --table {table}");
-        }
-    }
-    for (flag, value) in conditions {
-        if is_wanted(flag) {
-            text += &format_condition(flag, value);
-        }
-    }
-    text
-}
-
 /// The name of the flag that gives a recorded condition.
 fn current_name(recorded: &str) -> &str {
     match recorded {
@@ -426,10 +404,10 @@ impl DeadLetterFilterArgs {
         &self.statuses
     }
 
-    /// Formats all flags but those in `except`, for a suggested command on the same dead letters.
-    pub fn format_flags(&self, except: &[&str]) -> String {
-        let tables = self.tables.iter().map(|table| table.name()).collect();
-        format_flags(tables, &self.conditions_by_flag(), except)
+    /// The filter for a suggested command on the same dead letters.
+    pub fn to_suggestion(&self) -> SuggestedFilter {
+        let tables = self.tables.iter().map(|table| table.name());
+        SuggestedFilter::new(self.conditions_by_flag()).led_by(FilterFlag::Table, tables)
     }
 
     /// All conditions except the table.
@@ -479,10 +457,10 @@ pub struct WorkFilterArgs {
 }
 
 impl WorkFilterArgs {
-    /// Formats all flags but those in `except`, for a suggested command on the same rows.
-    pub fn format_flags(&self, except: &[&str]) -> String {
-        let tables = self.tables.iter().map(|table| table.name()).collect();
-        format_flags(tables, &self.conditions_by_flag(), except)
+    /// The filter for a suggested command on the same rows.
+    pub fn to_suggestion(&self) -> SuggestedFilter {
+        let tables = self.tables.iter().map(|table| table.name());
+        SuggestedFilter::new(self.conditions_by_flag()).led_by(FilterFlag::Table, tables)
     }
 
     /// All conditions except the table.

@@ -8,4 +8,5 @@ pub mod ids;
 pub mod named_value;
 pub mod reason;
 pub mod recorded;
+pub mod suggested_filter;
 pub mod time;

@@ -14,6 +14,7 @@ use crate::domain::signature::SignatureCache;
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::suggested_filter::FilterFlag;
 use crate::output::format::{InService, ReportKind};
 use crate::reporting::histogram::{
     self, GroupLimitArgs, GroupListCommand, HistogramBar, HistogramKey, HistogramSubject,
@@ -90,15 +91,15 @@ impl DeadLetterGroupBy {
     }
 
     /// The flag that selects the rows of a group.
-    const fn flag(self) -> Option<&'static str> {
+    const fn flag(self) -> Option<FilterFlag> {
         match self {
-            Self::Reason => Some("--failed-with"),
-            Self::Type => Some("--type"),
-            Self::Status => Some("--status"),
-            Self::Generation => Some("--generation"),
-            Self::Signature => Some("--group"),
-            Self::Stream => Some("--stream"),
-            Self::Tenant => Some("--where scope.t="),
+            Self::Reason => Some(FilterFlag::FailureReason),
+            Self::Type => Some(FilterFlag::Type),
+            Self::Status => Some(FilterFlag::Status),
+            Self::Generation => Some(FilterFlag::Generation),
+            Self::Signature => Some(FilterFlag::Group),
+            Self::Stream => Some(FilterFlag::Stream),
+            Self::Tenant => Some(FilterFlag::TenantPath),
             Self::Age => None,
         }
     }
@@ -131,10 +132,8 @@ impl DlqHistogramArgs {
     /// Counts dead letters, including recovered ones unless the filter excludes them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let list_command = GroupListCommand {
-            command: format!(
-                "dlq list{}",
-                self.filter.format_flags(self.by.flag().as_slice())
-            ),
+            command: "dlq list",
+            filter: self.filter.to_suggestion(),
             flag: self.by.flag(),
         };
         let filter = self.filter.into_filter(&context.settings)?;

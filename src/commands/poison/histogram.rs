@@ -10,6 +10,7 @@ use crate::domain::signature::SignatureCache;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFilterArgs;
+use crate::flags::suggested_filter::FilterFlag;
 use crate::invocation::suggest::command;
 use crate::output::format::{InService, ReportKind};
 use crate::reporting::histogram::{
@@ -84,15 +85,15 @@ impl PoisonGroupBy {
     }
 
     /// The flag that selects the rows of a group.
-    const fn flag(self) -> Option<&'static str> {
+    const fn flag(self) -> Option<FilterFlag> {
         match self {
-            Self::Reason => Some("--failed-with"),
-            Self::Attempts => Some("--attempts"),
-            Self::Type => Some("--type"),
-            Self::Destination => Some("--destination"),
-            Self::Table => Some("--table"),
-            Self::Signature => Some("--group"),
-            Self::Tenant => Some("--where scope.t="),
+            Self::Reason => Some(FilterFlag::FailureReason),
+            Self::Attempts => Some(FilterFlag::Attempts),
+            Self::Type => Some(FilterFlag::Type),
+            Self::Destination => Some(FilterFlag::Destination),
+            Self::Table => Some(FilterFlag::Table),
+            Self::Signature => Some(FilterFlag::Group),
+            Self::Tenant => Some(FilterFlag::TenantPath),
             Self::Age => None,
         }
     }
@@ -126,8 +127,12 @@ impl PoisonHistogramArgs {
     /// Counts the unprocessed rows that have the Failed bit.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let group_by = self.by;
-        let list_command = self.list_command();
-        let flags = self.filter.format_flags(&[]);
+        let list_command = GroupListCommand {
+            command: "poison list --has-failed",
+            filter: self.filter.to_suggestion(),
+            flag: group_by.flag(),
+        };
+        let flags = &list_command.filter;
         let filter = self.filter.into_filter(&context.settings)?;
         let limit = self.groups.limit() as usize;
         let histograms = context
@@ -166,21 +171,6 @@ impl PoisonHistogramArgs {
             }
         }
         Ok(status)
-    }
-
-    fn list_command(&self) -> GroupListCommand {
-        let mut replaced = Vec::from_iter(self.by.flag());
-        match self.by {
-            PoisonGroupBy::Attempts => replaced.push("--min-attempts"),
-            PoisonGroupBy::Signature => replaced.push("--signature"),
-            _ => {}
-        }
-
-        let flags = self.filter.format_flags(&replaced);
-        GroupListCommand {
-            command: format!("poison list --has-failed{flags}"),
-            flag: self.by.flag(),
-        }
     }
 }
 

@@ -11,7 +11,8 @@ use crate::domain::filter::MessageFilter;
 use crate::domain::histogram::{HistogramGroup, RowHistogram};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::invocation::suggest::{SuggestedCommand, quote};
+use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
+use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{
     Cell, Column, Field, InService, NextStep, ReportKind, ReportShape, Summary,
 };
@@ -138,10 +139,11 @@ const SUMMARY: &[(&str, &str)] = &[
 
 /// How to list the rows of one group.
 pub struct GroupListCommand {
-    /// The command without the group's key, such as `dlq list`.
-    pub command: String,
+    /// The command without its filter, such as `dlq list`.
+    pub command: &'static str,
+    pub filter: SuggestedFilter,
     /// The flag that takes the group's key, if there is one.
-    pub flag: Option<&'static str>,
+    pub flag: Option<FilterFlag>,
 }
 
 impl GroupListCommand {
@@ -152,15 +154,8 @@ impl GroupListCommand {
             .iter()
             .find_map(|bar| Some((&bar.service, bar.group.key.as_ref()?)))?;
 
-        // `--where` takes its path and value as a single argument.
-        let condition = match flag.strip_suffix('=').and_then(|flag| flag.split_once(' ')) {
-            Some((flag, path)) => format!("{flag} {}", quote(&format!("{path}={key}"))),
-            None => format!("{flag} {}", quote(key)),
-        };
-        Some(
-            SuggestedCommand::new(format!("{} {condition}", self.command))
-                .for_service(service.as_str()),
-        )
+        let filter = self.filter.clone().with(flag, [key]);
+        Some(command!("{}{filter}", self.command).for_service(service.as_str()))
     }
 }
 

@@ -15,6 +15,7 @@ use crate::base::instant::Instant;
 use crate::commands::dlq::totals::DecisionCounts;
 use crate::domain::judgement::ErrorCause;
 use crate::error::{ExitStatus, Result};
+use crate::flags::suggested_filter::FilterFlag;
 use crate::invocation::suggest::command;
 use crate::output::format::{
     Column, Field, InService, NestedRows, NextStep, ReportKind, ReportShape, Summary, Tone,
@@ -76,7 +77,7 @@ impl DlqGroupsArgs {
                 context.console.note(&note);
             }
             partial_reads::warn(context);
-            let own_screen = command!("dlq groups{}", self.filter.format_flags(&[]));
+            let own_screen = command!("dlq groups{}", self.filter.to_suggestion());
             Ok(ProfileGroups {
                 rows,
                 steps,
@@ -121,8 +122,11 @@ impl DlqGroupsArgs {
             .first()
             .and_then(|group| group.largest_line().signature)
         {
-            let filter_flags = self.filter.format_flags(&["--group", "--signature"]);
-            let list = command!("dlq list{filter_flags} --group {signature}");
+            let filter = self
+                .filter
+                .to_suggestion()
+                .with(FilterFlag::Group, [signature]);
+            let list = command!("dlq list{filter}");
             steps.push(NextStep::new(&list, "list the first group"));
         }
         fleet.console.suggest(steps);

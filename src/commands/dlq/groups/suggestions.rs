@@ -17,6 +17,7 @@ use crate::domain::objection::SuggestedFlags;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
 use crate::domain::status_filter::StatusFilter;
 use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{InService, NextStep};
 use crate::session::context::Context;
@@ -60,7 +61,7 @@ impl ReplayReason {
 struct ReplayCandidates<'a> {
     reason: ReplayReason,
     groups: Vec<&'a SignatureGroup>,
-    selection: String,
+    selection: SuggestedFilter,
     count: i64,
 }
 
@@ -261,24 +262,19 @@ impl<'a> GroupAdvisor<'a> {
 
     /// Selects the transient members of these groups. The cause alone does that, unless other
     /// groups, shown or not, may have it too.
-    fn select_transient(&self, groups: &[Group<'_>], has_others: bool) -> String {
+    fn select_transient(&self, groups: &[Group<'_>], has_others: bool) -> SuggestedFilter {
+        let filter = self.flags.to_suggestion();
         if self.table.has_all_groups && !has_others {
-            return format!("--cause transient{}", self.flags.format_flags(&["--cause"]));
+            return filter.led_by(FilterFlag::Cause, [ErrorCause::Transient]);
         }
 
-        let names = groups
-            .iter()
-            .map(|(line, _)| format!("--group {}", line.selector()));
-        let other_flags = self
-            .flags
-            .format_flags(&["--group", "--signature", "--cause"]);
-        let mut selection = Vec::from_iter(names).join(" ") + &other_flags;
-
+        let names = groups.iter().map(|(line, _)| line.selector());
+        let filter = filter.led_by(FilterFlag::Group, names);
         let is_mixed = |(_, group): &Group<'_>| count_transient(group) < group.count;
-        if groups.iter().any(is_mixed) || self.flags.conditions_by_flag().contains_key("cause") {
-            selection += " --cause transient";
+        if groups.iter().any(is_mixed) || filter.has(FilterFlag::Cause) {
+            return filter.with(FilterFlag::Cause, [ErrorCause::Transient]);
         }
-        selection
+        filter
     }
 
     /// Selects the members of one group that have this cause.
@@ -288,14 +284,10 @@ impl<'a> GroupAdvisor<'a> {
         (line, group): Group<'a>,
         (cause, count): (ErrorCause, i64),
     ) -> ReplayCandidates<'a> {
-        let selection = if count < group.count {
-            let other_flags = self
-                .flags
-                .format_flags(&["--group", "--signature", "--cause"]);
-            format!("--group {}{other_flags} --cause {cause}", line.selector())
-        } else {
-            self.select_group(line)
-        };
+        let mut selection = self.select_group(line);
+        if count < group.count {
+            selection = selection.with(FilterFlag::Cause, [cause]);
+        }
         ReplayCandidates {
             reason,
             groups: vec![group],
@@ -334,18 +326,19 @@ impl<'a> GroupAdvisor<'a> {
         let will_prompt = context.console.is_interactive();
         let limits = self.limits(context, reason, count);
         let replayed = if self.table.omits_promoted {
-            format!("{selection} --status undecided")
+            selection
+                .clone()
+                .with(FilterFlag::Status, [StatusFilter::Undecided])
         } else {
             selection.clone()
         };
         let safe = needing_at_most(&previews, &[harmless_flag(will_prompt)]);
 
         if was_declined(context, &self.service, &previews).await {
-            let status = match self.flags.statuses() {
-                [] => self.select_decisions(),
-                _ => String::new(),
+            let flags = match self.flags.statuses() {
+                [] => selection.with(FilterFlag::Status, [self.select_decisions()]),
+                _ => selection,
             };
-            let flags = format!(" {selection}{status}");
             let histogram = command!("dlq histogram{flags} --by type");
             return ReplayAdvice::exhausted(
                 histogram,
@@ -367,12 +360,12 @@ impl<'a> GroupAdvisor<'a> {
                 let overrides = all_flags(&at_risk).as_suffix();
                 let purpose = format!("{}, unless their order matters", reason.purpose(None));
                 return ReplayAdvice::exhausted(
-                    command!("replay {replayed}{overrides}{limits}"),
+                    command!("replay{replayed}{overrides}{limits}"),
                     purpose,
                 );
             }
 
-            let preview = command!("replay {replayed} --dry-run");
+            let preview = command!("replay{replayed} --dry-run");
             return ReplayAdvice::exhausted(preview, "see why a replay would skip them");
         }
 
@@ -381,7 +374,7 @@ impl<'a> GroupAdvisor<'a> {
             .all(|(preview, flags)| !flags.is_empty() || preview.follows_dead_letter);
         let is_transient = matches!(reason, ReplayReason::Transient | ReplayReason::NotFailing);
         if is_transient && will_prompt && !is_sample && are_all_in_doubt {
-            let replay = command!("replay {replayed}{limits}");
+            let replay = command!("replay{replayed}{limits}");
             return ReplayAdvice::exhausted(replay, "see which types may arrive late, and decide");
         }
 
@@ -392,7 +385,7 @@ impl<'a> GroupAdvisor<'a> {
             all_flags(&safe).as_suffix() + &limits
         };
         ReplayAdvice {
-            step: Some((command!("replay {replayed}{flags}"), purpose)),
+            step: Some((command!("replay{replayed}{flags}"), purpose)),
             is_exhausted: false,
         }
     }
@@ -403,7 +396,7 @@ impl<'a> GroupAdvisor<'a> {
         let status = match self.flags.statuses() {
             [] => self.select_decisions(),
             statuses if statuses.iter().any(|status| status.means_undecided()) => {
-                format!(" --status {}", StatusFilter::ToDecide)
+                StatusFilter::ToDecide
             }
             _ => return None,
         };
@@ -413,11 +406,14 @@ impl<'a> GroupAdvisor<'a> {
             None => "all that need a decision".to_owned(),
         };
 
-        let flags = self.flags.format_flags(&["--status"]);
+        let flags = self
+            .flags
+            .to_suggestion()
+            .with(FilterFlag::Status, [status]);
         let purpose = format!("hold {letters} until you know more");
         let limit = self.table.decision_count.map(|it| max_items(context, it));
         let limit = limit.unwrap_or_default();
-        Some((command!("dlq hold{flags}{status}{limit}"), purpose))
+        Some((command!("dlq hold{flags}{limit}"), purpose))
     }
 
     /// The canary of a trial, and the flags without which the replay would be refused.
@@ -451,31 +447,29 @@ impl<'a> GroupAdvisor<'a> {
         group: &SignatureGroup,
         (cause, count): (ErrorCause, i64),
     ) -> Step {
-        let other_flags =
-            self.flags
-                .format_flags(&["--group", "--signature", "--status", "--cause"]);
-        let mut selection = format!("--group {}{other_flags}", line.selector());
+        let mut selection = self.select_group(line);
         // Giving up all of a mixed group could lose messages that a replay would deliver.
-        if count < group.count || self.flags.conditions_by_flag().contains_key("cause") {
-            selection += &format!(" --cause {cause}");
+        if count < group.count || selection.has(FilterFlag::Cause) {
+            selection = selection.with(FilterFlag::Cause, [cause]);
         }
         // Another attempt by the service would fail too, so a hold until the fix prevents it.
         let is_retried = group.needs_operator() < group.count && self.table.is_count_exact;
-        if cause == ErrorCause::NeedsAFix && is_retried {
-            selection += " --status undecided";
+        let status = if cause == ErrorCause::NeedsAFix && is_retried {
+            StatusFilter::Undecided
         } else {
-            selection += &self.select_decisions();
-        }
+            self.select_decisions()
+        };
+        let selection = selection.with(FilterFlag::Status, [status]);
 
         let letters = if group.needs_decision == group.count {
             count.to_string()
         } else {
             "those".to_owned()
         };
-        let hold = command!("dlq hold {selection}");
+        let hold = command!("dlq hold{selection}");
         match cause {
             ErrorCause::Rejected => (
-                command!("dlq give-up {selection}"),
+                command!("dlq give-up{selection}"),
                 format!("give up {letters} if the rejection is final"),
             ),
             ErrorCause::NeedsAFix if is_retried => (
@@ -487,15 +481,16 @@ impl<'a> GroupAdvisor<'a> {
         }
     }
 
-    fn select_decisions(&self) -> String {
+    fn select_decisions(&self) -> StatusFilter {
         let has_holds = self.table.has_holds_until_deploy
             || self.groups.iter().any(|(_, it)| it.held_until_deploy > 0);
-        format!(" --status {}", StatusFilter::for_decisions(has_holds))
+        StatusFilter::for_decisions(has_holds)
     }
 
-    fn select_group(&self, line: &ErrorLine) -> String {
-        let other_flags = self.flags.format_flags(&["--group", "--signature"]);
-        format!("--group {}{other_flags}", line.selector())
+    fn select_group(&self, line: &ErrorLine) -> SuggestedFilter {
+        self.flags
+            .to_suggestion()
+            .led_by(FilterFlag::Group, [line.selector()])
     }
 }
 

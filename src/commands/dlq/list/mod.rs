@@ -21,6 +21,7 @@ use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::short_table_name;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::suggested_filter::SuggestedFilter;
 use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, ColumnLookup, ColumnSelection, Field, InService, NextStep, PayloadSource,
@@ -77,7 +78,7 @@ impl DlqListArgs {
         }
         self.filter.messages.warn_about_mistakes(context.console);
 
-        let filter_flags = self.filter.format_flags(&[]);
+        let filter_flags = self.filter.to_suggestion();
         let filter = self.filter.into_filter(&context.settings)?;
         check_exclusions_of_list(context, &MemberSelection::dead_letters(filter.clone())).await?;
         explain_held_status(context, &filter);
@@ -124,7 +125,7 @@ pub async fn fetch_newest(
     filter: DeadLetterFilter,
     limit: usize,
 ) -> Result<FirstLines<DeadLetterListRow>> {
-    let mut list = DeadLetterListing::new(filter, TimeOrder::Newest, String::new());
+    let mut list = DeadLetterListing::new(filter, TimeOrder::Newest, SuggestedFilter::default());
     listing::fetch_first(store, &mut list, limit).await
 }
 
@@ -166,14 +167,14 @@ struct DeadLetterListing {
     filter: DeadLetterFilter,
     order: TimeOrder,
     /// The filter as command-line flags, for suggested commands.
-    filter_flags: String,
+    filter_flags: SuggestedFilter,
     /// The dead letters that were shown, for `--fail-if-new`.
     shown_ids: Vec<Uuid>,
     shown_totals: DeadLetterTotals,
 }
 
 impl DeadLetterListing {
-    fn new(filter: DeadLetterFilter, order: TimeOrder, filter_flags: String) -> Self {
+    fn new(filter: DeadLetterFilter, order: TimeOrder, filter_flags: SuggestedFilter) -> Self {
         Self {
             filter,
             order,

@@ -26,6 +26,7 @@ use crate::domain::work_row::{WorkRow, WorkState};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFilterArgs;
+use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, PayloadSource, ReportKind,
@@ -89,7 +90,7 @@ impl PoisonListArgs {
         self.filter.messages.warn_about_mistakes(context.console);
 
         let is_filtered = self.filter.is_selective();
-        let mut promote_flags = self.filter.format_flags(&[]);
+        let mut promote_flags = self.filter.to_suggestion();
         let mut filter = self.filter.into_filter(&context.settings)?;
         check_exclusions_of_list(context, &MemberSelection::work_rows(filter.clone())).await?;
 
@@ -109,7 +110,7 @@ impl PoisonListArgs {
                 hidden_note = hidden::describe_fewer_attempts(&mut context.store, &filter).await?;
             }
             filter.messages.attempts.min = Some(DEFAULT_MAX_ATTEMPTS);
-            promote_flags.push_str(&format!(" --min-attempts {DEFAULT_MAX_ATTEMPTS}"));
+            promote_flags = promote_flags.with(FilterFlag::MinAttempts, [DEFAULT_MAX_ATTEMPTS]);
         }
 
         // With a minimum of zero, the list has healthy messages too.
@@ -160,7 +161,7 @@ pub async fn fetch_candidates(
 
 struct PoisonListing {
     /// The flags that make `promote` select the same messages, if it is safe to suggest that.
-    promote_flags: Option<String>,
+    promote_flags: Option<SuggestedFilter>,
     filter: WorkFilter,
     max_attempts: i32,
     /// Lists only rows whose error repeats.
