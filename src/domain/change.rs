@@ -223,28 +223,6 @@ impl ChangeAction {
 
     pub const ALL: &[Self] = <Self as strum::VariantArray>::VARIANTS;
 
-    /// The past tense, for reports.
-    pub const fn past_tense(self) -> &'static str {
-        match self {
-            Self::Promote => "promoted",
-            Self::Park => "parked",
-            Self::Unpark => "unparked",
-            Self::Release => "released",
-            Self::Replay => "replayed",
-            Self::Hold => "held",
-            Self::GiveUp => "given up",
-            Self::Purge => "deleted",
-            Self::Erase => "erased",
-            Self::Restore => "restored",
-            Self::Edit => "edited",
-            Self::Import => "imported",
-            Self::Undo => "undone",
-            Self::Prune => "pruned",
-            Self::Retire => "retired",
-            _ => "done",
-        }
-    }
-
     /// The name in records, JSON and messages.
     pub fn name(self) -> &'static str {
         self.into()

@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use super::ReportStage;
+use super::wording::ActionWording;
 use crate::base::ids::IdSpace;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::domain::change::{ChangeAction, ItemTally};
@@ -46,7 +47,7 @@ pub(super) fn format_totals(
     stage: ReportStage,
 ) -> String {
     let is_preview = stage == ReportStage::Preview;
-    let past_tense = action.parse().map_or("done", ChangeAction::past_tense);
+    let participle = ActionWording::of_recorded(action).participle;
     let ItemTally {
         done,
         skipped,
@@ -62,7 +63,7 @@ pub(super) fn format_totals(
     };
     let not_found = subtotals.not_found.min(failed);
     let pending_label = if is_preview {
-        format!("would be {past_tense}")
+        format!("would be {participle}")
     } else {
         "left to do".to_owned()
     };
@@ -76,7 +77,7 @@ pub(super) fn format_totals(
 
     let mut text = format!("{action}: {} matched", tally.matched() - not_found);
     if done > 0 || !is_preview {
-        text += &format!(", {done} {past_tense}");
+        text += &format!(", {done} {participle}");
     }
     for (count, label) in counts {
         if count > 0 {

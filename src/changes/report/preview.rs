@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use super::kinds::{PLAN, PlanRow};
 use super::preview_screen::show_dry_run;
+use super::wording::ActionWording;
 use super::{ItemReport, ReportStage, needs_totals_line, preview_counts, should_list_items};
 use crate::changes::engine::preview::Preview;
 use crate::domain::change::{ChangeAction, ItemResult};
@@ -137,14 +138,14 @@ impl PreviewReport<'_> {
         }
 
         let ready = checked - self.preview.skipped_count();
-        let past_tense = self.action.past_tense();
+        let participle = ActionWording::of(self.action).participle;
         let separator = if checked < members {
             format!("; in a sample of {checked},")
         } else {
             ",".to_owned()
         };
         let mut text =
-            format!("{action}: {members} matched{separator} {ready} would be {past_tense}");
+            format!("{action}: {members} matched{separator} {ready} would be {participle}");
         let skipped = checked - ready;
         if skipped > 0 {
             text += &format!(", {skipped} skipped");

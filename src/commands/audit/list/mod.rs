@@ -16,6 +16,7 @@ use crate::base::glob::Glob;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::text::first_line;
+use crate::changes::report::wording::ActionWording;
 use crate::commands::operation::outcomes::is_worth_undoing;
 use crate::domain::change::ChangeAction;
 use crate::domain::operation::Contributor;
@@ -295,9 +296,9 @@ pub(in crate::commands) fn format_item_counts(row: &AuditedOperation) -> String 
         return view_log::describe_count(&row.selection);
     }
 
-    let past_tense = row.action.parse().map_or("done", ChangeAction::past_tense);
+    let participle = ActionWording::of_recorded(&row.action).participle;
     let counts = [
-        (row.done, past_tense),
+        (row.done, participle),
         (row.skipped, "skipped"),
         (row.failed, "failed"),
         (row.pending, "not done"),

@@ -1,6 +1,5 @@
 //! Describes a recorded operation for people, in the same words for `audit` and `operation`.
 
-mod action_words;
 pub mod terms;
 
 use std::time::Duration;
@@ -8,10 +7,10 @@ use std::time::Duration;
 use serde_json::Value;
 use uuid::Uuid;
 
-use self::action_words::ActionWords;
 use crate::base::instant::Instant;
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
+use crate::changes::report::wording::ActionWording;
 use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::operation::{Contributor, OperationState, OperationWait};
 use crate::output::format::{Layout, Text, Tone};
@@ -135,10 +134,14 @@ impl OperationFacts<'_> {
     pub fn headline(&self, layout: &Layout) -> String {
         let words = self.words();
         let matched = self.tally.matched();
-        let items = words.count((matched > 0).then_some(matched));
+        let items = words.count_if_known((matched > 0).then_some(matched));
 
         let what = match (self.tally.done, self.state) {
-            _ if self.is_view() => format!("{} {}", words.past, words.count(self.viewed_count())),
+            _ if self.is_view() => format!(
+                "{} {}",
+                words.past(),
+                words.count_if_known(self.viewed_count())
+            ),
             // A runbook can change things without finishing a step.
             (0, _) if self.action == ChangeAction::Runbook.name() => "started a runbook".to_owned(),
             (
@@ -149,10 +152,10 @@ impl OperationFacts<'_> {
             ) => {
                 return self.plan_headline(layout);
             }
-            (0, OperationState::Running) => format!("began to {} {items}", words.infinitive),
-            (0, _) => format!("tried to {} {items}", words.infinitive),
-            (done, _) if done == matched => format!("{} {items}", words.past),
-            (done, _) => format!("{} {done} of {items}", words.past),
+            (0, OperationState::Running) => format!("began to {} {items}", words.infinitive()),
+            (0, _) => format!("tried to {} {items}", words.infinitive()),
+            (done, _) if done == matched => format!("{} {items}", words.past()),
+            (done, _) => format!("{} {done} of {items}", words.past()),
         };
         let when = format_when(self.ran_at, layout);
         format!("{} {what} {when}.", list_in_prose(&self.actors()))
@@ -183,8 +186,8 @@ impl OperationFacts<'_> {
         format!(
             "{} planned to {} {} {}.",
             self.planned_by,
-            words.infinitive,
-            words.count(Some(self.tally.matched())),
+            words.infinitive(),
+            words.count(self.tally.matched()),
             format_when(self.planned_at, layout)
         )
     }
@@ -194,10 +197,14 @@ impl OperationFacts<'_> {
     pub fn label(&self, message_type: Option<&str>) -> String {
         let words = self.words();
         let (verb, count) = match self.tally.done {
-            _ if self.is_view() => (words.label, self.viewed_count()),
-            0 if self.action == ChangeAction::Reconcile.name() => (words.infinitive, Some(1)),
-            0 => (self.action, Some(self.tally.matched())),
-            done => (words.label, Some(done)),
+            _ if self.is_view() => (words.label(), self.viewed_count()),
+            0 if self.action == ChangeAction::Reconcile.name() => (words.infinitive(), Some(1)),
+            0 => (self.action.to_owned(), Some(self.tally.matched())),
+            // A newer version may have recorded it.
+            done if self.action.parse::<ChangeAction>().is_err() => {
+                (self.action.to_owned(), Some(done))
+            }
+            done => (words.label(), Some(done)),
         };
 
         match (
@@ -206,10 +213,10 @@ impl OperationFacts<'_> {
         ) {
             (Some(1), Some(name)) => format!("{verb} {name}"),
             (Some(count), Some(name)) => format!("{verb} {count} {name}"),
-            (Some(count), None) => format!("{verb} {}", words.count(Some(count))),
+            (Some(count), None) => format!("{verb} {}", words.count(count)),
             (None, _) => match self.selection["runbook"].as_str() {
                 Some(name) => format!("{verb} {name}"),
-                None => verb.to_owned(),
+                None => verb,
             },
         }
     }
@@ -271,9 +278,9 @@ impl OperationFacts<'_> {
         self.selection["messages"].as_u64()
     }
 
-    fn words(&self) -> ActionWords<'_> {
+    fn words(&self) -> ActionWording {
         if self.parameters["confirms"].is_string() {
-            return ActionWords::of_confirmation();
+            return ActionWording::CONFIRMATION;
         }
 
         // `reconcile` records the repair that it chose.
@@ -281,7 +288,7 @@ impl OperationFacts<'_> {
             Some(repair) if self.action == ChangeAction::Reconcile.name() => repair,
             _ => self.action,
         };
-        ActionWords::of(action)
+        ActionWording::of_recorded(action).in_log()
     }
 }
 

@@ -11,6 +11,7 @@ use crate::base::text::counted;
 use crate::changes::ConfiguredGuards;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::engine::preview::Preview;
+use crate::changes::report::wording::ActionWording;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::give_up::GiveUpVerb;
 use crate::changes::verbs::dead_letters::hold::HoldVerb;
@@ -158,7 +159,7 @@ fn describe(preview: &Preview, action: ChangeAction, total: u64) -> Option<KeyPr
         ChangeAction::Promote => "moved to the dead letters",
         ChangeAction::Retry => "retried",
         ChangeAction::Hold => "put on hold",
-        other => other.past_tense(),
+        other => ActionWording::of(other).participle,
     };
     let checked = preview.member_count;
     let possible = preview.ready_if_confirmed();
