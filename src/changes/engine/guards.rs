@@ -198,15 +198,7 @@ async fn check_evidence<V: Verb>(
                 (None, _)
                 | (Some(LikelyLoss::Receptors), ChangeAction::Edit)
                 | (_, ChangeAction::Hold) => {}
-                (
-                    Some(loss),
-                    ChangeAction::Replay
-                    | ChangeAction::Edit
-                    | ChangeAction::RetryByService
-                    | ChangeAction::Unhold
-                    | ChangeAction::Sweep
-                    | ChangeAction::ReleaseCohort,
-                ) => {
+                (Some(loss), action) if action.revives_dead_letters() => {
                     if verb.overrides().contains(&rerun::ALLOW_LOSSY) {
                         let objection = loss.accepted_objection();
                         item.warnings.insert(
@@ -218,7 +210,7 @@ async fn check_evidence<V: Verb>(
                         );
                         item.objections.push(objection);
                     } else {
-                        item.objections.push(loss.objection(id, verb.action()));
+                        item.objections.push(loss.objection(id, action));
                     }
                 }
                 (Some(loss), _) => item.warnings.insert(0, loss.warning()),
