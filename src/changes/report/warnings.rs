@@ -119,10 +119,7 @@ impl ItemWarnings {
     pub fn format_estimates(&self, scale: f64) -> Vec<String> {
         let format_line = |kind: &WarningGroup| {
             let count = (kind.count as f64 * scale).round();
-            match kind.first.about_many.strip_prefix("They ") {
-                Some(rest) => format!("About {count} of them {rest}"),
-                None => format!("(about {count}) {}", kind.first.about_many),
-            }
+            format!("(about {count}) {}", kind.first.about_many)
         };
         self.for_people().map(format_line).collect()
     }
@@ -152,10 +149,7 @@ impl WarningGroup {
         match self.count {
             1 => format!("({}) {text}", self.first_id),
             count if count >= total => text,
-            count => match text.strip_prefix("They ") {
-                Some(rest) => format!("{count} of them {rest}"),
-                None => format!("({count} of {total}) {text}"),
-            },
+            count => format!("({count} of {total}) {text}"),
         }
     }
 }
@@ -219,13 +213,13 @@ mod tests {
 
         assert_eq!(
             warnings.format_lines(3),
-            ["2 of them recur.", "(b) It was requeued without its scope.",]
+            [
+                "(2 of 3) They recur.",
+                "(b) It was requeued without its scope.",
+            ]
         );
         assert_eq!(warnings.format_lines(2)[0], "They recur.");
-        assert_eq!(
-            warnings.format_estimates(20.0)[0],
-            "About 40 of them recur."
-        );
+        assert_eq!(warnings.format_estimates(20.0)[0], "(about 40) They recur.");
         assert_eq!(warnings.to_json()[0]["count"], 2);
     }
 
