@@ -223,6 +223,8 @@ impl CursorKey for EntryKey {
 pub(in crate::commands) struct EntryStatus {
     /// The value of the `state` column, such as `claimable`.
     pub state: String,
+    /// `None` if the row is unreadable or gone.
+    progress: Option<EntryProgress>,
     /// When the next automatic action on the entry is due.
     pub next_at: Option<Instant>,
     /// Whether it blocks later messages.
@@ -233,33 +235,44 @@ pub(in crate::commands) fn entry_status(
     entry: &StreamTimelineEntry,
     circumstances: &ServiceCircumstances,
 ) -> EntryStatus {
-    match &entry.content {
-        Some(DecodedRow::Read(EntryContent::Row(facts))) => {
+    match entry.content.as_ref().and_then(DecodedRow::as_read) {
+        Some(EntryContent::Row(facts)) => {
             let cause = diagnose_row(facts, circumstances);
+            let next_at = cause.next_change_at();
             let blocks = is_blocking(&facts.row, circumstances);
-            let waits_for_earlier =
-                !blocks && entry.earlier_blocker_count > 0 && !cause.is_with_worker();
-            let state = match &cause {
-                _ if facts.row.was_refused() => "refused",
-                WaitCause::NotBlocked if facts.row.processed_at.is_some() => "done",
-                WaitCause::AwaitsStreamHead => "blocked",
-                _ if waits_for_earlier => "blocked",
-                WaitCause::NotBlocked => "claimable",
-                cause => cause.name(),
+            let is_in_line = !blocks && entry.earlier_blocker_count > 0 && !cause.is_with_worker();
+            let (state, progress) = match cause {
+                _ if facts.row.was_refused() => ("refused", EntryProgress::Refused),
+                WaitCause::NotBlocked if facts.row.processed_at.is_some() => {
+                    ("done", EntryProgress::Done)
+                }
+                WaitCause::AwaitsStreamHead => ("blocked", EntryProgress::InLine),
+                _ if is_in_line => ("blocked", EntryProgress::InLine),
+                cause => {
+                    let state = match &cause {
+                        WaitCause::NotBlocked => "claimable",
+                        other => other.name(),
+                    };
+                    let label = WaitLabel::new(facts, &cause, circumstances);
+                    (state, EntryProgress::Waiting(cause, label))
+                }
             };
             EntryStatus {
                 state: state.to_owned(),
-                next_at: cause.next_change_at(),
+                progress: Some(progress),
+                next_at,
                 blocks,
             }
         }
-        Some(DecodedRow::Read(EntryContent::DeadLetter(dead_letter))) => EntryStatus {
+        Some(EntryContent::DeadLetter(dead_letter)) => EntryStatus {
             state: format!("dead-letter-{}", dead_letter.recovery_status),
+            progress: Some(EntryProgress::DeadLetter(dead_letter.state)),
             next_at: dead_letter.next_recovery_at,
             blocks: false,
         },
-        _ => EntryStatus {
+        None => EntryStatus {
             state: "unknown".to_owned(),
+            progress: None,
             next_at: None,
             blocks: false,
         },
@@ -271,8 +284,6 @@ pub struct ExplainedEntry {
     service: String,
     entry: StreamTimelineEntry,
     status: EntryStatus,
-    /// `None` if the row is unreadable or gone.
-    progress: Option<EntryProgress>,
     /// Whether the list may cover several streams, so that each row must name its own.
     names_stream: bool,
 }
@@ -288,33 +299,9 @@ enum EntryProgress {
     DeadLetter(DeadLetterState),
 }
 
-impl EntryProgress {
-    fn of(entry: &StreamTimelineEntry, circumstances: &ServiceCircumstances) -> Option<Self> {
-        let facts = match entry.content.as_ref()?.as_read()? {
-            EntryContent::Row(facts) => facts,
-            EntryContent::DeadLetter(letter) => {
-                return Some(Self::DeadLetter(letter.state));
-            }
-        };
-
-        let cause = diagnose_row(facts, circumstances);
-        let is_in_line = entry.earlier_blocker_count > 0 && !is_blocking(&facts.row, circumstances);
-        Some(match cause {
-            _ if facts.row.was_refused() => Self::Refused,
-            WaitCause::NotBlocked if facts.row.processed_at.is_some() => Self::Done,
-            WaitCause::AwaitsStreamHead => Self::InLine,
-            _ if is_in_line && !cause.is_with_worker() => Self::InLine,
-            cause => {
-                let label = WaitLabel::new(facts, &cause, circumstances);
-                Self::Waiting(cause, label)
-            }
-        })
-    }
-}
-
 impl ExplainedEntry {
     pub fn progress_cell(&self) -> Cell {
-        match (&self.progress, self.content()) {
+        match (&self.status.progress, self.content()) {
             (Some(EntryProgress::Done), _) => Cell::text("done").toned(Tone::Muted),
             (Some(EntryProgress::Refused), _) => {
                 Cell::text("refused, never ran").toned(Tone::Warning)
@@ -460,7 +447,6 @@ impl listing::PagedList for StreamRows {
         let rows = entries.into_iter().map(|entry| ExplainedEntry {
             service: capabilities.service.clone(),
             status: entry_status(&entry, &circumstances),
-            progress: EntryProgress::of(&entry, &circumstances),
             names_stream: self.id.is_none(),
             entry,
         });
@@ -496,7 +482,7 @@ impl listing::PagedList for StreamRows {
             self.first_blocked_stream = Some(InService::new(&row.service, row.entry.key.stream_id));
         }
 
-        match &row.progress {
+        match &row.status.progress {
             Some(EntryProgress::InLine | EntryProgress::Waiting(..)) => self.waiting_count += 1,
             Some(EntryProgress::DeadLetter(state)) => self.dead_letters.add(*state),
             Some(EntryProgress::Done | EntryProgress::Refused) => {}
