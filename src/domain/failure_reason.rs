@@ -56,12 +56,6 @@ static NAMES: CodeNames = CodeNames {
 numbered!(FailureReason, NAMES);
 
 impl FailureReason {
-    /// Reasons that blame an unavailable or overloaded dependency rather than the message.
-    pub const OUTAGES: [Self; 3] = [
-        Self::THROTTLED,
-        Self::TRANSPORT_EXCEPTION,
-        Self::TRANSPORT_NOT_READY,
-    ];
     /// Reasons for which the inbox refuses a message before it calls a receptor (facts §18.10).
     pub const BEFORE_DISPATCH: [Self; 6] = [
         Self::SECURITY_CONTEXT_FAILURE,
