@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use super::ErrorLine;
+use super::choice::{LastingGroup, Outlook, ReplayReason, Situation, StepKind, choose_steps};
 use crate::base::ids::IdSpace;
 use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
 use crate::changes::engine::bulk::pace::{MAX_REPLAY_WITHOUT_CANARY, SUGGESTED_CANARY};
@@ -30,32 +31,6 @@ type Group<'a> = (&'a ErrorLine, &'a SignatureGroup);
 
 /// The canary for an unknown error. Each of its messages may use up all of its attempts again.
 const TRIAL_SIZE: u64 = 5;
-
-/// Why a replay is suggested.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum ReplayReason {
-    Transient,
-    /// It is transient, and unlike others it no longer occurs.
-    NotFailing,
-    HasPassed,
-    /// Nothing else can show whether an unknown error has passed.
-    Trial,
-}
-
-impl ReplayReason {
-    /// `count` is `None` if it isn't known exactly.
-    fn purpose(self, count: Option<i64>) -> String {
-        match (self, count) {
-            (Self::Transient, Some(1)) => "replay the transient one".to_owned(),
-            (Self::Transient, Some(count)) => format!("replay the {count} transient ones"),
-            (Self::Transient, None) => "replay the transient ones".to_owned(),
-            (Self::NotFailing, _) => "replay the transient ones that aren't failing".to_owned(),
-            (Self::HasPassed, _) => "replay those whose error has passed".to_owned(),
-            (Self::Trial, Some(1)) => "try it again".to_owned(),
-            (Self::Trial, _) => "try a few first, then the rest".to_owned(),
-        }
-    }
-}
 
 /// The dead letters of some groups that one command would replay.
 struct ReplayCandidates<'a> {
@@ -81,8 +56,12 @@ impl ReplayAdvice {
         }
     }
 
-    fn is_worth_running(&self) -> bool {
-        self.step.is_some() && !self.is_exhausted
+    fn outlook(&self) -> Outlook {
+        match self.step {
+            None => Outlook::Nothing,
+            Some(_) if self.is_exhausted => Outlook::Exhausted,
+            Some(_) => Outlook::Promising,
+        }
     }
 }
 
@@ -153,14 +132,13 @@ impl<'a> GroupAdvisor<'a> {
         let steps = match &context.store.services_listed_under(&self.service)[..] {
             [only] => {
                 self.service.clone_from(only);
-                self.choose_steps(context, lasting, show).await
+                self.find_steps(context, lasting, show).await
             }
             // If several services share the dead letters, it is unknown which should change them.
-            _ => [Some(show), None, None],
+            _ => vec![show],
         };
         steps
             .into_iter()
-            .flatten()
             .map(|(command, purpose)| {
                 NextStep::new(&command.for_service(self.service.as_str()), purpose)
             })
@@ -168,65 +146,68 @@ impl<'a> GroupAdvisor<'a> {
     }
 
     /// `lasting` is the largest group that needs a decision and isn't only transient.
-    async fn choose_steps(
+    async fn find_steps(
         &self,
         context: &mut Context<'_>,
         lasting: Option<(&'a ErrorLine, &'a SignatureGroup, (ErrorCause, i64))>,
         show: Step,
-    ) -> [Option<Step>; 3] {
-        let show = Some(show);
+    ) -> Vec<Step> {
         let transient = match self.find_transient() {
             Some(candidates) => self.replay(context, candidates).await,
             None => ReplayAdvice::default(),
         };
-        let Some((line, group, cause)) = lasting else {
-            if transient.is_exhausted {
-                return [self.hold_all(context), transient.step, show];
-            }
-            return [transient.step, show, None];
+        let mut undecided = self.groups.iter().filter(|(_, it)| it.needs_decision > 0);
+        let mut situation = Situation {
+            transient: transient.outlook(),
+            lasting: None,
+            undecided_count: undecided.clone().count(),
+            is_outage: undecided
+                .any(|(line, it)| count_transient(it) > 0 && line.activity().calls_for_waiting()),
         };
 
+        let mut other = ReplayAdvice::default();
+        if let Some((line, group, cause)) = lasting {
+            let reason = self.find_reason(context, (line, group), cause.0).await;
+            if let Some(reason) = reason {
+                let candidates = self.select(reason, (line, group), cause);
+                other = self.replay(context, candidates).await;
+            }
+            situation.lasting = Some(LastingGroup {
+                cause: cause.0,
+                is_occurring: line.activity().calls_for_waiting(),
+                reason,
+                outlook: other.outlook(),
+            });
+        }
+
+        let to_step = |kind| match kind {
+            StepKind::Transient => transient.step.clone(),
+            StepKind::Lasting => other.step.clone(),
+            StepKind::Decide => lasting.map(|(line, group, cause)| self.decide(line, group, cause)),
+            StepKind::HoldAll => self.hold_all(context),
+            StepKind::Show => Some(show.clone()),
+        };
+        choose_steps(situation)
+            .into_iter()
+            .filter_map(to_step)
+            .collect()
+    }
+
+    /// Finds a reason to replay a group whose cause isn't transient.
+    async fn find_reason(
+        &self,
+        context: &mut Context<'_>,
+        (line, group): Group<'_>,
+        cause: ErrorCause,
+    ) -> Option<ReplayReason> {
         let activity = line.activity();
-        let is_unknown = cause.0 == ErrorCause::Unknown;
-        let reason = if activity.favors_replay(cause.0) {
+        if activity.favors_replay(cause) {
             Some(ReplayReason::HasPassed)
-        } else if is_unknown && !activity.calls_for_waiting() {
+        } else if cause == ErrorCause::Unknown && !activity.calls_for_waiting() {
             let newest = self.preview(context, [group.sample_id].into_iter()).await;
             (!newest.as_ref().is_some_and(has_failed_again)).then_some(ReplayReason::Trial)
         } else {
             None
-        };
-        let other = match reason {
-            Some(reason) => {
-                self.replay(context, self.select(reason, (line, group), cause))
-                    .await
-            }
-            None => ReplayAdvice::default(),
-        };
-
-        let undecided = self.groups.iter().filter(|(_, it)| it.needs_decision > 0);
-        // While an outage lasts, it is too early to say that its messages can't be replayed.
-        let is_outage = undecided
-            .clone()
-            .any(|(line, it)| count_transient(it) > 0 && line.activity().calls_for_waiting());
-        let has_only_others = transient.step.is_none() && !is_outage && undecided.count() > 1;
-        if !other.is_worth_running() && (transient.is_exhausted || has_only_others) {
-            return [self.hold_all(context), transient.step.or(other.step), show];
-        }
-
-        let decide = Some(self.decide(line, group, cause));
-        match reason {
-            Some(ReplayReason::Trial) if transient.step.is_none() && other.is_exhausted => {
-                [show, other.step, decide]
-            }
-            // Nobody can decide about an unknown error without reading it.
-            Some(ReplayReason::Trial) => [transient.step, show, other.step],
-            Some(_) => [transient.step, other.step, show],
-            None if is_unknown && activity.calls_for_waiting() => [transient.step, show, None],
-            None if is_unknown || cause.0 == ErrorCause::CheckFirst => {
-                [transient.step, show, decide]
-            }
-            None => [transient.step, decide, show],
         }
     }
 
