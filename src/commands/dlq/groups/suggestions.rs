@@ -359,7 +359,8 @@ impl<'a> GroupAdvisor<'a> {
             return ReplayAdvice::exhausted(replay, "see which types may arrive late, and decide");
         }
 
-        let purpose = reason.purpose(self.table.is_count_exact.then_some(count));
+        let is_shown = groups.iter().all(|group| self.shows_count(group));
+        let purpose = reason.purpose(is_shown.then_some(count));
         let flags = if will_prompt {
             limits
         } else {
@@ -442,7 +443,8 @@ impl<'a> GroupAdvisor<'a> {
         };
         let selection = selection.with(FilterFlag::Status, [status]);
 
-        let letters = if group.needs_decision == group.count {
+        let is_counted = status == StatusFilter::Undecided && self.shows_count(group);
+        let letters = if is_counted || group.needs_decision == group.count {
             count.to_string()
         } else {
             "those".to_owned()
@@ -455,11 +457,21 @@ impl<'a> GroupAdvisor<'a> {
             ),
             ErrorCause::NeedsAFix if is_retried => (
                 hold,
-                format!("hold {count} until the fix, and stop their retries"),
+                format!("hold {letters} until the fix, and stop their retries"),
             ),
             ErrorCause::NeedsAFix => (hold, format!("hold {letters} until the fix")),
             _ => (hold, format!("hold {letters} while you find out")),
         }
+    }
+
+    /// Whether the table has the exact number of dead letters that `--group` selects. A narrow one
+    /// counts only those that need a decision.
+    fn shows_count(&self, group: &SignatureGroup) -> bool {
+        let shows_totals = self
+            .groups
+            .iter()
+            .all(|(line, _)| line.style.shows_totals());
+        self.table.is_count_exact && (shows_totals || group.needs_decision == group.count)
     }
 
     fn select_decisions(&self) -> StatusFilter {

@@ -75,6 +75,10 @@ impl TableStyle {
         }
     }
 
+    pub fn shows_totals(self) -> bool {
+        self.counts != ShownCounts::ToDecide
+    }
+
     pub fn is_compact(self) -> bool {
         self.failing_mark.is_some()
     }
@@ -102,7 +106,7 @@ pub(super) const NOW: Column = Column::titled("Now").medium_priority();
 pub(super) const TABLE: &[Field<InService<ErrorLine>>] = &[
     GROUP.with_cell(|line| Cell::from(line.selector().to_string()).toned(Tone::Muted)),
     COUNT.with_cell(|line| {
-        let is_shown = line.style.counts != ShownCounts::ToDecide;
+        let is_shown = line.style.shows_totals();
         is_shown.then(|| line.count()).into()
     }),
     TO_DECIDE.with_cell(|line| {
