@@ -473,3 +473,35 @@ async fn a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup() 
     old.execute("COMMIT").await.unwrap();
     assert_eq!(find_bloat(), [None, None]);
 }
+
+#[suite::test(era(S))]
+async fn an_operator_who_owns_the_audit_log_is_reported(db: TestDatabase) {
+    let (role, url) = db.create_role().await;
+    let is_reported = || {
+        fetch_findings(&db, &db.url())
+            .iter()
+            .any(|it| it["check"] == "audit-log-owner")
+    };
+    db.execute(&format!(
+        "DROP SCHEMA whizbang_operator CASCADE; GRANT CREATE ON DATABASE {} TO {role};
+         GRANT USAGE ON SCHEMA {SCHEMA} TO {role}",
+        db.name()
+    ))
+    .await;
+    let migrate = Whizbang::new(&db)
+        .by_owner()
+        .env("WHIZBANG_DATABASE_URL", url);
+    migrate
+        .args(["migrate", "run", "--reason", "r", "--yes"])
+        .run()
+        .expect_status(0);
+    assert!(!is_reported(), "a role that only migrates is no operator");
+
+    db.execute(&format!("GRANT UPDATE ON wh_outbox TO {role}"))
+        .await;
+    assert!(is_reported());
+
+    db.execute(&format!("REASSIGN OWNED BY {role} TO CURRENT_USER"))
+        .await;
+    assert!(!is_reported());
+}

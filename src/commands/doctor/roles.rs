@@ -30,6 +30,7 @@ pub(super) async fn check(tx: &mut ReadTx<'_>, service: &str) -> Result<Vec<Doct
         .map(|ability| list_finding(&holders, ability)),
     );
     findings.extend(writing_requesters_finding(&holders));
+    findings.extend(owning_operators_finding(&holders));
 
     let updaters = holders::list_event_store_updaters(tx, service).await?;
     findings.extend(event_store_finding(&updaters));
@@ -127,6 +128,32 @@ fn writing_requesters_finding(holders: &[AbilityHolder]) -> Option<DoctorFinding
         DoctorFinding::note("writing-requesters", text)
             .with_remedy("use `--wide` to see all roles that can write"),
     )
+}
+
+/// Reports the operators who own the audit log, as they do if they have run the migration. An
+/// operator is a role that can change the service's tables only through grants.
+fn owning_operators_finding(holders: &[AbilityHolder]) -> Option<DoctorFinding> {
+    let roles_with = |ability, basis| {
+        let matching = holders
+            .iter()
+            .filter(|it| it.ability == ability && it.basis == basis);
+        BTreeSet::from_iter(matching.filter_map(|holder| holder.role.as_deref()))
+    };
+    let owners = roles_with(RoleAbility::Approve, PrivilegeBasis::Owner);
+    let operators = roles_with(RoleAbility::Write, PrivilegeBasis::Grant);
+    let names = Vec::from_iter(owners.intersection(&operators).copied());
+    if names.is_empty() {
+        return None;
+    }
+
+    let text = format!(
+        "{} can change messages and, as the owner of the audit log, switch off the approval rules",
+        list_in_prose(&names)
+    );
+    let remedy = "give the whizbang_operator schema and all its objects to the owner of the \
+                  service's schema. `REASSIGN OWNED` does that if the role owns nothing else. Then \
+                  apply the output of `whizbang migrate grants` again";
+    Some(DoctorFinding::warning("audit-log-owner", text).with_remedy(remedy))
 }
 
 /// Reports the operators that can update stored events.
