@@ -1,6 +1,6 @@
 //! The role that commands run as in tests. It has exactly the grants that `migrate grants` prints.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::io::Write;
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -45,17 +45,49 @@ impl Grants {
         let affects_grants = config.contains("[saga") || config.contains("[invariant");
         let config = if affects_grants { config } else { "" };
         let mut applied = self.applied.lock().unwrap_or_else(PoisonError::into_inner);
-        if applied.insert(config.to_owned()) {
-            let printed = print_grants(&self.cluster, &self.database, config);
-            // Some tests break the configuration or the schema on purpose. Their own command
-            // reports that.
-            if printed.status == 0 {
-                let grants = only_grants(&printed.stdout);
-                psql(&self.cluster, &self.database, &grants).expect_status(0);
-            }
+        if applied.insert(config.to_owned())
+            && let Some(grants) = self.print_once(config)
+        {
+            psql(&self.cluster, &self.database, &grants).expect_status(0);
         }
     }
+
+    /// Prints the grants, unless another test has done so for the same configuration and objects.
+    fn print_once(&self, config: &str) -> Option<String> {
+        static PRINTED: Mutex<BTreeMap<[String; 2], String>> = Mutex::new(BTreeMap::new());
+        const ANY_DATABASE: &str = "{database}";
+
+        let objects = psql(&self.cluster, &self.database, OBJECTS_DIGEST);
+        let key = [config.to_owned(), objects.stdout];
+        if objects.status == 0
+            && let Some(grants) = PRINTED.lock().unwrap().get(&key)
+        {
+            return Some(grants.replace(ANY_DATABASE, &self.database));
+        }
+
+        let printed = print_grants(&self.cluster, &self.database, config);
+        // Some tests break the configuration or the schema on purpose. Their own command reports
+        // that.
+        let grants = (printed.status == 0).then(|| only_grants(&printed.stdout))?;
+        let general = grants.replace(&self.database, ANY_DATABASE);
+        PRINTED.lock().unwrap().insert(key, general);
+        Some(grants)
+    }
 }
+
+/// Identifies everything in a database that the grants depend on. Built-in objects have lower oids.
+const OBJECTS_DIGEST: &str = "
+    SELECT md5(string_agg(line, ',' ORDER BY line)) FROM (
+        SELECT concat(c.oid::regclass, c.relkind, a.attname, a.atttypid::regtype)
+        FROM pg_class AS c JOIN pg_attribute AS a ON a.attrelid = c.oid AND a.attnum > 0
+        WHERE c.oid >= 16384 AND c.relnamespace <> 'pg_toast'::regnamespace
+        UNION ALL
+        SELECT concat(oid::regprocedure, prosecdef, md5(prosrc)) FROM pg_proc WHERE oid >= 16384
+        UNION ALL
+        SELECT pg_get_triggerdef(oid) FROM pg_trigger WHERE NOT tgisinternal
+        UNION ALL
+        SELECT md5(ev_action) FROM pg_rewrite WHERE oid >= 16384
+    ) AS object (line)";
 
 /// Removes the final check from a script, which fails if a test has dropped our schema or a grant.
 pub fn only_grants(script: &str) -> String {
