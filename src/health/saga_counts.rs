@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::amount::Amount;
-use crate::domain::saga::{SagaDefinition, SagaKey, SagaStatus};
+use crate::base::instant::Instant;
+use crate::domain::alert::MAX_TRACKED_NAMES;
+use crate::domain::saga::money::format_money;
+use crate::domain::saga::{Saga, SagaDefinition, SagaKey, SagaStatus};
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::repairs;
@@ -30,6 +33,9 @@ pub struct SagaCounts {
     pub postponed: BTreeSet<SagaKey>,
     /// The first of the stuck sagas, if the counts are for people.
     pub stuck: BTreeSet<SagaKey>,
+    /// The newest of the stuck sagas that keep changing, by their start, each with its money if that
+    /// is known.
+    pub endless: BTreeMap<(Option<Instant>, SagaKey), Option<String>>,
     /// One error message for each kind that could not be read.
     pub read_errors: Vec<String>,
 }
@@ -74,6 +80,17 @@ impl SagaCounts {
             .count()
     }
 
+    fn add_endless(&mut self, kind: &str, saga: &Saga) {
+        let key = (kind.to_owned(), saga.saga_id.clone());
+        let money = saga
+            .amount
+            .map(|it| format_money(it, saga.currency.as_deref()));
+        self.endless.insert((saga.started_at, key), money);
+        if self.endless.len() > MAX_TRACKED_NAMES {
+            self.endless.pop_first();
+        }
+    }
+
     /// Counts the sagas of one kind, and returns the ids of those that may be waiting for a
     /// message.
     async fn add(
@@ -104,6 +121,9 @@ impl SagaCounts {
             {
                 self.stuck_count += 1;
                 self.stuck_and_failed_count += i64::from(has_failed);
+                if judgement.is_endless && !has_failed {
+                    self.add_endless(name, &saga);
+                }
                 if !has_failed_repair && waiting_ids.len() < MAX_SEARCHED_SAGAS {
                     waiting_ids.push(saga.saga_id);
                 }

@@ -338,7 +338,7 @@ fn warn_about_unmatched(context: &mut Context<'_>, ids: impl IntoIterator<Item: 
     for id in ids {
         let id = escape_terminal(id.as_ref());
         context.console.warn(&format!(
-            "saga {id} is not overdue and violates no invariant, or doesn't exist"
+            "saga {id} is on time or still advancing and violates no invariant, or doesn't exist"
         ));
     }
 }

@@ -424,3 +424,21 @@ async fn an_order_that_keeps_polling_is_reported_but_not_refunded(db: TestDataba
     run(&db, &prompt_config(), "check stuck-sagas").expect_status(1);
     assert!(run_job(&db, &prompt_config()).await.is_empty());
 }
+
+#[suite::test(era(S))]
+async fn a_polling_order_is_news_beside_other_stuck_sagas(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    let [polling, ..] = insert_sagas::<3>(&db).await;
+    let check = ["check", "stuck-sagas"];
+    team.run("at first", &prompt_config(), &check);
+    db.execute(&format!(
+        "UPDATE checkouts SET started_at = now() - interval '4 days', updated_at = now(),
+           deadline = NULL WHERE id = '{polling}'"
+    ))
+    .await;
+
+    let problems = team.run("later", &prompt_config(), &check);
+
+    assert!(problems[0].to_string().contains(&polling.to_string()));
+    assert!(team.run("again", &prompt_config(), &check).is_empty());
+}

@@ -108,9 +108,10 @@ pub(super) fn describe_payments(kind: &str, cases: &[SagaCase]) -> Option<String
             format!("Compensated {sagas}, for which no probe reports a sum.")
         }
     });
+    // A part of the sum may be a pending refund that someone else has made.
     let pending = sum_up(RefundProgress::Requested).map(|(total, sagas)| {
         if total.has_amounts() {
-            format!("Requested refunds of {total} for {sagas}. They are not confirmed yet.")
+            format!("Requested refunds of up to {total} for {sagas}. They are not confirmed yet.")
         } else {
             format!("Requested the compensation of {sagas}. It is not confirmed yet.")
         }
@@ -328,7 +329,8 @@ impl Setback {
             }
             Self::Refused => "a decision, because its repair was refused".to_owned(),
             Self::EndlessWait => {
-                "a decision, because it is more than a day overdue, and still isn't quiet"
+                "a look, because it is more than a day overdue, and the job is still waiting for it \
+                 to stay unchanged. If it keeps changing, only `saga compensate` can refund it"
                     .to_owned()
             }
             Self::SilentProbe(probe) => {
