@@ -37,4 +37,10 @@ pub(super) async fn name_target(context: &mut Context<'_>) {
     // Changes of our own schema need no service.
     let service = context.store.read(read).await;
     prompt::warn_about_target(context, service.as_deref().unwrap_or("whizbang_operator"));
+
+    if let Some(variable) = context.settings.empty_target_variable(&context.env) {
+        context.console.warn(&format!(
+            "{variable} is set but empty, so the real run is refused unless a prompt confirms it"
+        ));
+    }
 }

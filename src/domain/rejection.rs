@@ -184,7 +184,8 @@ fn send_rest(rest: &[&ParkedRejection], parked: &[ParkedRejection]) -> Option<St
     } else if rest.len() <= MAX_LISTED_IDS {
         unpark(rest)
     } else if is_whole_park {
-        command!("undo {park}")
+        let purpose = "if it has arrived, send the rest (this skips what has been sent)";
+        return Some((command!("undo {park}"), purpose));
     } else {
         return Some((
             unpark(rest),

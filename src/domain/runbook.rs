@@ -68,10 +68,16 @@ impl RunbookStep {
 
     /// Whether the items that a dry run has skipped would make the real step fail.
     pub fn would_fail_for_skips(&self, preview: &StepOutput) -> bool {
-        let count = |key| preview.summary.get(key).and_then(Value::as_i64);
+        let count = |key| {
+            preview
+                .summary
+                .get(key)
+                .and_then(Value::as_i64)
+                .unwrap_or(0)
+        };
         // For a stored plan, `skipped` counts only what earlier runs have skipped.
-        let has_skips = count("skipped") > Some(0) || count("judged") > count("ready").or(Some(0));
-        let status = if count("ready") > Some(0) {
+        let has_skips = count("skipped") > 0 || count("judged") > count("ready");
+        let status = if count("ready") > 0 {
             ExitStatus::Partial
         } else {
             ExitStatus::Conflict
