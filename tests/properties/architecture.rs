@@ -336,8 +336,11 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
 }
 
 /// The statements that lock or write rows of a work table, or take the image of whole rows.
-const ON_THE_REAL_WORK_TABLES: [&str; 7] = [
+const ON_THE_REAL_WORK_TABLES: [&str; 9] = [
     "operator/images/inbox.sql",
+    // These two choose the order of the join that the shape leaves to the planner.
+    "service/messages/search/inbox.sql",
+    "service/messages/search/scheduled_inbox.sql",
     "service/writes/result_check/inbox_split.sql",
     "service/writes/rows/insert_inbox.sql",
     "service/writes/rows/lock_inbox.sql",
