@@ -24,7 +24,7 @@ use crate::domain::change::{ChangeAction, MessageEffect};
 use crate::domain::circuit_breaker::renewal;
 use crate::domain::claim_window::{SET_ASIDE_MARK, SET_ASIDE_MICROS};
 use crate::domain::diagnosis::cause::USUAL_WAIT;
-use crate::domain::error_text::{LASTING_REJECTION, MAX_CHARS_READ, RECEPTOR_FAILURE};
+use crate::domain::error_text::{LASTING_REJECTION, MAX_CHARS_READ};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::max_attempts_by_reason;
 use crate::domain::row_wait::LATE_AFTER;
@@ -161,7 +161,6 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "reason_code" => |args, _| codes(args, FailureReason::as_i32),
         "max_recoveries" => |args, _| args.first().copied().and_then(max_recoveries),
         "lasting_rejection" => |_, _| Some(format!("'{LASTING_REJECTION}'")),
-        "receptor_failure" => |_, _| Some(format!("'{RECEPTOR_FAILURE}'")),
         "max_error_length" => |_, _| Some(MAX_CHARS_READ.to_string()),
         "min_idle_priority" => |_, _| Some(MIN_IDLE_PRIORITY.to_string()),
         "repeated_failure" => |_, _| Some(REPEATED_FAILURE.to_string()),

@@ -38,9 +38,13 @@ dead_letter_payload($letter) :=
 -- Whether the message was received, so that it returns to the inbox.
 is_received($letter) := $letter.source_table IN ('wh_inbox', 'broker');
 
--- Whether its error shows that an instance has begun to run its receptors (facts §18.10).
+-- Whether its error shows that an instance has begun to run its receptors (facts §18.10). This is
+-- `RECEPTOR_FAILURE` as two plain searches, because the regular expression would double the time of counting dead letters.
 has_begun_receptors($letter) :=
-    CASE WHEN $letter.source_table = 'wh_inbox' THEN left($letter.error_text, 300) COLLATE "C" ~ receptor_failure() END IS TRUE;
+    CASE WHEN $letter.source_table = 'wh_inbox' THEN
+        starts_with($letter.error_text COLLATE "C", 'Lifecycle stage')
+        OR strpos(left($letter.error_text, 300) COLLATE "C", 'last error: Lifecycle stage') > 0
+    END IS TRUE;
 
 -- The stream that the message was sent with. An import from a broker may have it only in its envelope.
 sent_stream_of($letter) :=
