@@ -424,6 +424,11 @@ fn statements() -> Vec<(String, String)> {
             .iter()
             .copied()
             .filter(|part| !in_files.contains(*part))
+            // If a part continues a file, only what it adds is new.
+            .map(|part| {
+                let added = in_files.iter().find_map(|file| part.strip_prefix(file));
+                added.unwrap_or(part)
+            })
             .collect();
 
         statements.extend(

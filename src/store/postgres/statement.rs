@@ -160,8 +160,8 @@ impl Statement {
             .is_some_and(|query| query.tables.contains(&table))
     }
 
-    pub(in crate::store) fn ends_with(&self, part: &str) -> bool {
-        self.sql.ends_with(part)
+    pub(in crate::store) fn contains(&self, part: &str) -> bool {
+        self.sql.contains(part)
     }
 
     /// Whether the SQL is ours rather than from the configuration.

@@ -8,6 +8,6 @@ CROSS JOIN LATERAL (
     SELECT item.ordinal, item.id, w.stream_id,
            to_jsonb(w) || CASE WHEN scope = 'null' THEN '{"json_nulls": ["scope"]}'::jsonb ELSE '{}' END AS image
     FROM unnest($ordinals::int[], $keys::uuid[]) AS item (ordinal, id)
-    JOIN {table} AS w ON w.{key} = item.id
+    CROSS JOIN LATERAL (SELECT * FROM {table} AS w WHERE w.{key} = item.id OFFSET 0) AS w
     OFFSET 0
 ) AS row

@@ -27,10 +27,11 @@ queries! {
     IN_SEVERAL_TABLES = ["
         SELECT asked.id
         FROM unnest($ids::uuid[]) AS asked (id)
-        WHERE (EXISTS (SELECT FROM outbox_rows AS o WHERE o.message_id = asked.id))::int
-            + (EXISTS (SELECT FROM inbox_rows AS i WHERE i.message_id = asked.id))::int
-            + (EXISTS (SELECT FROM perspective_rows AS p
-                       WHERE p.event_work_id = asked.id))::int > 1"];
+        WHERE num_nonnulls(
+            (SELECT true FROM outbox_rows AS o WHERE o.message_id = asked.id),
+            (SELECT true FROM inbox_rows AS i WHERE i.message_id = asked.id),
+            (SELECT true FROM perspective_rows AS p WHERE p.event_work_id = asked.id)
+        ) > 1"];
 
     ROWS_OF_ANY_TABLE = [
         "(", include_str!("rows/rows_outbox.sql"),

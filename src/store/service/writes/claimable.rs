@@ -17,9 +17,11 @@ queries! {
         SELECT w.id FROM work AS w
         WHERE w.name = $table AND w.id = ANY ($ids) AND could_be_claimed(w)"];
 
+    // The first test of processed_at lets the planner use the partial indexes on streams.
     AMONG_STREAMS = ["
         SELECT DISTINCT w.stream_id AS id FROM work AS w
-        WHERE w.name = $table AND w.stream_id = ANY ($ids) AND could_be_claimed(w)"];
+        WHERE w.name = $table AND w.stream_id = ANY ($ids) AND w.processed_at IS NULL
+          AND could_be_claimed(w)"];
 }
 
 /// The cause of the error that stops a trial. The transaction is still usable.

@@ -34,7 +34,8 @@ queries! {
             "wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters"
         ];
 
-    UPDATE_NAMED = [NAMED, UPDATE], tables: [
+    // Without the redundant array, the planner reads the whole table if it looks empty.
+    UPDATE_NAMED = [NAMED, UPDATE_ROWS, "AND w.{key} = ANY ($keys) RETURNING given.id"], tables: [
         "wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters",
         "wh_message_deduplication"
     ];
@@ -48,13 +49,15 @@ queries! {
         needs: ["wh_inbox_state"], tables: ["wh_inbox"];
 }
 
-/// Updates rows. It follows a part that defines `given`, the keys and new values of the rows.
-pub(super) const UPDATE: &str = include_str!("rows/update.sql");
+/// Updates rows and returns their keys. It follows a part that defines `given`, the keys and new
+/// values of the rows.
+pub(super) const UPDATE: &str = concat!(include_str!("rows/update.sql"), "RETURNING given.id");
 /// Like [`UPDATE`], but inserts the rows.
 pub(super) const INSERT: &str = include_str!("rows/insert.sql");
 /// Replaces [`INSERT`] for a table that [`is_split`].
 pub(super) const INSERT_SPLIT: &str = include_str!("rows/insert_inbox.sql");
 
+const UPDATE_ROWS: &str = include_str!("rows/update.sql");
 const NAMED: &str = include_str!("rows/named.sql");
 const RECORDED: &str = include_str!("rows/recorded.sql");
 
@@ -117,7 +120,7 @@ impl Statement {
         table: &str,
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
-        debug_assert!(self.ends_with(UPDATE), "the query is not an update");
+        debug_assert!(self.contains(UPDATE_ROWS), "the query is not an update");
         let existing_columns = tx
             .capabilities()
             .columns(table)
@@ -159,7 +162,7 @@ impl Statement {
             INSERT
         };
         debug_assert!(
-            self.ends_with(ending),
+            self.contains(ending),
             "the query is not an insert into {table}"
         );
 

@@ -84,8 +84,8 @@ SELECT
             -- An outbox message has run if it neither waits nor is dead.
             WHEN 'wh_outbox' THEN coalesce(
                 nullif(follower.id::uuid = ANY ($awaiting_resend), false),
-                (SELECT true FROM outbox_rows AS w
-                 WHERE w.message_id = follower.id::uuid AND w.processed_at IS NULL AND w.published_at IS NULL),
+                (SELECT nullif(w.processed_at IS NULL AND w.published_at IS NULL, false) FROM outbox_rows AS w
+                 WHERE w.message_id = follower.id::uuid),
                 (SELECT true FROM open_letters_of(follower.id::uuid, d.stream_id) AS found LIMIT 1)
             ) IS NULL
             -- A received event has taken its place in the stream once it is stored.

@@ -13,7 +13,7 @@ WITH event_types AS MATERIALIZED (
     FROM absent
     CROSS JOIN LATERAL sent_letter_by_id(absent.dead_letter_id) AS d
     WHERE unversioned_type(d.sent_type) IN (SELECT t.name FROM event_types AS t)
-      AND (SELECT true FROM inbox_states AS w WHERE w.message_id = d.source_id AND w.processed_at IS NULL) IS NULL
+      AND (SELECT true FROM inbox_states AS w WHERE w.message_id = d.source_id AND is_unprocessed(w)) IS NULL
       AND NOT EXISTS (
           SELECT FROM wh_dead_letters AS other
           WHERE other.source_id = d.source_id AND is_received(other) AND stands_for_message(other)

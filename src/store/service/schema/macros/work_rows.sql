@@ -13,6 +13,13 @@ has_failed($row) := $row.status >= failed_bit() AND ($row.status & failed_bit())
 -- look empty, and the planner would read one of them whole instead of using the key.
 is_unprocessed($row) := ($row.processed_at IS NULL) IS NOT FALSE;
 
+-- The `inbox_rows` with these ids. Each looks up its own state, because a join compares it with all rows of a queue that
+-- looks drained.
+inbox_rows_by_id($ids) :=
+    SELECT w.*
+    FROM (SELECT DISTINCT unnest($ids::uuid[])) AS asked (id)
+    CROSS JOIN LATERAL (SELECT * FROM inbox_rows AS w WHERE w.message_id = asked.id OFFSET 0) AS w;
+
 is_due($row) := $row.scheduled_for IS NULL OR $row.scheduled_for <= now();
 
 -- The type of a row of `passing` without its version, or the name of its projection.
@@ -56,7 +63,7 @@ has_hold_lease($row) := ($row.instance_id IN (hold_instance(), aside_hold_instan
 is_free_of_workers($row) := is_unleased($row) IS TRUE OR has_hold_lease($row);
 
 -- Whether a row's own state lets a worker claim it during a change's transaction.
-could_be_claimed($row) := $row.processed_at IS NULL AND NOT is_scheduled_ahead($row) AND is_free_of_workers($row);
+could_be_claimed($row) := is_unprocessed($row) AND NOT is_scheduled_ahead($row) AND is_free_of_workers($row);
 
 -- Whether a row differs in this column from its earlier `$image` only because it was set aside, because its pause was
 -- renewed, or because a change was killed while it held the row's stream.

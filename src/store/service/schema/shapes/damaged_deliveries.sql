@@ -1,7 +1,7 @@
 -- The damaged messages that have left the outbox, and were neither dead-lettered again nor promoted.
 SELECT r.dead_letter_id
 FROM damaged_letters AS r
-WHERE (SELECT true FROM outbox_rows AS w WHERE w.message_id = r.source_id AND w.processed_at IS NULL) IS NULL
+WHERE (SELECT true FROM outbox_rows AS w WHERE w.message_id = r.source_id AND is_unprocessed(w)) IS NULL
   AND NOT EXISTS (
       SELECT FROM wh_dead_letters AS newer
       WHERE newer.source_table = 'wh_outbox' AND newer.source_id = r.source_id AND newer.dead_lettered_at > r.dead_lettered_at

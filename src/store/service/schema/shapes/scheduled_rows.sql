@@ -13,4 +13,4 @@ FROM (
            w.scheduled_for, w.processed_at, NULL::text, NULL::jsonb
     FROM perspective_rows AS w
 ) AS w
-WHERE w.processed_at IS NULL AND has_own_wait(w)
+WHERE is_unprocessed(w) AND has_own_wait(w)

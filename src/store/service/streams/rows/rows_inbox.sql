@@ -8,7 +8,6 @@ SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_
 FROM (
     SELECT inbox_columns(w), NULL::timestamptz AS claimed_at, is_idle_event(w) AS is_idle,
            rank() OVER (ORDER BY inbox_order_columns(w)) AS position
-    FROM inbox_rows AS w
-    WHERE w.message_id = ANY ($ids)
+    FROM inbox_rows_by_id($ids) AS w
 ) AS row
 LEFT JOIN wh_active_streams AS a ON a.stream_id = row.stream_id

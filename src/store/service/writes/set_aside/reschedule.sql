@@ -9,4 +9,5 @@ UPDATE {table} AS w
 SET scheduled_for = coalesce(locked.until, CASE WHEN has_failed(w) THEN now() END), instance_id = NULL,
     lease_expiry = CASE WHEN locked.until IS NOT NULL THEN aside_mark() END
 FROM locked
-WHERE w.{key} = locked.id
+-- Without the redundant array, the planner reads the whole table if it looks empty.
+WHERE w.{key} = ANY ($ids) AND w.{key} = locked.id

@@ -8,5 +8,6 @@ WITH locked AS MATERIALIZED (
 )
 UPDATE {table} AS w SET scheduled_for = locked.until, instance_id = NULL, lease_expiry = aside_mark()
 FROM locked
-WHERE w.{key} = locked.id
+-- Without the redundant array, the planner reads the whole table if it looks empty.
+WHERE w.{key} = ANY ($ids) AND w.{key} = locked.id
 RETURNING locked.id

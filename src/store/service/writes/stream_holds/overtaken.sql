@@ -10,6 +10,6 @@ CROSS JOIN LATERAL (
     SELECT e.event_id, e.created_at FROM event_rows AS e WHERE e.stream_id = stream.id ORDER BY e.version DESC LIMIT 1
 ) AS newest
 WHERE newest.created_at > now()
-  AND (SELECT true FROM outbox_rows AS w WHERE w.message_id = newest.event_id AND w.processed_at IS NULL) IS NULL
+  AND (SELECT true FROM outbox_rows AS w WHERE w.message_id = newest.event_id AND is_unprocessed(w)) IS NULL
   -- A received event never was in the outbox.
   AND (SELECT true FROM wh_message_deduplication AS m WHERE m.message_id = newest.event_id) IS NULL
