@@ -152,7 +152,10 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
         ),
         "57014" => (
             ExitStatus::Timeout,
-            Some("narrow the query or raise `--statement-timeout`"),
+            Some(
+                "narrow the query or raise `--statement-timeout`. If a queue has just filled up, \
+                 ask its owner to run ANALYZE on it",
+            ),
         ),
         "25P03" | "25P04" => (ExitStatus::Timeout, None),
         "2201B" => (
