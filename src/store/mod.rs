@@ -48,7 +48,8 @@
 //! runs often must not read one from end to end: ask for a value by a subquery rather than by
 //! `EXISTS`, give both ends of a range rather than a limit, and write `OFFSET 0` where the planner
 //! would begin at the wrong end. If a queue was empty when it was analyzed, all its partial
-//! indexes look free, so a lookup for each row tests `is_unprocessed`, which none of them matches.
+//! indexes look free. A lookup by key therefore tests `is_unprocessed`, which none of them matches,
+//! and a chunk that reads its streams sorts by stream and uses `Statement::in_index_order`.
 //! `tests/store/plans.rs` and `cliffs.rs` check this. A report that has to scan can stop early: see
 //! `service::partial_reads`.
 

@@ -201,7 +201,7 @@ pub async fn find_items_with_followers(
         return Ok(BTreeSet::new());
     }
 
-    let query = items_query(WITH_FOLLOWERS, operation, item_ordinals);
+    let query = items_query(WITH_FOLLOWERS, operation, item_ordinals).in_index_order();
     fetch_ordinals(tx, "look for the messages behind them", query).await
 }
 

@@ -9,7 +9,7 @@ use sqlx::{AssertSqlSafe, Either, Executor};
 use tracing::debug;
 
 use super::read::ReadTx;
-use super::statement::{BoundStatement, Statement, WireStatement};
+use super::statement::{ALLOW_SORTING, AVOID_SORTING, BoundStatement, Statement, WireStatement};
 use crate::error::Result;
 
 /// Settings, savepoints and notifications that have not been sent yet. They are sent together with
@@ -85,12 +85,20 @@ impl ReadTx<'_> {
             .iter()
             .map(|statement| statement.error_context.unwrap_or(error_context))
             .collect();
+        let avoids_sorting = statements.iter().any(|statement| statement.avoids_sorting);
         let wires = statements
             .into_iter()
             .map(|statement| self.to_wire(statement))
             .collect();
 
+        if avoids_sorting {
+            self.queue.push(AVOID_SORTING.to_owned());
+        }
         let (replies, failure) = self.send(error_context, wires).await;
+        if avoids_sorting {
+            self.queue.push(ALLOW_SORTING.to_owned());
+        }
+
         if let Some(error) = failure {
             return Err(self.abort_with(
                 error_contexts.get(replies.len()).unwrap_or(&error_context),

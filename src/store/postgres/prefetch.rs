@@ -12,7 +12,7 @@ use sqlx::postgres::PgRow;
 use super::batch::StatementReply;
 use super::failure::convert_error;
 use super::read::ReadTx;
-use super::statement::{Statement, TextKey, WireStatement};
+use super::statement::{AVOID_SORTING, Statement, TextKey, WireStatement};
 use crate::error::{ExitStatus, Result};
 
 /// The timeout for queries whose result is useful but optional.
@@ -178,6 +178,9 @@ impl ReadTx<'_> {
             let mut message = vec![WireStatement::Text(savepoint_command.to_owned())];
             if let Some(timeout) = timeout {
                 message.push(self.to_wire(Statement::set_timeout(timeout)));
+            }
+            if pending.iter().any(|statement| statement.avoids_sorting) {
+                message.push(WireStatement::Text(AVOID_SORTING.to_owned()));
             }
             // Rolling back to the savepoint discarded the earlier settings.
             for setting in completed

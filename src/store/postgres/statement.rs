@@ -22,6 +22,9 @@ queries! {
     SET_TIMEOUT = ["SELECT set_config('statement_timeout', $milliseconds::text, true)"];
 }
 
+pub(super) const AVOID_SORTING: &str = "SET LOCAL enable_sort = off";
+pub(super) const ALLOW_SORTING: &str = "SET LOCAL enable_sort TO DEFAULT";
+
 /// A driver query with bound parameters.
 type BoundQuery = sqlx::query::Query<'static, Postgres, PgArguments>;
 
@@ -37,6 +40,8 @@ pub struct Statement {
     /// The arguments as SQL, unless one of them has to be bound.
     literals: Option<Vec<String>>,
     scan_cutoff: Option<ScanCutoff>,
+    /// See [`in_index_order`](Self::in_index_order).
+    pub(super) avoids_sorting: bool,
     /// Overrides the error context of the batch that the statement is sent in.
     pub(super) error_context: Option<&'static str>,
 }
@@ -60,6 +65,7 @@ pub(in crate::store) fn statement(query: Query) -> Statement {
         names: Vec::new(),
         literals: Some(Vec::new()),
         scan_cutoff: None,
+        avoids_sorting: false,
         error_context: None,
     }
 }
@@ -134,6 +140,19 @@ impl Statement {
     pub(in crate::store) fn with_scan_cutoff(self, scan_cutoff: Option<ScanCutoff>) -> Self {
         Self {
             scan_cutoff,
+            ..self
+        }
+    }
+
+    /// Makes the planner read rows through an index that has the order which the statement asks
+    /// for, if there is one. This also affects the statements that are batched or prefetched with
+    /// it.
+    ///
+    /// If a queue was nearly empty when it was analyzed, the planner otherwise reads the smallest
+    /// index from end to end, and sorts the few rows that it expects.
+    pub(in crate::store) fn in_index_order(self) -> Self {
+        Self {
+            avoids_sorting: true,
             ..self
         }
     }

@@ -9,7 +9,7 @@ WITH own AS MATERIALIZED (
     FROM (
         SELECT w.message_id, w.stream_id, w.created_at FROM outbox_rows AS w
         WHERE w.stream_id = ANY (ARRAY(SELECT DISTINCT own.stream_id FROM own)) AND is_in_line(w)
-        OFFSET 0
+        ORDER BY w.stream_id OFFSET 0
     ) AS w
     -- Without OFFSET 0, the planner reads all items of the operation for each row.
     WHERE (SELECT true

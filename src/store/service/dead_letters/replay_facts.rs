@@ -401,6 +401,7 @@ pub(super) fn bind_outbox_line(
         .param("awaiting_resend", awaiting_resend.to_vec())
         .param("full_scan", !tx.capabilities().has_outbox_stream_index())
         .param("streams", Vec::from_iter(streams))
+        .in_index_order()
 }
 
 /// The `requested` dead letters that came from `table`.

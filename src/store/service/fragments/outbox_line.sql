@@ -1,8 +1,7 @@
 -- Defines `dead`, the outbox dead letters among $dead_letters, and `line`: their messages and the waiting and dead ones
 -- of their $streams, ranked in the order of emission.
 --
--- All streams are read together, because each query scans the table if idx_outbox_stream_run is missing ($full_scan),
--- or if the statistics are those of an empty queue.
+-- All streams are read together, because each query scans the table if idx_outbox_stream_run is missing ($full_scan).
 WITH dead AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_id, d.stream_id, letter_emission_time(d) AS emitted_at
     FROM wh_dead_letters AS d
@@ -18,6 +17,7 @@ WITH dead AS MATERIALIZED (
         WHEN $full_scan THEN num_nonnulls(w.processed_at, w.published_at, nullif(w.stream_id, w.stream_id)) = 0
         ELSE w.processed_at IS NULL AND w.published_at IS NULL
     END
+    ORDER BY w.stream_id
 ), other_dead AS MATERIALIZED (
     -- These matter only if they need room between waiting rows.
     SELECT d.stream_id, d.source_id, letter_emission_time(d) AS emitted_at, edited_copy_of(d) AS edited_copy

@@ -48,7 +48,10 @@ pub async fn fetch_queued_rows(
     };
 
     let rows: Option<Vec<QueuedRow>> = tx
-        .fetch_if_quick("check for messages waiting behind the rows", find)
+        .fetch_if_quick(
+            "check for messages waiting behind the rows",
+            find.in_index_order(),
+        )
         .await?;
     Ok(rows.filter(|rows| (rows.len() as i64) < MAX_ROWS))
 }

@@ -44,7 +44,8 @@ pub async fn find_followers(
 ) -> Result<Vec<Follower>> {
     let find = statement(FOLLOWERS)
         .for_table(queue_shape(table))
-        .param("streams", streams);
+        .param("streams", streams)
+        .in_index_order();
     tx.fetch_all("look for the followers", find).await
 }
 

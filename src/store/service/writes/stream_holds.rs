@@ -183,7 +183,9 @@ async fn lock_streams(
         WorkTable::Inbox => return Ok(Vec::new()),
     };
 
-    let lock = statement(query).for_table(table_with_schedules(table));
+    let lock = statement(query)
+        .for_table(table_with_schedules(table))
+        .in_index_order();
     tx.fetch_all(
         "hold the streams",
         lock.param("streams", streams)

@@ -11,8 +11,8 @@ use crate::base::instant::Instant;
 use crate::domain::text_search::{self, ContentSearch, MessageDocument, SearchText};
 use crate::error::Result;
 use crate::store::postgres::lenient::{DeepJson, LossyText};
-use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::{Statement, statement, statement_if};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::filters::substring_pattern;
 
 queries! {
@@ -23,10 +23,6 @@ queries! {
     SCHEDULED_INBOX = [include_str!("scheduled_inbox.sql"), CANDIDATES];
     PROJECTIONS = [include_str!("projections.sql"), CANDIDATES];
     EVENTS = [include_str!("events.sql"), CANDIDATES];
-
-    // If a queue looks drained, the planner would sort all its rows for each batch instead of
-    // following the primary key. The setting ends with the batch's savepoint.
-    AVOID_SORTING = ["SELECT set_config('enable_sort', 'off', true)"];
 }
 
 const CANDIDATES: &str = include_str!("candidates.sql");
@@ -62,20 +58,19 @@ impl Batch {
         search: &ContentSearch,
         timeout: Duration,
     ) -> Result<BatchResult> {
-        let error_context = "search for the text";
-        let is_whole_queue = matches!(
+        let mut query = self.to_statement(search);
+        if matches!(
             self.place,
             SearchPlace::Outbox | SearchPlace::FailedOutbox | SearchPlace::Inbox
-        );
-        let queries = [
-            statement_if(is_whole_queue, AVOID_SORTING),
-            self.to_statement(search),
-        ];
-        let results = tx.batch_with_timeout(error_context, Some(timeout), queries);
-        let [_, Some(rows)] = results.await? else {
+        ) {
+            query = query.in_index_order();
+        }
+        let rows: Option<Vec<SearchRow>> = tx
+            .fetch_with_timeout(Some(timeout), "search for the text", query)
+            .await?;
+        let Some(rows) = rows else {
             return Ok(BatchResult::TimedOut);
         };
-        let rows: Vec<SearchRow> = read(error_context, &rows)?;
         if rows.iter().any(|row| row.candidates > MAX_CANDIDATES) {
             return Ok(BatchResult::TooManyCandidates);
         }

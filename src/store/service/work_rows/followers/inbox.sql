@@ -8,5 +8,6 @@ FROM (
     SELECT w.message_id, w.stream_id, w.received_at, w.scheduled_for, event_blocks(w) AS blocks
     FROM inbox_states AS w
     WHERE w.stream_id = ANY ($streams) AND w.processed_at IS NULL AND w.is_unstored
+    ORDER BY w.stream_id
     LIMIT $limit
 ) AS line

@@ -7,10 +7,11 @@ SELECT line.message_id, line.stream_id, NULL::text AS perspective_name,
        rank() OVER (PARTITION BY line.stream_id ORDER BY line.created_at) AS place, line.emission_position AS position,
        NOT line.grouped AS waiting, line.later AS blocks, line.scheduled_for AS until, NOT line.later AND NOT line.leased AS due
 FROM (
-    SELECT w.message_id, w.stream_id, w.created_at, w.emission_position, w.scheduled_for, has_own_wait(w) AS later,
-           is_leased(w) AS leased, false AS grouped
-    FROM outbox_rows AS w
-    WHERE w.stream_id = ANY ($streams) AND is_in_line(w)
+    (SELECT w.message_id, w.stream_id, w.created_at, w.emission_position, w.scheduled_for, has_own_wait(w) AS later,
+            is_leased(w) AS leased, false AS grouped
+     FROM outbox_rows AS w
+     WHERE w.stream_id = ANY ($streams) AND is_in_line(w)
+     ORDER BY w.stream_id)
     UNION ALL
     SELECT w.message_id, w.stream_id, w.created_at, w.emission_position, w.scheduled_for, true, true, true
     FROM outbox_rows AS w

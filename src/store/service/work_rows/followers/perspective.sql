@@ -12,5 +12,6 @@ FROM (
            has_timed_lease(w) AS leased
     FROM perspective_rows AS w
     WHERE w.stream_id = ANY ($streams)
+    ORDER BY w.stream_id
     LIMIT $limit
 ) AS line

@@ -7,6 +7,7 @@ WITH line AS (
     FROM {table} AS r
     WHERE r.stream_id = ANY (ARRAY(
         SELECT DISTINCT b.stream_id FROM {table} AS b WHERE b.stream_id = ANY ($streams) AND b.scheduled_for > now()
+        ORDER BY b.stream_id
     ))
     WINDOW ahead AS (
         PARTITION BY r.stream_id, r.perspective_name ORDER BY r.place GROUPS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
