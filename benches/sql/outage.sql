@@ -3,10 +3,13 @@
 --   failing   The first message of every stream waits for a retry, in all three queues.
 --   hot       One stream has a quarter of each queue behind one failed message, and a quarter of the dead letters.
 --   drained   Like failing, but the statistics are from before the outage, when the queues were nearly empty.
+--   empty     Like drained, but they had no rows at all. Only the tests use this, because the service's own functions
+--             then scan the outbox for each message.
 
 \ir data.sql
 
-SELECT current_setting('bench.shape') = 'hot' AS is_hot, current_setting('bench.shape') = 'drained' AS is_drained \gset
+SELECT shape = 'hot' AS is_hot, shape IN ('drained', 'empty') AS is_drained, shape = 'empty' AS is_empty
+FROM current_setting('bench.shape') AS shape \gset
 \set hot_stream '019b0000-0000-7000-8000-000000000001'
 
 DELETE FROM whizbang_operator.policy;
@@ -71,3 +74,9 @@ SELECT format($$
 $$, name)
 FROM unnest('{wh_outbox,wh_inbox_state,wh_perspective_events}'::text[]) AS name
 WHERE :'is_drained' \gexec
+
+UPDATE pg_class SET reltuples = 0
+WHERE :'is_empty' AND oid IN (
+    SELECT unnest(ARRAY[indrelid, indexrelid]) FROM pg_index
+    WHERE indrelid = ANY ('{wh_outbox,wh_inbox,wh_inbox_state,wh_perspective_events}'::regclass[])
+);

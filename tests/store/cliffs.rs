@@ -48,6 +48,13 @@ fn rows_of_largest_step(step: &Value) -> f64 {
     inputs.map(rows_of_largest_step).fold(own, f64::max)
 }
 
+/// Plans the next statements as whizbang plans those that it sends with `in_index_order`.
+async fn avoid_sorting(db: &TestDatabase) {
+    let name = db.name();
+    db.execute(&format!("ALTER DATABASE {name} SET enable_sort = off"))
+        .await;
+}
+
 async fn select(db: &TestDatabase, values: &str) -> String {
     db.scalar(&format!("SELECT ARRAY(SELECT {values})::text"))
         .await
@@ -96,33 +103,46 @@ async fn find_needs_no_hash_of_all_blocked_streams(db: TestDatabase) {
     ))
     .await;
 
+    avoid_sorting(&db).await;
     assert_reads_at_most(&db, LINEAR, "batch::OUTBOX", first_batch()).await;
 }
 
 #[suite::test(quick, era(S))]
 async fn find_reads_only_its_batch_of_a_drained_inbox(db: TestDatabase) {
     outage::fill(&db, "drained");
+    avoid_sorting(&db).await;
     assert_reads_at_most(&db, ROWS / 5, "batch::INBOX", first_batch()).await;
-}
-
-async fn assert_neighbours_are_linear(db: &TestDatabase) {
-    let values = values![
-        "dead_letters" => select(db, &format!("dead_letter_id {OPEN_OUTBOX_LETTERS}")).await,
-        "streams" => select(db, &format!("DISTINCT stream_id {OPEN_OUTBOX_LETTERS}")).await,
-    ];
-    assert_reads_at_most(db, 2 * LINEAR, "replay_facts::OUTBOX_NEIGHBOURS", values).await;
 }
 
 #[suite::test(quick, era(S))]
 async fn a_replay_reads_a_long_stream_once(db: TestDatabase) {
     outage::fill(&db, "hot");
-    assert_neighbours_are_linear(&db).await;
+    let values = values![
+        "dead_letters" => select(&db, &format!("dead_letter_id {OPEN_OUTBOX_LETTERS}")).await,
+        "streams" => select(&db, &format!("DISTINCT stream_id {OPEN_OUTBOX_LETTERS}")).await,
+    ];
+    avoid_sorting(&db).await;
+    assert_reads_at_most(&db, 2 * LINEAR, "replay_facts::OUTBOX_NEIGHBOURS", values).await;
 }
 
 #[suite::test(quick, era(S))]
-async fn a_replay_reads_a_drained_outbox_once(db: TestDatabase) {
-    outage::fill(&db, "drained");
-    assert_neighbours_are_linear(&db).await;
+async fn the_progress_of_a_parked_projection_is_looked_up_once(db: TestDatabase) {
+    outage::fill(&db, "hot");
+    db.execute("UPDATE wh_perspective_events SET scheduled_for = 'infinity'")
+        .await;
+
+    let items =
+        format!("event_work_id FROM wh_perspective_events WHERE stream_id = '{HOT_STREAM}'");
+    let values = values!["ids" => select(&db, &items).await];
+    assert_reads_at_most(&db, ROWS, "rows::ROWS_PERSPECTIVE", values).await;
+}
+
+#[suite::test(quick, era(S))]
+async fn the_heads_of_blocked_streams_are_not_compared_with_all_rows(db: TestDatabase) {
+    outage::fill(&db, "empty");
+    let heads = select(&db, "message_id FROM wh_outbox WHERE attempts > 0").await;
+    let values = values!["heads" => heads];
+    assert_reads_at_most(&db, LINEAR, "blocked::OUTBOX_FOLLOWERS", values).await;
 }
 
 #[suite::test(quick, era(S))]
@@ -156,6 +176,18 @@ async fn the_claim_window_reads_drained_queues_once(db: TestDatabase) {
         let values = values!["places" => 1000, "smallest_window" => 8];
         assert_reads_at_most(&db, LINEAR, &name, values).await;
     }
+}
+
+#[suite::test(quick, era(S))]
+async fn held_rows_are_not_compared_with_each_other(db: TestDatabase) {
+    outage::fill(&db, "empty");
+    let keys = select(
+        &db,
+        "message_id FROM wh_outbox WHERE attempts = 0 LIMIT 500",
+    )
+    .await;
+    let values = values!["keys" => keys, "seconds" => 3];
+    assert_reads_at_most(&db, LINEAR, "stream_holds::POSTPONE wh_outbox", values).await;
 }
 
 #[suite::test(quick, era(S))]

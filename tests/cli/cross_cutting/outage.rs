@@ -32,6 +32,86 @@ async fn a_dry_run_of_a_replay_reads_its_stream_once(db: TestDatabase) {
     assert!(count < 3 * stream_length, "{count}");
 }
 
+/// Counts the rows and index entries that commands have read in a table. A session reports them
+/// when it ends.
+async fn count_reads(db: &TestDatabase, table: &str) -> i64 {
+    db.wait_until(
+        "SELECT NOT EXISTS (
+             SELECT FROM pg_stat_activity
+             WHERE datname = current_database()
+               AND (application_name = 'psql' OR usename <> current_user))",
+    )
+    .await;
+    // Before PostgreSQL 15, a separate process collects the counts with a delay.
+    db.execute("SELECT pg_sleep(1) WHERE current_setting('server_version_num')::int < 150000")
+        .await;
+    db.scalar(&format!(
+        "SELECT seq_tup_read + (SELECT sum(idx_tup_read)::bigint FROM pg_stat_user_indexes AS i
+                                WHERE i.relid = t.relid)
+         FROM pg_stat_user_tables AS t WHERE relname = '{table}'"
+    ))
+    .await
+}
+
+/// Runs a command, and checks that it doesn't scan a queue. If each chunk of a change did, a large
+/// one would grow with the square.
+async fn assert_scans_no_queue(db: &TestDatabase, table: &str, line: &str) {
+    let before = count_reads(db, table).await;
+    run(db, line).expect_status(0);
+    let reads = count_reads(db, table).await - before;
+
+    // The outbox has a claim window, which is read whole. The inbox is half as large.
+    let limit = if table == "wh_outbox" { ROWS } else { ROWS / 4 };
+    assert!((1..i64::from(limit)).contains(&reads), "{line}: {reads}");
+}
+
+/// Returns the arguments that select three failed messages of a queue.
+fn select_failed(db: &TestDatabase, queue: &str) -> String {
+    let list = format!("poison list --table {queue} --has-failed --limit 3 -o ids");
+    let ids = run(db, &list).expect_status(0).stdout;
+    format!("{} --table {queue}", Vec::from_iter(ids.lines()).join(" "))
+}
+
+#[suite::test(quick, era(S))]
+async fn a_change_reads_only_its_streams_of_a_drained_outbox(db: TestDatabase) {
+    outage::fill(&db, "drained");
+    db.execute(
+        "CREATE FUNCTION require_usual_plans() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+             ASSERT current_setting('enable_sort')::boolean, 'the setting has reached the service';
+             RETURN NULL;
+         END $$;
+         CREATE TRIGGER require_usual_plans AFTER UPDATE OR DELETE ON wh_outbox
+             EXECUTE FUNCTION require_usual_plans()",
+    )
+    .await;
+
+    let failed = select_failed(&db, "outbox");
+    for command in ["park", "unpark", "promote"] {
+        let line = format!("{command} {failed} --reason r --yes");
+        assert_scans_no_queue(&db, "wh_outbox", &line).await;
+    }
+}
+
+#[suite::test(quick, era(S))]
+async fn a_change_reads_only_its_streams_of_an_inbox_that_looks_empty(db: TestDatabase) {
+    outage::fill(&db, "empty");
+    let failed = select_failed(&db, "inbox");
+    for command in ["park --accept-deletion", "unpark"] {
+        let line = format!("{command} {failed} --reason r --yes");
+        assert_scans_no_queue(&db, "wh_inbox_state", &line).await;
+    }
+}
+
+#[suite::test(quick, era(S))]
+async fn a_replay_reads_only_its_streams_of_an_outbox_that_looks_empty(db: TestDatabase) {
+    outage::fill(&db, "empty");
+    let failed = select_failed(&db, "outbox");
+    run(&db, &format!("promote {failed} --reason r --yes")).expect_status(0);
+
+    let (id, _) = failed.split_once(' ').unwrap();
+    assert_scans_no_queue(&db, "wh_outbox", &format!("replay {id} --dry-run")).await;
+}
+
 #[suite::test(era(S))]
 async fn a_warning_that_times_out_fails_only_a_change(db: TestDatabase) {
     outage::fill(&db, "hot");
