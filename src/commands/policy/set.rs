@@ -157,6 +157,6 @@ fn explain_forbidden(error: Error) -> Error {
         ExitStatus::Forbidden,
         "only the owner of the whizbang_operator schema can change the policy",
     )
-    .hint("connect as the database role that ran `migrate run`")
+    .hint("connect as that role, which `\\dn whizbang_operator` shows in psql")
     .because(error)
 }
