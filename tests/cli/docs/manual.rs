@@ -3,6 +3,7 @@
 //!
 //! `.ci/run regenerate docs` rewrites the examples that are stale.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
@@ -190,6 +191,12 @@ fn cut_like(shown: &str, printed: String) -> String {
     String::from_iter(paragraphs.take(kept.matches("\n\n").count())) + ELLIPSIS
 }
 
+/// Finds the ids of the operations that an output asks someone to approve.
+fn find_operation_ids(output: &str) -> impl Iterator<Item = String> {
+    let suggestions = output.split("operation approve ").skip(1);
+    suggestions.map(|rest| String::from_iter(rest.chars().take_while(char::is_ascii_hexdigit)))
+}
+
 const ELLIPSIS: &str = "[…]\n";
 const INSTALLATION: &str = "docs/install.md";
 
@@ -218,6 +225,8 @@ fn check_examples(
 
     let mut page = String::new();
     let mut different = Vec::new();
+    // The id of an operation on the page, and the one that it has in this run.
+    let mut ids = BTreeMap::<String, String>::new();
     let mut lines = text.lines().peekable();
     while let Some(line) = lines.next() {
         page.extend([line, "\n"]);
@@ -235,9 +244,12 @@ fn check_examples(
                 shown.extend([line, "\n"]);
             }
 
-            let command = &command[2..];
+            let words = command[2..].split(' ');
+            let words = words.map(|word| ids.get(word).map_or(word, String::as_str));
+            let command = &Vec::from_iter(words).join(" ");
             let printed = generalize(&run_example(program(), command, &shown));
             let printed = cut_like(&shown, printed);
+            ids.extend(find_operation_ids(&shown).zip(find_operation_ids(&printed)));
             if normalize(&shown) != normalize(&printed) {
                 different.push(format!(
                     "$ {command}\n{printed}--- but the page has\n{shown}"
