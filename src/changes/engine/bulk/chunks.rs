@@ -341,9 +341,10 @@ impl ChunkScan {
     ) -> Result<()> {
         self.from = i32::MIN;
 
-        // A session that shares the operation may have finished it.
+        // A session that shares the operation may have finished it. Our own second connection is
+        // no conflict, however long its chunk takes.
         let tally = fetch_tally(context, self.operation).await?;
-        if tally == self.tally {
+        if tally == self.tally && !second.is_applying() {
             self.retries += 1;
         } else {
             self.retries = 0;

@@ -25,6 +25,7 @@ const IDLE_AFTER: Duration = Duration::from_secs(1);
 #[derive(Default)]
 pub(super) struct SecondConnection {
     is_stopped: Cell<bool>,
+    is_applying: Cell<bool>,
     stop_signal: Notify,
     chunk_signal: Notify,
 }
@@ -34,6 +35,11 @@ impl SecondConnection {
     pub fn stop(&self) {
         self.is_stopped.set(true);
         self.stop_signal.notify_one();
+    }
+
+    /// Whether it is in the middle of a chunk.
+    pub fn is_applying(&self) -> bool {
+        self.is_applying.get()
     }
 
     /// Waits until the second connection finishes a chunk, or until `timeout` has passed.
@@ -70,9 +76,11 @@ impl SecondConnection {
 
         while !self.is_stopped.get() {
             let started_at = Instant::now();
+            self.is_applying.set(true);
             let result = chunks
                 .apply_next(&mut store, window, OnLocked::Defer, &mut remarks)
                 .await;
+            self.is_applying.set(false);
             let Ok(Some(chunk)) = result else { break };
             window.from = chunk.next_ordinal;
             self.chunk_signal.notify_one();

@@ -200,6 +200,28 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     assert_audit_has_items(&db, 20).await;
 }
 
+#[suite::test(era(S))]
+async fn a_slow_chunk_of_the_second_connection_is_no_conflict(db: TestDatabase) {
+    insert_dead_letters(&db, 200).await;
+    let operation = plan_replay(&db);
+    // The second connection starts in the middle, and stalls for longer than the first retries.
+    let slow: Uuid = db
+        .scalar("SELECT id FROM whizbang_operator.members WHERE ordinal = 115")
+        .await;
+    db.execute(&format!(
+        "CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql
+             AS 'BEGIN PERFORM pg_sleep(10); RETURN NULL; END';
+         CREATE TRIGGER stall AFTER UPDATE ON wh_dead_letters FOR EACH ROW
+             WHEN (NEW.dead_letter_id = '{slow}' AND NEW.recovery_status <> OLD.recovery_status)
+             EXECUTE FUNCTION stall()"
+    ))
+    .await;
+
+    let resumed = resume_command(&db, &operation).run().expect_status(0);
+
+    assert_eq!(totals(&resumed), [200, 200, 0, 0, 0]);
+}
+
 #[suite::test(any_era)]
 async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
