@@ -186,3 +186,35 @@ async fn a_label_has_no_number_that_a_narrow_table_hides(db: TestDatabase) {
     let narrow = groups.spawn_on_terminal_with_size(24, 80).finish();
     narrow.assert_stdout_contains("replay the transient ones");
 }
+
+#[suite::test(era(S))]
+async fn a_label_has_no_number_from_a_mixed_group_that_is_not_broken_down(db: TestDatabase) {
+    for error in ["Shop.LabelException: none", "Shop.StockException: none"] {
+        // A transport exception is transient, and a validation error is not.
+        for reason in [2, 2, 4] {
+            let letter = DeadLetter::outbox_in_era_e().status(2).at("-2h");
+            let letter = letter.reason(reason).error(error);
+            db.insert(letter.column("stream_id", serde_json::Value::Null))
+                .await;
+        }
+    }
+
+    let groups = Whizbang::new(&db).args(["dlq", "groups"]).run();
+
+    groups.assert_stderr_contains("replay the transient ones");
+}
+
+#[suite::test(era(S))]
+async fn the_hold_of_a_large_group_is_suggested_with_the_limit_that_a_script_needs(
+    db: TestDatabase,
+) {
+    for _ in 0..101 {
+        let letter = DeadLetter::outbox_in_era_e().status(2).at("-2h");
+        db.insert(letter.error("System.NullReferenceException: no order"))
+            .await;
+    }
+
+    let groups = Whizbang::new(&db).args(["dlq", "groups"]).run();
+
+    groups.assert_stderr_contains("--status needs-decision --max-items 101");
+}

@@ -89,6 +89,7 @@ fn rank_steps(situation: Situation) -> &'static [StepKind] {
         transient, lasting, ..
     } = situation;
     let is_promising = lasting.is_some_and(|it| it.outlook == Outlook::Promising);
+    // Someone has to decide about these now, so an error that still occurs doesn't delay the hold.
     if transient == Outlook::Exhausted && !is_promising {
         return &[HoldAll, Transient, Show];
     }
@@ -176,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn the_messages_of_an_ongoing_outage_are_not_held() {
+    fn an_ongoing_outage_delays_the_hold_unless_a_replay_is_exhausted() {
         let situation = Situation {
             transient: Nothing,
             lasting: Some(group(ErrorCause::NeedsAFix)),
@@ -184,5 +185,11 @@ mod tests {
             is_outage: true,
         };
         assert_eq!(choose_steps(situation), [Decide, Show]);
+
+        let exhausted = Situation {
+            transient: Exhausted,
+            ..situation
+        };
+        assert_eq!(choose_steps(exhausted), [HoldAll, Transient, Show]);
     }
 }

@@ -183,7 +183,9 @@ impl<'a> GroupAdvisor<'a> {
         let to_step = |kind| match kind {
             StepKind::Transient => transient.step.clone(),
             StepKind::Lasting => other.step.clone(),
-            StepKind::Decide => lasting.map(|(line, group, cause)| self.decide(line, group, cause)),
+            StepKind::Decide => {
+                lasting.map(|(line, group, cause)| self.decide(context, line, group, cause))
+            }
             StepKind::HoldAll => self.hold_all(context),
             StepKind::Show => Some(show.clone()),
         };
@@ -359,8 +361,7 @@ impl<'a> GroupAdvisor<'a> {
             return ReplayAdvice::exhausted(replay, "see which types may arrive late, and decide");
         }
 
-        let is_shown = groups.iter().all(|group| self.shows_count(group));
-        let purpose = reason.purpose(is_shown.then_some(count));
+        let purpose = reason.purpose(self.shows_sizes(&groups).then_some(count));
         let flags = if will_prompt {
             limits
         } else {
@@ -425,6 +426,7 @@ impl<'a> GroupAdvisor<'a> {
     /// The command that holds or gives up the members of a group that have a lasting cause.
     fn decide(
         &self,
+        context: &Context<'_>,
         line: &ErrorLine,
         group: &SignatureGroup,
         (cause, count): (ErrorCause, i64),
@@ -444,15 +446,17 @@ impl<'a> GroupAdvisor<'a> {
         let selection = selection.with(FilterFlag::Status, [status]);
 
         let is_counted = status == StatusFilter::Undecided && self.shows_count(group);
-        let letters = if is_counted || group.needs_decision == group.count {
+        let is_whole = is_counted || group.needs_decision == group.count;
+        let letters = if is_whole && self.shows_causes(group) {
             count.to_string()
         } else {
             "those".to_owned()
         };
-        let hold = command!("dlq hold{selection}");
+        let limit = max_items(context, count);
+        let hold = command!("dlq hold{selection}{limit}");
         match cause {
             ErrorCause::Rejected => (
-                command!("dlq give-up{selection}"),
+                command!("dlq give-up{selection}{limit}"),
                 format!("give up {letters} if the rejection is final"),
             ),
             ErrorCause::NeedsAFix if is_retried => (
@@ -472,6 +476,21 @@ impl<'a> GroupAdvisor<'a> {
             .iter()
             .all(|(line, _)| line.style.shows_totals());
         self.table.is_count_exact && (shows_totals || group.needs_decision == group.count)
+    }
+
+    /// Whether the screen has the numbers that add up to a selection from these groups.
+    fn shows_sizes(&self, groups: &[&SignatureGroup]) -> bool {
+        groups
+            .iter()
+            .all(|group| self.shows_count(group) && self.shows_causes(group))
+    }
+
+    /// Whether the screen says how many of a group have each cause. Its warning about mixed groups
+    /// does that only for the first.
+    fn shows_causes(&self, group: &SignatureGroup) -> bool {
+        let is_mixed = |group: &SignatureGroup| group.causes().len() > 1;
+        let first_mixed = self.groups.iter().find(|(_, it)| is_mixed(it));
+        !is_mixed(group) || first_mixed.is_some_and(|(_, first)| first.sample_id == group.sample_id)
     }
 
     fn select_decisions(&self) -> StatusFilter {
