@@ -58,7 +58,7 @@ fn main() {
         return baseline::run(outbox_rows());
     }
     if words.iter().any(|word| word == "outage") {
-        return outage::run();
+        return outage::run(&words);
     }
     if words.iter().any(|word| word == "large") {
         return large::run();

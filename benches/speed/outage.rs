@@ -2,6 +2,7 @@
 //!
 //! The work of every command should grow no faster than the data. `WHIZBANG_BENCH_ROWS` (100,000)
 //! sets the larger number of outbox rows, and `benches/sql/outage.sql` describes the shapes.
+//! `cargo bench -- outage hot` measures only that one.
 
 use std::time::{Duration, Instant};
 
@@ -38,21 +39,29 @@ const CHANGES_OF_HOT_STREAM: [&str; 4] = [
     "stream unpark ID",
 ];
 
+const SHAPES: [(&str, [&str; 4]); 3] = [
+    ("failing", CHANGES),
+    ("hot", CHANGES_OF_HOT_STREAM),
+    ("drained", CHANGES),
+];
+
 struct Measurement {
     command: &'static str,
     time: Duration,
     peak_mib: f64,
 }
 
-pub fn run() {
+pub fn run(words: &[String]) {
     let rows = std::env::var("WHIZBANG_BENCH_ROWS").map_or(100_000, |rows| rows.parse().unwrap());
     let bench = Bench::start(false);
 
-    for (shape, changes) in [
-        ("failing", CHANGES),
-        ("hot", CHANGES_OF_HOT_STREAM),
-        ("drained", CHANGES),
-    ] {
+    let is_named = |shape: &str| words.iter().any(|word| word == shape);
+    let wants_all = !SHAPES.iter().any(|(shape, _)| is_named(shape));
+
+    for (shape, changes) in SHAPES {
+        if !wants_all && !is_named(shape) {
+            continue;
+        }
         let small = measure_shape(&bench, shape, rows / 10, &changes);
         let large = measure_shape(&bench, shape, rows, &changes);
 
@@ -101,7 +110,8 @@ fn measure_shape(
 fn measure(bench: &Bench, command: &'static str, flags: &[&str]) -> Measurement {
     let mut program = bench.whizbang(&bench.url(DATABASE));
     program.args(command.replace("ID", HOT_STREAM).split(' '));
-    program.args(flags);
+    // A slow statement should show as a ratio, and not end the benchmark.
+    program.args(flags).args(["--statement-timeout", "10m"]);
 
     let started = Instant::now();
     let usage = usage_of(&program).unwrap_or_else(|| panic!("`{command}` has failed"));
