@@ -105,6 +105,11 @@ async fn find_needs_no_hash_of_all_blocked_streams(db: TestDatabase) {
 
     avoid_sorting(&db).await;
     assert_reads_at_most(&db, LINEAR, "batch::OUTBOX", first_batch()).await;
+
+    // Once the search knows that there are too many, a batch doesn't count them again.
+    let mut values = first_batch();
+    values.extend(values!["has_many_blocked" => true, "is_scheduled" => true]);
+    assert_reads_at_most(&db, ROWS / 10, "batch::OUTBOX", values).await;
 }
 
 #[suite::test(quick, era(S))]

@@ -18,13 +18,16 @@ use crate::store::service::filters::substring_pattern;
 queries! {
     DEAD_LETTERS = [include_str!("dead_letters.sql"), CANDIDATES],
         needs: ["wh_dead_letters"];
-    OUTBOX = [include_str!("outbox.sql"), CANDIDATES];
+    OUTBOX = [BLOCKED, include_str!("outbox.sql"), CANDIDATES];
     INBOX = [include_str!("inbox.sql"), CANDIDATES];
     SCHEDULED_INBOX = [include_str!("scheduled_inbox.sql"), CANDIDATES];
     PROJECTIONS = [include_str!("projections.sql"), CANDIDATES];
     EVENTS = [include_str!("events.sql"), CANDIDATES];
+
+    HAS_MANY_BLOCKED = [BLOCKED, "SELECT count(*) >= max_hashed_ids() FROM blocked"];
 }
 
+const BLOCKED: &str = include_str!("blocked.sql");
 const CANDIDATES: &str = include_str!("candidates.sql");
 
 /// The most rows whose documents one batch returns.
@@ -37,6 +40,18 @@ pub(super) struct Batch {
     pub depth: SearchDepth,
     pub before: Uuid,
     pub size: i64,
+    /// The result of [`has_many_blocked`].
+    pub has_many_blocked: bool,
+}
+
+/// Whether the outbox has too many blocked streams to hash, or to count in time. If each batch had
+/// to find that out, it would have no time left to search.
+pub(super) async fn has_many_blocked(tx: &mut ReadTx<'_>, timeout: Duration) -> Result<bool> {
+    let count = statement(HAS_MANY_BLOCKED);
+    let rows: Option<Vec<(bool,)>> = tx
+        .fetch_with_timeout(Some(timeout), "search for the text", count)
+        .await?;
+    Ok(rows.is_none_or(|rows| rows.contains(&(true,))))
 }
 
 pub(super) enum BatchResult {
@@ -111,7 +126,9 @@ impl Batch {
             .param("max_candidates", MAX_CANDIDATES)
             .param("tenant_pattern", tenant.as_ref().map(plain_parts_pattern));
         match is_scheduled {
-            Some(is_scheduled) => query.param("is_scheduled", is_scheduled),
+            Some(is_scheduled) => query
+                .param("is_scheduled", is_scheduled)
+                .param("has_many_blocked", self.has_many_blocked),
             None => query,
         }
     }

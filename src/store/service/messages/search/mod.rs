@@ -178,9 +178,14 @@ pub async fn search(
     search: &ContentSearch,
     deadline: std::time::Instant,
 ) -> Result<Vec<(SearchPlace, SearchOutcome)>> {
+    let is_outbox = |place: &SearchPlace| place.table() == Some(WorkTable::Outbox);
+    let time_limit = deadline.saturating_duration_since(std::time::Instant::now());
+    let has_many_blocked =
+        places.iter().any(is_outbox) && batch::has_many_blocked(tx, time_limit / 10).await?;
+
     let mut scans: Vec<PlaceScan<'_>> = places
         .iter()
-        .map(|&place| PlaceScan::new(place, search, tx.capabilities()))
+        .map(|&place| PlaceScan::new(place, search, tx.capabilities(), has_many_blocked))
         .collect();
 
     loop {

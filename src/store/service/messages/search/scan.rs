@@ -47,10 +47,16 @@ pub(super) struct PlaceScan<'s> {
     may_be_in_hops: bool,
     time_spent: Duration,
     has_timed_out: bool,
+    has_many_blocked: bool,
 }
 
 impl<'s> PlaceScan<'s> {
-    pub fn new(place: SearchPlace, search: &'s ContentSearch, schema: &Capabilities) -> Self {
+    pub fn new(
+        place: SearchPlace,
+        search: &'s ContentSearch,
+        schema: &Capabilities,
+        has_many_blocked: bool,
+    ) -> Self {
         let start = Pass {
             before: Uuid::max(),
             batch_size: FIRST_BATCH,
@@ -69,6 +75,7 @@ impl<'s> PlaceScan<'s> {
             may_be_in_hops: search.may_be_in_hops(),
             time_spent: Duration::ZERO,
             has_timed_out: false,
+            has_many_blocked,
         }
     }
 
@@ -131,6 +138,7 @@ impl<'s> PlaceScan<'s> {
             depth,
             before: pass.before,
             size: pass.batch_size.min(max_size),
+            has_many_blocked: self.has_many_blocked,
         };
 
         let started = Instant::now();
