@@ -86,25 +86,24 @@ impl ReadTx<'_> {
             .map(|statement| statement.error_context.unwrap_or(error_context))
             .collect();
         let avoids_sorting = statements.iter().any(|statement| statement.avoids_sorting);
-        let wires = statements
+        let mut wires: Vec<_> = statements
             .into_iter()
             .map(|statement| self.to_wire(statement))
             .collect();
-
         if avoids_sorting {
             self.queue.push(AVOID_SORTING.to_owned());
-        }
-        let (replies, failure) = self.send(error_context, wires).await;
-        if avoids_sorting {
-            self.queue.push(ALLOW_SORTING.to_owned());
+            wires.push(WireStatement::Text(ALLOW_SORTING.to_owned()));
         }
 
+        let (mut replies, failure) = self.send(error_context, wires).await;
         if let Some(error) = failure {
             return Err(self.abort_with(
                 error_contexts.get(replies.len()).unwrap_or(&error_context),
                 error,
             ));
         }
+
+        replies.truncate(error_contexts.len());
         Ok(replies)
     }
 
