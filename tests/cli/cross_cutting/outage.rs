@@ -75,21 +75,34 @@ fn select_failed(db: &TestDatabase, queue: &str) -> String {
 #[suite::test(quick, era(S))]
 async fn a_change_reads_only_its_streams_of_a_drained_outbox(db: TestDatabase) {
     outage::fill(&db, "drained");
-    db.execute(
-        "CREATE FUNCTION require_usual_plans() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-             ASSERT current_setting('enable_sort')::boolean, 'the setting has reached the service';
-             RETURN NULL;
-         END $$;
-         CREATE TRIGGER require_usual_plans AFTER UPDATE OR DELETE ON wh_outbox
-             EXECUTE FUNCTION require_usual_plans()",
-    )
-    .await;
-
     let failed = select_failed(&db, "outbox");
     for command in ["park", "unpark", "promote"] {
         let line = format!("{command} {failed} --reason r --yes");
         assert_scans_no_queue(&db, "wh_outbox", &line).await;
     }
+}
+
+#[suite::test(quick, era(S))]
+async fn our_planner_settings_do_not_reach_the_services_triggers(db: TestDatabase) {
+    outage::fill(&db, "failing");
+    // An error would not do, because a change ignores one while it postpones the rows that it held.
+    db.execute(
+        "CREATE TABLE public.settings_seen (can_sort boolean);
+         CREATE FUNCTION note_setting() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
+             INSERT INTO public.settings_seen SELECT current_setting('enable_sort')::boolean;
+             RETURN NULL;
+         END $$;
+         CREATE TRIGGER note_setting AFTER UPDATE ON wh_outbox EXECUTE FUNCTION note_setting()",
+    )
+    .await;
+
+    let failed = select_failed(&db, "outbox");
+    run(&db, &format!("park {failed} --reason r --yes")).expect_status(0);
+
+    let can_sort: bool = db
+        .scalar("SELECT bool_and(can_sort) FROM public.settings_seen")
+        .await;
+    assert!(can_sort);
 }
 
 #[suite::test(quick, era(S))]
