@@ -194,6 +194,12 @@ impl Error {
         }
     }
 
+    /// Replaces the exit code, keeping the message, cause and hints.
+    #[must_use]
+    pub fn with_status(self, status: ExitStatus) -> Self {
+        Self { status, ..self }
+    }
+
     /// Adds the cause. For plain text, pass `anyhow::Error::msg(text)`.
     #[must_use]
     pub fn because(mut self, cause: impl Into<anyhow::Error>) -> Self {

@@ -32,8 +32,9 @@ const RETRY_DELAY: Duration = Duration::from_millis(300);
 /// Applies the pending items of an operation. Other sessions may do so at the same time. The report
 /// also counts `unrecorded_skips`.
 ///
-/// Fails with a conflict (exit code 6) if the operation has ended or rows stay locked. After any
-/// error, committed chunks stay and the operation can be resumed.
+/// Fails if the operation has ended or rows stay locked: with exit code 6 if no item was done in the
+/// meantime, and otherwise with 3. After any error, committed chunks stay and the operation can be
+/// resumed.
 pub async fn apply(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
@@ -294,6 +295,7 @@ async fn apply_chunks(
 struct ChunkScan {
     operation: Uuid,
     tally: ItemTally,
+    done_at_start: u64,
     /// The ordinal at which the next chunk starts.
     from: i32,
     /// Whether a chunk was committed since the scan last reached the end.
@@ -308,6 +310,7 @@ impl ChunkScan {
         Self {
             operation,
             tally,
+            done_at_start: tally.done,
             from: i32::MIN,
             made_progress: false,
             retries: 0,
@@ -352,7 +355,7 @@ impl ChunkScan {
         self.tally = tally;
 
         if self.retries > MAX_RETRIES {
-            return Err(with_resume_hints(conflict, self.operation));
+            return Err(with_resume_hints(self.give_up(conflict), self.operation));
         }
         // The last attempt skips the locked rows, so that the operation can finish.
         if self.retries == MAX_RETRIES {
@@ -362,6 +365,18 @@ impl ChunkScan {
             second.wait_for_chunk(RETRY_DELAY).await;
         }
         Ok(())
+    }
+
+    /// The exit code of a conflict says that nothing was changed, which is only true at first.
+    fn give_up(&self, conflict: Error) -> Error {
+        let done = self.tally.done;
+        if done == self.done_at_start {
+            return conflict;
+        }
+        conflict.with_status(ExitStatus::Partial).hint(format!(
+            "the operation has changed {done} of its {} items so far",
+            self.tally.matched()
+        ))
     }
 }
 

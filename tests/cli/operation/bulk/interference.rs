@@ -183,13 +183,16 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
         "SELECT FROM whizbang_operator.members WHERE ordinal < 5 FOR UPDATE",
     )
     .await;
-    let left = resume_command(&db, &operation).run().expect_status(6);
+    let left = resume_command(&db, &operation).run().expect_status(3);
 
     // The counts in the warnings depend on random ids.
     let error = &left.stderr[left.stderr.find("error: ").unwrap()..];
     screens.add_part(&left, "error", error);
     assert_eq!(count_requeued(&db).await, (5, 5), "those of other streams");
     assert_eq!(totals(&show_operation(&db, &operation)), [20, 5, 0, 0, 15]);
+
+    // This time, nothing changes.
+    resume_command(&db, &operation).run().expect_status(6);
 
     drop(holder);
     assert_eq!(
