@@ -140,7 +140,7 @@ fn dead_letter_ids(replays: &[MessageToRequeue]) -> Vec<Uuid> {
 async fn complete_envelopes(tx: &mut AuditedTx<'_>, replays: &[MessageToRequeue]) -> Result<()> {
     // The message keeps its own priority. This flag only affects rows that we insert ourselves.
     let restore_priority = false;
-    let error_context = "complete the dead letters";
+    let error_context = "prepare the dead letters for their recovery";
     bind_replays(statement(COMPLETED), replays, restore_priority)
         .update(tx, error_context, "wh_dead_letters", &["envelope"])
         .await?;
