@@ -90,6 +90,21 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     late.assert_stderr_contains("find so-77 --in dead-letters --within 1m");
 }
 
+#[suite::test(era(S))]
+async fn only_a_finished_search_says_that_nothing_matches(db: TestDatabase) {
+    db.insert(Row::inbox()).await;
+    let find = |within| {
+        run(
+            &db,
+            &["find", "so-1", "--fail-if-empty", "--within", within],
+        )
+    };
+
+    find("0s").expect_status(3);
+    // That is longer than any timeout that the server accepts.
+    find("30d").expect_status(4);
+}
+
 #[suite::test(each_era)]
 async fn every_kind_of_id_is_found(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;

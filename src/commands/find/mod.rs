@@ -310,6 +310,10 @@ impl FindArgs {
             context.console.note(&note);
         }
 
+        // An unfinished search doesn't show that nothing matches.
+        if status == ExitStatus::Empty && extents.iter().any(|it| it.gap.is_some()) {
+            return Ok(ExitStatus::Partial);
+        }
         Ok(status)
     }
 

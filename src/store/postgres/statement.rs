@@ -96,7 +96,8 @@ impl Statement {
 
     /// Creates a statement that sets the timeout for each later statement of the transaction.
     pub(in crate::store) fn set_timeout(timeout: Duration) -> Self {
-        let milliseconds = i64::try_from(timeout.as_millis().max(1)).unwrap_or(i64::MAX);
+        // The server rejects anything larger, which would be more than 24 days.
+        let milliseconds = i32::try_from(timeout.as_millis().max(1)).unwrap_or(i32::MAX);
         statement(SET_TIMEOUT).param("milliseconds", milliseconds)
     }
 
