@@ -504,4 +504,8 @@ async fn an_operator_who_owns_the_audit_log_is_reported(db: TestDatabase) {
     db.execute(&format!("REASSIGN OWNED BY {role} TO CURRENT_USER"))
         .await;
     assert!(!is_reported());
+
+    db.execute(&format!("ALTER SCHEMA whizbang_operator OWNER TO {role}"))
+        .await;
+    assert!(is_reported(), "the schema's owner can drop its objects");
 }

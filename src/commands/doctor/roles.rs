@@ -148,7 +148,7 @@ fn owning_operators_finding(holders: &[AbilityHolder]) -> Option<DoctorFinding> 
 
     let text = format!(
         "{} can change messages and, as the owner of the audit log, switch off the approval rules",
-        list_in_prose(&names)
+        name_roles(&names)
     );
     let remedy = "give the whizbang_operator schema and all its objects to the owner of the \
                   service's schema. `REASSIGN OWNED` does that if the role owns nothing else. Then \
@@ -165,7 +165,7 @@ fn event_store_finding(updaters: &[EventStoreUpdater]) -> Option<DoctorFinding> 
     let roles = Vec::from_iter(updaters.iter().map(|updater| updater.role.as_str()));
     let text = format!(
         "{} can update stored events, which whizbang never needs",
-        list_in_prose(&roles)
+        name_roles(&roles)
     );
     Some(
         DoctorFinding::warning("event-store-privileges", text)
@@ -178,4 +178,10 @@ fn event_store_finding(updaters: &[EventStoreUpdater]) -> Option<DoctorFinding> 
                     .map(|updater| format!("{};", updater.revoke_statement)),
             ),
     )
+}
+
+/// Names roles at the start of a finding, where a name alone would be capitalized.
+fn name_roles(roles: &[&str]) -> String {
+    let noun = if roles.len() == 1 { "role" } else { "roles" };
+    format!("the {noun} {}", list_in_prose(roles))
 }

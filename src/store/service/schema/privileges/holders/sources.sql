@@ -21,7 +21,7 @@ WITH RECURSIVE relation AS (
     WHERE r.schema = 'whizbang_operator' AND r.name = 'runners'
 ), guarded_function AS (
     -- EXECUTE on the function gives the ability.
-    SELECT CASE p.proname WHEN 'decide_operation' THEN 'approve' ELSE 'request' END AS ability, p.proowner,
+    SELECT CASE p.proname WHEN 'decide_operation' THEN 'approve' ELSE 'request' END AS ability, p.proowner, n.nspowner,
            coalesce(p.proacl, acldefault('f', p.proowner)) AS proacl
     FROM pg_proc AS p
     JOIN pg_namespace AS n ON n.oid = p.pronamespace
@@ -42,10 +42,10 @@ WITH RECURSIVE relation AS (
     FROM guarded_function AS g CROSS JOIN LATERAL aclexplode(g.proacl) AS entry
     WHERE entry.grantee <> g.proowner
     UNION
-    -- An owner can restore any privilege that it gave up, and the owner of a schema can replace its tables.
+    -- An owner can restore any privilege that it gave up, and the owner of a schema can replace its objects.
     SELECT g.ability, unnest(ARRAY[g.relowner, g.nspowner]), 'owner', NULL, NULL FROM guarded_table AS g
     UNION
-    SELECT g.ability, g.proowner, 'owner', NULL, NULL FROM guarded_function AS g
+    SELECT g.ability, unnest(ARRAY[g.proowner, g.nspowner]), 'owner', NULL, NULL FROM guarded_function AS g
     UNION
     SELECT g.ability, r.oid, 'grant', NULL, NULL
     FROM guarded_table AS g JOIN pg_roles AS r ON r.rolname = 'pg_write_all_data'
