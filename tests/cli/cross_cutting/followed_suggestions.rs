@@ -175,8 +175,7 @@ async fn no_suggested_replay_ends_a_colleagues_hold(db: TestDatabase) {
 async fn a_label_has_no_number_that_a_narrow_table_hides(db: TestDatabase) {
     for status in [2, 2, 0] {
         let letter = DeadLetter::outbox_in_era_e().status(status).at("-2h");
-        db.insert(letter.column("stream_id", serde_json::Value::Null))
-            .await;
+        db.insert(letter.column("stream_id", Value::Null)).await;
     }
     let groups = Whizbang::new(&db).args(["dlq", "groups"]);
 
@@ -194,14 +193,40 @@ async fn a_label_has_no_number_from_a_mixed_group_that_is_not_broken_down(db: Te
         for reason in [2, 2, 4] {
             let letter = DeadLetter::outbox_in_era_e().status(2).at("-2h");
             let letter = letter.reason(reason).error(error);
-            db.insert(letter.column("stream_id", serde_json::Value::Null))
-                .await;
+            db.insert(letter.column("stream_id", Value::Null)).await;
         }
     }
 
     let groups = Whizbang::new(&db).args(["dlq", "groups"]).run();
 
     groups.assert_stderr_contains("replay the transient ones");
+}
+
+#[suite::test(era(S))]
+async fn a_hold_does_not_promise_to_stop_the_retries_of_another_cause(db: TestDatabase) {
+    let letter = || {
+        let letter = DeadLetter::outbox_in_era_e().at("-2h");
+        let letter = letter.error("Shop.LabelException: none");
+        letter.column("stream_id", Value::Null)
+    };
+    db.insert(Row::live_instance()).await;
+    // The service will retry the transport exception, but not the validation errors.
+    db.insert(letter().reason(2).status(0)).await;
+    for _ in 0..2 {
+        db.insert(letter().reason(4).status(2)).await;
+    }
+
+    let groups = || Whizbang::new(&db).args(["dlq", "groups"]).run();
+
+    let mixed = groups();
+    mixed.assert_stderr_contains("--cause needs-a-fix --status undecided");
+    mixed.assert_stderr_contains(" until the fix\n");
+
+    db.execute(
+        "UPDATE wh_dead_letters SET failure_reason = 5, error_text = 'System.NullReferenceException'",
+    )
+    .await;
+    groups().assert_stderr_contains("hold 3 until the fix, and stop their retries");
 }
 
 #[suite::test(era(S))]

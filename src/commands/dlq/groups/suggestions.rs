@@ -459,7 +459,8 @@ impl<'a> GroupAdvisor<'a> {
                 command!("dlq give-up{selection}{limit}"),
                 format!("give up {letters} if the rejection is final"),
             ),
-            ErrorCause::NeedsAFix if is_retried => (
+            // In a mixed group, the retries may be those of the other members.
+            ErrorCause::NeedsAFix if is_retried && count == group.count => (
                 hold,
                 format!("hold {letters} until the fix, and stop their retries"),
             ),
