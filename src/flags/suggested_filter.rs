@@ -13,6 +13,8 @@ pub enum FilterFlag {
     Attempts,
     Cause,
     Destination,
+    ErrorContains,
+    ErrorMatches,
     FailureReason,
     Generation,
     Group,
@@ -20,10 +22,12 @@ pub enum FilterFlag {
     Status,
     Stream,
     Table,
+    Tenant,
     /// A `--where` condition on the tenant.
     #[strum(serialize = "where")]
     TenantPath,
     Type,
+    Where,
 }
 
 impl FilterFlag {
@@ -31,7 +35,7 @@ impl FilterFlag {
     /// except for `--where`, whose conditions must all hold.
     fn replaces(self, name: &str) -> bool {
         match self {
-            Self::TenantPath => false,
+            Self::TenantPath | Self::Where => false,
             Self::Group => matches!(name, "group" | "signature"),
             Self::Attempts | Self::MinAttempts => matches!(name, "attempts" | "min-attempts"),
             _ => name == <&str>::from(self),

@@ -10,7 +10,8 @@ use crate::commands::stream::blocked::queue::remedy_steps;
 use crate::domain::diagnosis::{LaneDiagnosis, describe_queue};
 use crate::domain::objection::SuggestedFlags;
 use crate::domain::text_search::{ContentSearch, TextMatch};
-use crate::invocation::suggest::{SuggestedCommand, command, quote};
+use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
+use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::NextStep;
 use crate::store::service::messages::search::{MatchedField, SearchHit, SearchPlace};
 
@@ -64,14 +65,14 @@ impl HitGroup {
 
         let id = self.most_failed_hit().unwrap_or(newest).id;
         let filter = if self.hits().len() > 1 {
-            self.filter_flags(field, search)
+            self.to_filter(field, search)
         } else {
             None
         };
 
         let run = |command, purpose| FollowUp::run(command, service, purpose);
         match place {
-            SearchPlace::DeadLetters => self.dead_letter_follow_ups(service, filter.as_deref()),
+            SearchPlace::DeadLetters => self.dead_letter_follow_ups(service, filter.as_ref()),
             SearchPlace::Events => {
                 vec![run(
                     command!("message show {id}"),
@@ -83,17 +84,19 @@ impl HitGroup {
                 let purpose = format!("explain the wait in {}", queue.unwrap_or_default());
                 let explain = FollowUp::run(command!("stream blocked {id}"), service, &purpose);
                 let list = filter.map(|filter| {
-                    run(
-                        command!("poison list --min-attempts 0 {filter}"),
-                        "list the waiting messages",
-                    )
+                    let filter = filter.led_by(FilterFlag::MinAttempts, [0]);
+                    run(command!("poison list{filter}"), "list the waiting messages")
                 });
                 [explain].into_iter().chain(list).collect()
             }
         }
     }
 
-    fn dead_letter_follow_ups(&self, service: &str, filter: Option<&str>) -> Vec<FollowUp> {
+    fn dead_letter_follow_ups(
+        &self,
+        service: &str,
+        filter: Option<&SuggestedFilter>,
+    ) -> Vec<FollowUp> {
         let named_hits = self.hits().iter().take(MAX_NAMED_IDS);
         let ids: Vec<String> = named_hits.map(|hit| hit.id.to_string()).collect();
         let ids = ids.join(" ");
@@ -103,7 +106,7 @@ impl HitGroup {
         };
 
         let inspect = match filter {
-            Some(filter) => command!("dlq list {filter}"),
+            Some(filter) => command!("dlq list{filter}"),
             None => command!("dlq show {ids}"),
         };
         let mut follow_ups = vec![FollowUp::run(inspect, service, look)];
@@ -135,12 +138,11 @@ impl HitGroup {
                 .iter()
                 .all(|it| it.replay.is_some() || it.sentence.is_none());
         if can_replay && can_select_all && is_advised {
-            let selection = filter.unwrap_or(&ids);
-            follow_ups.push(FollowUp::run(
-                command!("replay {selection}"),
-                service,
-                replay,
-            ));
+            let command = match filter {
+                Some(filter) => command!("replay{filter}"),
+                None => command!("replay {ids}"),
+            };
+            follow_ups.push(FollowUp::run(command, service, replay));
         }
         follow_ups
     }
@@ -191,8 +193,8 @@ impl HitGroup {
         })
     }
 
-    /// Builds the flags that select exactly this group's rows, if that is possible.
-    fn filter_flags(&self, field: &MatchedField, search: &ContentSearch) -> Option<String> {
+    /// Builds the filter that selects exactly this group's rows, if that is possible.
+    fn to_filter(&self, field: &MatchedField, search: &ContentSearch) -> Option<SuggestedFilter> {
         if self.hits().iter().any(|hit| hit.is_scattered) {
             return None;
         }
@@ -203,32 +205,24 @@ impl HitGroup {
                 .as_deref()
                 .is_some_and(|error| error.contains(text))
         };
-        let condition = match field {
+        let (flag, value) = match field {
             MatchedField::Id | MatchedField::Notes => return None,
-            MatchedField::Stream => format!("--stream {}", self.first_stream_id()?),
+            MatchedField::Stream => (FilterFlag::Stream, self.first_stream_id()?.to_string()),
             MatchedField::At(TextMatch { path, value }) => {
-                format!("--where {}", quote(&format!("{path}={}", value.as_ref()?)))
+                (FilterFlag::Where, format!("{path}={}", value.as_ref()?))
             }
             MatchedField::Error if self.hits().iter().all(contains_text) => {
-                format!("--error-contains {}", quote(text))
+                (FilterFlag::ErrorContains, text.to_owned())
             }
             MatchedField::Error => {
                 let pattern = format!("(?i){}", search.phrase.pattern());
-                format!("--error-matches {}", quote(&pattern))
+                (FilterFlag::ErrorMatches, pattern)
             }
         };
 
-        Some(condition + &tenant_flag(search))
+        let filter = SuggestedFilter::default().with(flag, [value]);
+        Some(filter.with(FilterFlag::Tenant, &search.tenant))
     }
-}
-
-/// Formats the search's `--tenant` flag with a leading space, or returns an empty string.
-pub fn tenant_flag(search: &ContentSearch) -> String {
-    search
-        .tenant
-        .as_ref()
-        .map(|tenant| format!(" --tenant {}", quote(tenant)))
-        .unwrap_or_default()
 }
 
 /// Explains a blocked lane and gives its best remedy.

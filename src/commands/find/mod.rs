@@ -26,6 +26,7 @@ use crate::commands::dlq;
 use crate::domain::scope::ServiceScope;
 use crate::domain::text_search::ContentSearch;
 use crate::error::{Error, ExitStatus, Result};
+use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::{SuggestedCommand, command, quote};
 use crate::output::format::{Column, InService, ReportKind, ReportShape, Summary};
 use crate::reporting::answer::show_answer;
@@ -375,7 +376,7 @@ impl FindArgs {
     fn retry_command(&self, query: &ContentSearch, areas: &[SearchArea]) -> SuggestedCommand {
         let words: Vec<String> = self.text.iter().map(|word| quote(word)).collect();
         let text = words.join(" ");
-        let tenant = follow_up::tenant_flag(query);
+        let tenant = SuggestedFilter::default().with(FilterFlag::Tenant, &query.tenant);
         let places: String = areas
             .iter()
             .map(|area| format!(" --in {}", area.name()))

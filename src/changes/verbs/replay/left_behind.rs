@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::order::find_foreign;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
+use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -56,12 +57,12 @@ fn describe(letters: &[LeftBehind]) -> String {
 
     let streams = BTreeSet::from_iter(letters.iter().map(|letter| letter.stream_id));
     let list = if streams.len() <= MAX_SUGGESTED_STREAMS {
-        let flags = String::from_iter(streams.iter().map(|id| format!(" --stream {id}")));
-        command!("dlq list{flags}")
+        let filter = SuggestedFilter::default().with(FilterFlag::Stream, &streams);
+        command!("dlq list{filter}")
     } else {
         let states = BTreeSet::from_iter(letters.iter().map(|letter| &letter.state));
-        let flags = String::from_iter(states.iter().map(|state| format!(" --status {state}")));
-        command!("dlq groups{flags}")
+        let filter = SuggestedFilter::default().with(FilterFlag::Status, states);
+        command!("dlq groups{filter}")
     };
     let noun = if streams.len() == 1 {
         "stream"

@@ -7,6 +7,8 @@ use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::PostponementKind;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, LikelyLoss, MAX_INCARNATIONS};
+use crate::domain::status_filter::StatusFilter;
+use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::CommandId;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::NextStep;
@@ -167,18 +169,17 @@ fn replay_step(
     }
 
     let stream = letter.stream().filter(|_| is_favored)?;
-    // A filter leaves out the dead letters on hold, unless it asks for them.
-    let despite_holds = "replay its whole stream, despite anyone's holds";
-    let (statuses, purpose) = match details.state {
-        DeadLetterState::OnHold => (" --status on-hold --status undecided", despite_holds),
-        DeadLetterState::HeldUntilDeploy => (
-            " --status held-until-deploy --status undecided",
-            despite_holds,
-        ),
-        _ => ("", "replay its whole stream"),
+    let filter = SuggestedFilter::default().with(FilterFlag::Stream, [stream]);
+    let held = match details.state {
+        DeadLetterState::OnHold => StatusFilter::OnHold,
+        DeadLetterState::HeldUntilDeploy => StatusFilter::HeldUntilDeploy,
+        _ => return Some((command!("replay{filter}{flags}"), "replay its whole stream")),
     };
+
+    // A filter leaves out the dead letters on hold, unless it asks for them.
+    let filter = filter.with(FilterFlag::Status, [held, StatusFilter::Undecided]);
     Some((
-        command!("replay --stream {stream}{statuses}{flags}"),
-        purpose,
+        command!("replay{filter}{flags}"),
+        "replay its whole stream, despite anyone's holds",
     ))
 }
