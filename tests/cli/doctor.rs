@@ -508,4 +508,11 @@ async fn an_operator_who_owns_the_audit_log_is_reported(db: TestDatabase) {
     db.execute(&format!("ALTER SCHEMA whizbang_operator OWNER TO {role}"))
         .await;
     assert!(is_reported(), "the schema's owner can drop its objects");
+
+    db.execute(&format!(
+        "REASSIGN OWNED BY {role} TO CURRENT_USER;
+         ALTER TABLE whizbang_operator.policy OWNER TO {role}"
+    ))
+    .await;
+    assert!(is_reported(), "the table's owner can delete the rules");
 }

@@ -47,6 +47,9 @@ WITH RECURSIVE relation AS (
     UNION
     SELECT g.ability, unnest(ARRAY[g.proowner, g.nspowner]), 'owner', NULL, NULL FROM guarded_function AS g
     UNION
+    -- The owner of a table can delete the rules in it, or disable the triggers that enforce them.
+    SELECT 'approve', r.relowner, 'owner', NULL, NULL FROM relation AS r WHERE r.schema = 'whizbang_operator'
+    UNION
     SELECT g.ability, r.oid, 'grant', NULL, NULL
     FROM guarded_table AS g JOIN pg_roles AS r ON r.rolname = 'pg_write_all_data'
     UNION
