@@ -36,7 +36,8 @@ impl FilterFlag {
     fn replaces(self, name: &str) -> bool {
         match self {
             Self::TenantPath | Self::Where => false,
-            Self::Group => matches!(name, "group" | "signature"),
+            // Naming the groups makes an exclusion useless, and a change would warn about it.
+            Self::Group => matches!(name, "group" | "signature" | "except-group"),
             Self::Attempts | Self::MinAttempts => matches!(name, "attempts" | "min-attempts"),
             _ => name == <&str>::from(self),
         }
@@ -111,6 +112,18 @@ mod tests {
         assert_eq!(
             filter.to_string(),
             " --group g --group h --type A --status undecided"
+        );
+    }
+
+    #[test]
+    fn naming_a_group_drops_the_exclusion_of_others() {
+        let typed = SuggestedFilter::new([("except-group".to_owned(), "e".into())]);
+        let by_type = typed.clone().with(FilterFlag::Type, ["A"]);
+
+        assert_eq!(by_type.to_string(), " --except-group e --type A");
+        assert_eq!(
+            typed.with(FilterFlag::Group, ["g"]).to_string(),
+            " --group g"
         );
     }
 }
