@@ -183,6 +183,21 @@ async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
     assert_eq!(count_outbox_rows(&db).await, 2);
 }
 
+#[suite::test(era(S))]
+async fn show_promises_no_replay_that_an_earlier_hold_would_stop(db: TestDatabase) {
+    let [first, second, _] = insert_dead_lettered_stream(&db).await;
+    db.execute("UPDATE wh_dead_letters SET recovery_status = 2")
+        .await;
+    change_command(&db, &["dlq", "hold", &first.to_string()])
+        .run()
+        .expect_status(0);
+
+    let show = Whizbang::new(&db).args(["dlq", "show", &second.to_string()]);
+    let show = show.run().expect_status(0);
+    show.assert_stdout_contains(&first.to_string());
+    Screens::new().add(&show);
+}
+
 #[suite::test(any_era)]
 async fn a_whole_stream_is_replayed_in_any_order_and_in_chunks(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db).await;

@@ -67,7 +67,9 @@ impl ReplayAdvice {
             (None, _) if details.favors_replay() => only("A replay could not be checked."),
             (Some(replay), _) if details.favors_replay() => {
                 match advise_on_replay(replay, details.state) {
-                    Some(sentence) if needs_flag(replay, MAX_INCARNATIONS) => {
+                    Some(sentence)
+                        if replay.follows_dead_letter || needs_flag(replay, MAX_INCARNATIONS) =>
+                    {
                         with_obstacle(sentence)
                     }
                     Some(sentence) => only(sentence),
@@ -132,7 +134,8 @@ fn advise_on_replay(replay: &ReplayPreview, state: DeadLetterState) -> Option<&'
     } else if state == DeadLetterState::Promoted {
         "Check why it was promoted before you replay it."
     } else if replay.follows_dead_letter {
-        "You can replay it together with the earlier dead letters of its stream."
+        // The preview doesn't know whether those can be replayed.
+        "Look at the earlier dead letters of its stream before you replay it."
     } else if is_order_unknown {
         "You can replay it, unless its receiver depends on order."
     } else if !in_bulk.is_empty() {

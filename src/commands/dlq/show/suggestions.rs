@@ -170,13 +170,16 @@ fn replay_step(
 
     let stream = letter.stream().filter(|_| is_favored)?;
     let filter = SuggestedFilter::default().with(FilterFlag::Stream, [stream]);
+    // A filter leaves out the dead letters on hold, unless it asks for them.
     let held = match details.state {
         DeadLetterState::OnHold => StatusFilter::OnHold,
         DeadLetterState::HeldUntilDeploy => StatusFilter::HeldUntilDeploy,
-        _ => return Some((command!("replay{filter}{flags}"), "replay its whole stream")),
+        _ => {
+            let purpose = "replay its stream, except what is on hold";
+            return Some((command!("replay{filter}{flags}"), purpose));
+        }
     };
 
-    // A filter leaves out the dead letters on hold, unless it asks for them.
     let filter = filter.with(FilterFlag::Status, [held, StatusFilter::Undecided]);
     Some((
         command!("replay{filter}{flags}"),
