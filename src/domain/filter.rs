@@ -86,7 +86,7 @@ impl MessageFilter {
         } else if self.stream_ids.is_empty() {
             None
         } else {
-            Some("no such stream was found; --stream takes a stream id, not a message id")
+            Some("`--stream` takes the id of a stream, not of a message.")
         }
     }
 

@@ -211,7 +211,7 @@ async fn a_change_selects_what_a_list_shows_and_says_that_it_hides(db: TestDatab
         let said = hidden_count.captures(&screen.stderr);
         let said = said.map_or(0, |found| found[1].parse().unwrap());
         assert_eq!((rows.len() as u64, said), (listed, hidden), "{screen:#?}");
-        assert!(!screen.stderr.contains("no such stream"));
+        assert!(!screen.stderr.contains("`--stream` takes"));
 
         for verb in [
             "park",
@@ -481,4 +481,16 @@ async fn a_plan_counts_each_error_however_often_it_comes_again(db: TestDatabase)
     let mut lines = plan.json()["data"].as_array().unwrap().clone();
     lines.retain(|line| line["by"] == "signature");
     assert_eq!(counts(lines, "value"), groups);
+}
+
+#[suite::test(era(S))]
+async fn an_empty_list_does_not_deny_that_its_stream_exists(db: TestDatabase) {
+    let stream = Uuid::now_v7().to_string();
+    db.insert(DeadLetter::outbox().column("stream_id", stream.as_str()))
+        .await;
+
+    let list = ["dlq", "list", "--stream", &stream, "--status", "on-hold"];
+    let screen = Whizbang::new(&db).args(list).run().expect_status(0);
+    assert!(!screen.stderr.contains("no such stream"), "{screen:#?}");
+    screen.assert_stderr_contains("`--stream` takes the id of a stream, not of a message.");
 }
