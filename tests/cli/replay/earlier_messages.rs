@@ -198,6 +198,19 @@ async fn show_promises_no_replay_that_an_earlier_hold_would_stop(db: TestDatabas
     Screens::new().add(&show);
 }
 
+#[suite::test(era(S))]
+async fn show_says_that_the_replay_of_a_held_stream_includes_the_holds(db: TestDatabase) {
+    let [_, second, _] = insert_dead_lettered_stream(&db).await;
+    let second = second.to_string();
+    change_command(&db, &["dlq", "hold", &second])
+        .run()
+        .expect_status(0);
+
+    let show = Whizbang::new(&db).args(["dlq", "show", &second]).run();
+    show.assert_stderr_contains("--status on-hold --status undecided");
+    show.assert_stderr_contains("replay its stream, including what is on hold");
+}
+
 #[suite::test(any_era)]
 async fn a_whole_stream_is_replayed_in_any_order_and_in_chunks(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db).await;

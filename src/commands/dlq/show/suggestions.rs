@@ -183,6 +183,6 @@ fn replay_step(
     let filter = filter.with(FilterFlag::Status, [held, StatusFilter::Undecided]);
     Some((
         command!("replay{filter}{flags}"),
-        "replay its whole stream, despite anyone's holds",
+        "replay its stream, including what is on hold",
     ))
 }
