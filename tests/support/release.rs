@@ -18,7 +18,8 @@ impl Release {
     pub const SEVENTH: Self = Self("647c236");
     pub const EIGHTH: Self = Self("8c4fc21");
     pub const NINTH: Self = Self("43388ce");
-    pub const ALL: [Self; 9] = [
+    pub const TENTH: Self = Self("dc6db82");
+    pub const ALL: [Self; 10] = [
         Self::FIRST,
         Self::SECOND,
         Self::THIRD,
@@ -28,6 +29,7 @@ impl Release {
         Self::SEVENTH,
         Self::EIGHTH,
         Self::NINTH,
+        Self::TENTH,
     ];
 
     pub fn commit(self) -> &'static str {

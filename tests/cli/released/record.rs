@@ -52,9 +52,14 @@ macro_rules! on_every_release {
                 super::$name(super::Fixture::open(&super::recorded::EIGHTH).await).await;
             }
 
-            #[suite::test(quick)]
+            #[suite::test]
             async fn release_43388ce() {
                 super::$name(super::Fixture::open(&super::recorded::NINTH).await).await;
+            }
+
+            #[suite::test(quick)]
+            async fn release_dc6db82() {
+                super::$name(super::Fixture::open(&super::recorded::TENTH).await).await;
             }
         })+
     };
@@ -413,6 +418,7 @@ async fn a_finished_request_keeps_its_reply_and_its_requester() {
         &recorded::SEVENTH,
         &recorded::EIGHTH,
         &recorded::NINTH,
+        &recorded::TENTH,
     ] {
         let fixture = Fixture::open(recorded).await;
         let requests_sql = "SELECT jsonb_agg(r) FROM whizbang_operator.requests AS r";

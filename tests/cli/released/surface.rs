@@ -79,7 +79,7 @@ fn find_incompatibilities(release: Release, program: Command) -> Vec<String> {
 fn every_command_flag_and_value_is_still_accepted() {
     assert_eq!(
         Release::ALL.map(|release| load_commands(release).len()),
-        [93, 104, 103, 103, 103, 104, 104, 104, 104]
+        [93, 104, 103, 103, 103, 104, 104, 104, 104, 104]
     );
 
     for release in Release::ALL {

@@ -9,6 +9,7 @@ mod ninth;
 mod second;
 mod seventh;
 mod sixth;
+mod tenth;
 mod third;
 
 pub use eighth::EIGHTH;
@@ -19,6 +20,7 @@ pub use ninth::NINTH;
 pub use second::SECOND;
 pub use seventh::SEVENTH;
 pub use sixth::SIXTH;
+pub use tenth::TENTH;
 pub use third::THIRD;
 
 use crate::support::release::Release;
