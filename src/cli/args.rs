@@ -266,6 +266,24 @@ mod tests {
         assert_flags_match(&Cli::full_command());
     }
 
+    #[test]
+    fn every_yes_and_every_list_has_its_hidden_alias() {
+        fn assert_has_aliases(command: &clap::Command) {
+            if command.get_name() == "list" {
+                assert_eq!(Vec::from_iter(command.get_aliases()), ["ls"]);
+            }
+            for argument in command.get_arguments() {
+                if argument.get_long() == Some("yes") {
+                    let aliases = argument.get_all_short_aliases();
+                    assert_eq!(aliases, Some(vec!['y']), "{}", command.get_name());
+                }
+            }
+            command.get_subcommands().for_each(assert_has_aliases);
+        }
+
+        assert_has_aliases(&Cli::full_command());
+    }
+
     /// A command that only reads has no use for a file, unless it writes it.
     #[test]
     fn a_command_that_is_given_a_file_is_not_read_only() {

@@ -44,7 +44,7 @@ pub struct ConnectArgs {
     #[arg(long = "set", value_name = "NAME=VALUE", value_parser = parse_override)]
     overrides: Vec<(String, String)>,
     /// Don't prompt; fail if there is more than one choice
-    #[arg(long)]
+    #[arg(long, short_alias = 'y')]
     yes: bool,
 }
 

@@ -20,7 +20,7 @@ pub struct ChangeArgs {
     #[arg(long)]
     pub dry_run: bool,
     /// Skip the confirmation prompt
-    #[arg(long)]
+    #[arg(long, short_alias = 'y')]
     pub yes: bool,
     /// Do nothing unless exactly N items match
     #[arg(long, value_name = "N")]

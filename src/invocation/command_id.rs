@@ -1,6 +1,6 @@
 //! The names of all commands.
 
-/// A command, such as `dlq list`. An alias is a command of its own.
+/// A command, such as `dlq list`. An alias that the help shows is a command of its own.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantArray,
 )]
@@ -196,10 +196,15 @@ impl CommandId {
     pub fn from_words<'w>(words: impl IntoIterator<Item = &'w str>) -> Option<Self> {
         let mut words = words.into_iter();
         let first = words.next()?;
-        match first.parse() {
-            Ok(command) => Some(command),
-            Err(_) => format!("{first} {}", words.next()?).parse().ok(),
+        if let Ok(command) = first.parse() {
+            return Some(command);
         }
+
+        let verb = match words.next()? {
+            "ls" => "list",
+            verb => verb,
+        };
+        format!("{first} {verb}").parse().ok()
     }
 
     /// The words that select the command, such as `dlq list`.

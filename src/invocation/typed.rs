@@ -112,6 +112,12 @@ fn split_flag(word: &str) -> (Option<Flag>, Option<&str>) {
         return (Some(Flag::Output), (!value.is_empty()).then_some(value));
     }
 
+    // Short flags can share a dash, as in `-qy`.
+    let letters = word.strip_prefix('-').unwrap_or_default();
+    if letters.trim_matches(['q', 'v']) == "y" {
+        return (Some(Flag::Yes), None);
+    }
+
     let (name, value) = match word.split_once('=') {
         Some((name, value)) => (name, Some(value)),
         None => (word, None),
@@ -151,6 +157,21 @@ mod tests {
             ("demo stop", CommandEffect::Local),
         ] {
             assert_eq!(typed(line).outline().unwrap().effect(), effect, "{line}");
+        }
+    }
+
+    #[test]
+    fn a_hidden_alias_means_its_long_form() {
+        for (line, long_form) in [
+            ("dlq ls", "dlq list"),
+            ("park 1 -y", "park 1 --yes"),
+            ("park 1 -qy", "park 1 --yes"),
+            ("park 1 -yvv", "park 1 --yes"),
+            ("find ls y", "find"),
+            ("dlq note 1 -- -y", "dlq note"),
+        ] {
+            let expected = typed(long_form).outline().unwrap();
+            assert_eq!(typed(line).outline(), Some(expected), "{line}");
         }
     }
 

@@ -6,7 +6,8 @@ use clap::Command;
 use crate::invocation::suggest::command;
 
 /// Flags that people try, each with those of ours that it may mean.
-const FLAGS: [(&str, &[&str]); 4] = [
+const FLAGS: [(&str, &[&str]); 5] = [
+    ("-n", &["dry-run", "limit"]),
     ("--all", &["limit"]),
     ("--fields", &["columns"]),
     ("--until", &["older-than"]),
@@ -18,6 +19,13 @@ const REMOVAL_VERBS: [&str; 5] = ["delete", "cancel", "discard", "drop", "remove
 pub(super) fn explain_command(parent: Option<&str>, word: &str) -> Vec<String> {
     if matches!(word, "handover" | "handoff") {
         return vec![format!("did you mean {}?", command!("report"))];
+    }
+    if parent.is_none() && word == "ls" {
+        let (dlq, poison) = (command!("dlq list"), command!("poison list"));
+        return vec![format!("did you mean {dlq} or {poison}?")];
+    }
+    if parent.is_none() && word == "status" {
+        return vec![format!("did you mean {}?", command!("overview"))];
     }
     if parent.is_none() && matches!(word, "explain" | "why") {
         let find = command!("find ID");
@@ -58,6 +66,12 @@ pub(super) fn explain_flag(command: &Command, line: &str, flag: &str) -> Vec<Str
 
     if matches!(flag, "--json" | "--ndjson" | "--csv") {
         return vec![format!("did you mean `-o {}`?", &flag[2..])];
+    }
+    if flag == "--force" && has_flag("dry-run") {
+        let help = command!("help overrides");
+        return vec![format!(
+            "each safety check has its own override; run {help} to list them"
+        )];
     }
     if flag == "--limit" && has_flag("max-items") && has_flag("all") {
         let list = if has_flag("status") { "dlq" } else { "poison" };

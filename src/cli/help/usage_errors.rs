@@ -11,6 +11,7 @@ use crate::domain::signature::GroupSelector;
 use crate::error::Error;
 use crate::flags::classes::correct_mix_up;
 use crate::flags::ids::unresolved_short_id_error;
+use crate::invocation::Flag;
 use crate::invocation::suggest::{self, command, quote};
 
 const MAX_SUGGESTIONS: usize = 3;
@@ -48,6 +49,7 @@ fn explain_unknown_command(program: &Command, error: &clap::Error) -> Option<Err
 
     let mut suggestions: Vec<String> = context_values(error, ContextKind::SuggestedSubcommand)
         .into_iter()
+        .filter(|name| !is_hidden_alias(program, &command, name))
         .map(|name| format!("`{command} {name}`"))
         .collect();
     if suggestions.is_empty() {
@@ -66,6 +68,12 @@ fn explain_unknown_command(program: &Command, error: &clap::Error) -> Option<Err
     Some(unknown.hint(hint))
 }
 
+/// Clap suggests hidden aliases too, which would offer the same command twice.
+fn is_hidden_alias(program: &Command, parent: &str, name: &str) -> bool {
+    find_command(program, &format!("{parent} {name}"))
+        .is_some_and(|command| command.get_aliases().any(|alias| alias == name))
+}
+
 fn explain_unknown_argument(program: &Command, error: &clap::Error) -> Option<Error> {
     let command = failed_command(error);
     let word = context_value(error, ContextKind::InvalidArg)?;
@@ -82,7 +90,10 @@ fn explain_unknown_argument(program: &Command, error: &clap::Error) -> Option<Er
         .unwrap_or_default();
     if hints.is_empty() {
         let list_flags = format!("run `{}` to list its flags", full_help_command(&command));
-        hints.push(did_you_mean(error, ContextKind::SuggestedArg).unwrap_or(list_flags));
+        // This is no typo, although clap finds it similar to `--version`.
+        let similar = did_you_mean(error, ContextKind::SuggestedArg);
+        let similar = similar.filter(|_| word != Flag::Reason.name());
+        hints.push(similar.unwrap_or(list_flags));
     }
     Some(hints.into_iter().fold(unknown, Error::hint))
 }

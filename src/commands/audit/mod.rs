@@ -19,6 +19,7 @@ pub enum AuditCommand {
     /// Export the full audit log, oldest first
     Export(export::AuditExportArgs),
     /// List who changed what, when and why, newest first
+    #[command(alias = "ls")]
     List(list::AuditListArgs),
     /// Delete old saved rows from the audit log
     Prune(prune::AuditPruneArgs),

@@ -67,7 +67,7 @@ pub(super) struct AckArgs {
     #[arg(long, requires = "acknowledgement")]
     dry_run: bool,
     /// Skip the confirmation prompt
-    #[arg(long, requires = "acknowledgement")]
+    #[arg(long, short_alias = 'y', requires = "acknowledgement")]
     yes: bool,
 }
 

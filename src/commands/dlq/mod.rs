@@ -35,6 +35,7 @@ use crate::session::context::Context;
 #[command(defer = true)]
 pub enum DlqCommand {
     /// List dead letters, newest first
+    #[command(alias = "ls")]
     List(list::DlqListArgs),
     /// Show dead letters in full, including earlier failures
     Show(show::DlqShowArgs),

@@ -14,6 +14,7 @@ use crate::session::context::Context;
 #[command(defer = true)]
 pub enum FindingCommand {
     /// List findings from invariant checks, newest first
+    #[command(alias = "ls")]
     List(list::FindingListArgs),
     /// Show findings in full, with their history
     Show(show::FindingShowArgs),

@@ -14,6 +14,7 @@ use crate::session::context::Context;
 #[command(defer = true)]
 pub enum InvariantCommand {
     /// List the invariants with the result of their last check
+    #[command(alias = "ls")]
     List(list::InvariantListArgs),
     /// Check the invariants now and record the findings
     Check(check::InvariantCheckArgs),

@@ -22,6 +22,7 @@ use crate::session::context::Context;
 #[derive(Debug, Subcommand)]
 pub enum OperationCommand {
     /// List operations that are planned, running or awaiting approval; add --ended for all
+    #[command(alias = "ls")]
     List(list::OperationListArgs),
     /// Show an operation's progress and results
     Show(show::OperationShowArgs),

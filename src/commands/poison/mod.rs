@@ -15,6 +15,7 @@ pub enum PoisonCommand {
     /// Count failed rows by reason, type or another field
     Histogram(histogram::PoisonHistogramArgs),
     /// List poison candidates, most attempts first
+    #[command(alias = "ls")]
     List(list::PoisonListArgs),
 }
 

@@ -62,7 +62,7 @@ pub struct RunbookArgs {
     #[arg(long, help_heading = "Change")]
     dry_run: bool,
     /// Skip confirmation prompts, even if the file doesn't set `yes = true`
-    #[arg(long, help_heading = "Change")]
+    #[arg(long, short_alias = 'y', help_heading = "Change")]
     yes: bool,
 }
 

@@ -26,6 +26,7 @@ pub enum SagaCommand {
     /// Run a saga's compensation to reverse its effects
     Compensate(compensate::SagaCompensateArgs),
     /// List sagas, newest first
+    #[command(alias = "ls")]
     List(list::SagaListArgs),
     /// Mark a saga as completed once all its effects are confirmed (needs approval)
     Complete(complete::SagaCompleteArgs),

@@ -16,6 +16,7 @@ mod filters;
 mod fleet;
 mod followed_suggestions;
 mod guards;
+mod habits;
 mod inputs;
 mod interference;
 mod json_reports;

@@ -161,9 +161,13 @@ is_idle_run($operation) :=
         ) IS NULL
         ELSE $operation.done = 0 AND (
             $operation.parent_id IS NOT NULL
-            OR $operation.matched = $operation.skipped AND '--yes' = ANY ($operation.argv) AND $operation.selection ? 'filter'
+            OR $operation.matched = $operation.skipped AND $operation.selection ? 'filter' AND has_yes_flag($operation)
         )
     END;
+
+-- A command line is recorded as it was typed, so the flag may also be -y, or share its dash as in -qy.
+has_yes_flag($operation) :=
+    '--yes' = ANY ($operation.argv) OR EXISTS (SELECT FROM unnest($operation.argv) AS word WHERE word ~ '^-[qv]*y');
 
 -- The condition of operations_eventful_idx. All other operations are idle, except for runs whose steps changed
 -- something.

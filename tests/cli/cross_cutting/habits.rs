@@ -1,0 +1,88 @@
+//! What people type out of habit, or copy from a screen.
+
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
+
+fn command(db: &TestDatabase, line: &str) -> Whizbang {
+    let command = Whizbang::new(db).env("WHIZBANG_REASON", "r");
+    command.args(line.split(' '))
+}
+
+fn run(db: &TestDatabase, line: &str) -> Output {
+    command(db, line).run()
+}
+
+#[suite::test(era(EPlus))]
+async fn y_and_ls_do_what_their_long_forms_do(db: TestDatabase) {
+    let id = db.insert(DeadLetter::outbox()).await.to_string();
+    let listed = run(&db, "dlq ls -o ids").expect_status(0);
+    assert_eq!(listed.stdout.trim(), id);
+
+    // Without a prompt, nothing would show the whole id.
+    let by_short_id = |flag: &str| {
+        let line = format!("dlq hold {} {flag}", &id[28..]);
+        command(&db, &line)
+            .run_on_terminal()
+            .expect_status(2)
+            .stdout
+    };
+    assert_eq!(by_short_id("-y"), by_short_id("--yes"));
+
+    let held = run(&db, &format!("dlq hold {id} -y -o json")).expect_status(0);
+    assert_eq!(held.json()["summary"]["done"], 1);
+}
+
+#[suite::test(era(EPlus))]
+async fn a_runbook_takes_y_and_ls(db: TestDatabase) {
+    let id = db.insert(DeadLetter::outbox()).await;
+    let runbook = Whizbang::new(&db).env("WHIZBANG_REASON", "r");
+    let file = runbook.home().join("job.toml");
+    let steps = format!(
+        "name = 'job'\n\
+         [[step]]\nname = 'hold'\nrun = ['dlq', 'hold', '{id}', '-y']\n\
+         [[step]]\nname = 'list'\nrun = ['dlq', 'ls']\n"
+    );
+    std::fs::write(&file, steps).unwrap();
+
+    // The step would fail if the runbook added its own `--yes`.
+    let runbook = runbook.args(["runbook", "-y"]).args([file]);
+    runbook.run().expect_status(0);
+
+    let held = run(&db, "dlq list --status on-hold -o ids");
+    assert_eq!(held.stdout.trim(), id.to_string());
+}
+
+#[suite::test(era(EPlus))]
+async fn the_audit_log_folds_an_idle_job_that_uses_y(db: TestDatabase) {
+    // Its order is unknown, so a script skips it.
+    db.insert(DeadLetter::outbox()).await;
+
+    let listed = || run(&db, "audit list").expect_status(0).stdout;
+    for flag in ["--yes", "-y", "-qy"] {
+        run(&db, &format!("replay --failed-with 5 {flag}")).expect_status(6);
+        assert!(!listed().contains("replay"), "{flag}: {}", listed());
+    }
+}
+
+#[suite::test]
+fn a_familiar_word_gets_a_hint_only_where_it_helps() {
+    let mut screens = Screens::new();
+    for line in [
+        "ls",
+        "dlq list --reason timeout",
+        "dlq list --verison",
+        "park --all -n",
+        "dlq list -n 5",
+        "doctor -n",
+        "park --all --force",
+        "dlq list --force",
+        "dlq list -y",
+        "status",
+        "dlq status",
+    ] {
+        let output = Whizbang::without_database().args(line.split(' ')).run();
+        screens.add(&output.expect_status(2));
+    }
+}
