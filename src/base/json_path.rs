@@ -35,6 +35,12 @@ pub enum InvalidWhere {
          really ends in `{0}`"
     )]
     Operator(char),
+    /// `a==5` would otherwise compare with the text `=5`, and silently match nothing.
+    #[error(
+        "use a single `=`, as in `payload.Total=500`; if the value really begins with `=`, quote \
+         the key, as in `'payload.\"Formula\"==A1'`"
+    )]
+    DoubleEquals,
     /// PostgreSQL text cannot contain NUL.
     #[error("a condition cannot contain a NUL character")]
     Nul,
@@ -53,6 +59,12 @@ const SCOPE_KEYS: [(&str, &str); 8] = [
 ];
 
 impl WhereClause {
+    /// The condition on the tenant, which the envelope stores as `scope.t`.
+    pub fn for_tenant(value: String) -> Self {
+        let path = vec!["scope".into(), "t".into()];
+        Self { path, value }
+    }
+
     /// The path as it is stored: `scope.tenantId` is `scope.t`.
     pub fn stored_path(&self) -> Vec<&str> {
         let path: Vec<&str> = self.path.iter().map(String::as_str).collect();
@@ -86,7 +98,7 @@ impl FromStr for WhereClause {
 
     /// Parses `PATH=VALUE`. Dots separate keys, `[0]` selects an array element (`[-1]` the last),
     /// and a quoted key such as `"a.b"` may contain any character. In any key, a backslash escapes
-    /// the next character.
+    /// the next character. The value may begin with `=` only after a quoted key.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         if text.contains('\0') {
             return Err(InvalidWhere::Nul);
@@ -113,8 +125,12 @@ impl FromStr for WhereClause {
                 rest = after;
             }
 
+            let follows_quote = text[..text.len() - rest.len()].ends_with('"');
             let mut chars = rest.chars();
             match chars.next() {
+                Some('=') if rest.starts_with("==") && !follows_quote => {
+                    return Err(InvalidWhere::DoubleEquals);
+                }
                 Some('=') => {
                     return Ok(Self {
                         path,
@@ -175,24 +191,28 @@ fn parse_plain_key(text: &str) -> Result<(String, &str), InvalidWhere> {
 impl fmt::Display for WhereClause {
     /// Formats the condition so that it can be parsed again.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}={}", format_path(&self.path), self.value)
+        let mut keys = Vec::from_iter(self.path.iter().map(|key| format_key(key)));
+        if self.value.starts_with('=')
+            && let Some(last) = keys.last_mut().filter(|key| !key.ends_with('"'))
+        {
+            *last = format!("\"{last}\"");
+        }
+        write!(f, "{}={}", keys.join("."), self.value)
     }
 }
 
 /// Formats a path in the syntax of `--where`, quoting keys where necessary.
 pub fn format_path(path: &[String]) -> String {
+    Vec::from_iter(path.iter().map(|key| format_key(key))).join(".")
+}
+
+fn format_key(key: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '$');
-    let keys: Vec<String> = path
-        .iter()
-        .map(|key| {
-            if !key.is_empty() && key.chars().all(is_plain) {
-                key.clone()
-            } else {
-                format!("\"{}\"", key.replace('\\', "\\\\").replace('"', "\\\""))
-            }
-        })
-        .collect();
-    keys.join(".")
+    if !key.is_empty() && key.chars().all(is_plain) {
+        key.to_owned()
+    } else {
+        format!("\"{}\"", key.replace('\\', "\\\\").replace('"', "\\\""))
+    }
 }
 
 #[cfg(test)]
@@ -219,6 +239,8 @@ mod tests {
             ("\"\"=1", &[""], "1"),
             ("a=b=c", &["a"], "b=c"),
             ("a=", &["a"], ""),
+            ("a=YQ==", &["a"], "YQ=="),
+            ("a.\"b\"==5", &["a", "b"], "=5"),
             ("größe=日本", &["größe"], "日本"),
         ] {
             let path = path.iter().map(|key| (*key).to_owned()).collect();
@@ -243,6 +265,9 @@ mod tests {
             ("a<=5", InvalidWhere::Operator('<')),
             ("a!=x", InvalidWhere::Operator('!')),
             ("a = x", InvalidWhere::Operator(' ')),
+            ("a==5", InvalidWhere::DoubleEquals),
+            ("a[0]==5", InvalidWhere::DoubleEquals),
+            ("\"a\".b==5", InvalidWhere::DoubleEquals),
             ("a[x]=1", InvalidWhere::BadIndex),
             ("a[0=1", InvalidWhere::BadIndex),
             ("a=\0", InvalidWhere::Nul),
@@ -260,7 +285,7 @@ mod tests {
         #[test]
         fn display_and_parse_round_trip(
             path in prop::collection::vec("[^\0]{0,6}|[a-z.\"\\\\=\\[\\]]{0,5}", 1..4),
-            value in "[^\0]{0,8}",
+            value in "=?[^\0]{0,8}",
         ) {
             let clause = WhereClause { path, value };
             prop_assert_eq!(clause.to_string().parse(), Ok(clause));

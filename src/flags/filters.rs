@@ -118,11 +118,7 @@ pub struct MessageFilterArgs {
 
 /// Adds the condition of `--tenant` to those of `--where`.
 pub fn with_tenant(mut conditions: Vec<WhereClause>, tenant: Option<String>) -> Vec<WhereClause> {
-    if let Some(value) = tenant {
-        // The envelope stores the tenant as `scope.t`.
-        let path = vec!["scope".into(), "t".into()];
-        conditions.push(WhereClause { path, value });
-    }
+    conditions.extend(tenant.map(WhereClause::for_tenant));
     conditions
 }
 

@@ -5,6 +5,7 @@ use std::fmt;
 use serde_json::Value;
 
 use super::filters::format_condition;
+use crate::base::json_path::WhereClause;
 
 /// A flag that a suggestion can set. It converts to the name that the audit log records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -44,15 +45,11 @@ impl FilterFlag {
     }
 
     fn to_condition(self, value: impl fmt::Display) -> (String, Value) {
-        let path = if self == Self::TenantPath {
-            "scope.t="
-        } else {
-            ""
-        };
-        (
-            <&str>::from(self).to_owned(),
-            format!("{path}{value}").into(),
-        )
+        let mut value = value.to_string();
+        if self == Self::TenantPath {
+            value = WhereClause::for_tenant(value).to_string();
+        }
+        (<&str>::from(self).to_owned(), value.into())
     }
 }
 

@@ -1,5 +1,7 @@
 //! What people type out of habit, or copy from a screen.
 
+use serde_json::json;
+
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -84,5 +86,19 @@ fn a_familiar_word_gets_a_hint_only_where_it_helps() {
     ] {
         let output = Whizbang::without_database().args(line.split(' ')).run();
         screens.add(&output.expect_status(2));
+    }
+}
+
+#[suite::test(era(EPlus))]
+async fn two_equals_signs_are_refused_unless_the_key_is_quoted(db: TestDatabase) {
+    let body = json!({"p": {"Total": 900, "Formula": "=A1", "Token": "YQ=="}});
+    let id = db.insert(DeadLetter::outbox().body(body)).await;
+
+    let refused = run(&db, "dlq hold --where payload.Total==900 --yes").expect_status(2);
+    Screens::new().add(&refused);
+
+    for condition in ["payload.\"Formula\"==A1", "payload.Token=YQ=="] {
+        let listed = run(&db, &format!("dlq list --where {condition} -o ids"));
+        assert_eq!(listed.stdout.trim(), id.to_string());
     }
 }
