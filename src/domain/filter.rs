@@ -16,6 +16,10 @@ use crate::base::glob::Glob;
 use crate::base::json_path::WhereClause;
 use crate::base::time_bound::TimeBound;
 
+/// The hint for a search that found nothing, and whose text may have been copied from a list.
+pub const SHORTENED_ERRORS_HINT: &str =
+    "Lists shorten errors. Copy the text from `dlq show` or `message show`.";
+
 /// Conditions on dead letters and on work rows. A row has to meet all of them. A condition with
 /// several values is met by any one of them, and a condition without values by every row.
 #[derive(Clone, Debug, Default)]
@@ -71,13 +75,19 @@ impl MessageFilter {
 
     /// A hint for an empty result that may be due to a mistake in the filter.
     pub fn note_when_nothing_found(&self) -> Option<&'static str> {
-        if let Some(note) = WhereClause::empty_result_hint(&self.conditions) {
-            Some(note)
-        } else if self.error_contains.iter().any(|text| !text.is_ascii()) {
+        // The `…` with which a list cuts an error is not a letter.
+        let may_be_escaped = |c: char| c.is_alphabetic() && !c.is_ascii();
+        let error_text = self.error_contains.concat();
+
+        if error_text.contains(may_be_escaped) {
             Some(
                 "An error may store a letter such as ü as \\u00FC. `whizbang find` searches for \
                  both forms.",
             )
+        } else if !error_text.is_empty() {
+            Some(SHORTENED_ERRORS_HINT)
+        } else if let Some(note) = WhereClause::empty_result_hint(&self.conditions) {
+            Some(note)
         } else if matches!(self.groups[..], [GroupSelector::Short(_)]) {
             Some(
                 "`--group` takes a group that `whizbang dlq groups` lists, not the id of a \
@@ -226,6 +236,23 @@ impl FromStr for AttemptBounds {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_error_text_that_finds_nothing_may_have_been_shortened() {
+        for (text, has_hint) in [
+            ("Json: The JSON", true),
+            ("Json: The JS…", true),
+            ("Müller", false),
+            ("", false),
+        ] {
+            let filter = MessageFilter {
+                error_contains: vec![text.to_owned()],
+                ..MessageFilter::default()
+            };
+            let note = filter.note_when_nothing_found();
+            assert_eq!(note == Some(SHORTENED_ERRORS_HINT), has_hint, "{text}");
+        }
+    }
 
     #[test]
     fn attempts_are_compared_as_they_are_written() {

@@ -12,6 +12,7 @@ use crate::base::text::counted;
 use crate::commands::stream::blocked::queue::{describe_backlog, describe_lane, subject_entry};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::diagnosis::describe_queue;
+use crate::domain::filter::SHORTENED_ERRORS_HINT;
 use crate::domain::text_search::ContentSearch;
 use crate::domain::work_row::WorkState;
 use crate::invocation::suggest::command;
@@ -136,6 +137,10 @@ fn explain_empty_result(query: &ContentSearch) -> Vec<String> {
     }
     if query.has_number_at_an_end() {
         rules.push("A number doesn't match if it is part of a longer number.".to_owned());
+    }
+    // A single word is more likely an order number or a name than an error.
+    if text.contains(char::is_whitespace) {
+        rules.push(SHORTENED_ERRORS_HINT.to_owned());
     }
     rules
 }

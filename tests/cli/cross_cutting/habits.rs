@@ -102,3 +102,24 @@ async fn two_equals_signs_are_refused_unless_the_key_is_quoted(db: TestDatabase)
         assert_eq!(listed.stdout.trim(), id.to_string());
     }
 }
+
+#[suite::test(era(EPlus))]
+async fn an_error_that_was_copied_from_a_list_does_not_look_absent(db: TestDatabase) {
+    const COPIED: &str = "ServiceTimeout: The operation";
+    let error = "ServiceTimeoutException: The operation timed out";
+    db.insert(DeadLetter::outbox().error(error)).await;
+
+    let mut screens = Screens::new();
+    for (line, text, has_hint) in [
+        ("dlq list --error-contains", COPIED, true),
+        ("poison list --error-contains", COPIED, true),
+        ("find", COPIED, true),
+        ("find", "SO-4040", false),
+        ("dlq list -o ids --error-contains", error, false),
+    ] {
+        let output = command(&db, line).args([text]).run();
+        let printed = format!("{}{}", output.stdout, output.stderr);
+        assert_eq!(printed.contains("`dlq show`"), has_hint, "{printed}");
+        screens.add(&output);
+    }
+}
