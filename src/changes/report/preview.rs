@@ -144,11 +144,16 @@ impl PreviewReport<'_> {
         } else {
             ",".to_owned()
         };
+
+        // As in the real run, an id that names no row is not a match.
+        let counts = preview_counts(ready, checked - ready, &self.preview.items);
+        let matched = members - counts.unknown;
         let mut text =
-            format!("{action}: {members} matched{separator} {ready} would be {participle}");
-        let skipped = checked - ready;
-        if skipped > 0 {
-            text += &format!(", {skipped} skipped");
+            format!("{action}: {matched} matched{separator} {ready} would be {participle}");
+        for (count, label) in [(counts.skipped, "skipped"), (counts.unknown, "not found")] {
+            if count > 0 {
+                text += &format!(", {count} {label}");
+            }
         }
         text
     }

@@ -1,6 +1,7 @@
 //! What people type out of habit, or copy from a screen.
 
 use serde_json::json;
+use uuid::Uuid;
 
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
@@ -121,5 +122,23 @@ async fn an_error_that_was_copied_from_a_list_does_not_look_absent(db: TestDatab
         let printed = format!("{}{}", output.stdout, output.stderr);
         assert_eq!(printed.contains("`dlq show`"), has_hint, "{printed}");
         screens.add(&output);
+    }
+}
+
+#[suite::test(era(EPlus))]
+async fn a_dry_run_does_not_count_an_unknown_id_as_a_match(db: TestDatabase) {
+    let known = db.insert(DeadLetter::outbox()).await;
+    let unknown = Uuid::now_v7();
+
+    let mut screens = Screens::new();
+    for (line, totals) in [
+        (format!("replay {unknown}"), "replay: 0 matched"),
+        (format!("dlq hold {known} {unknown}"), "hold: 1 matched"),
+    ] {
+        for flag in ["--dry-run", "--yes"] {
+            let output = run(&db, &format!("{line} {flag}"));
+            output.assert_stderr_contains(totals);
+            screens.add_stderr(&output);
+        }
     }
 }
