@@ -28,13 +28,6 @@ pub struct MigrateRunArgs {
 
 impl MigrateRunArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        // Check `--expect` as a precondition instead, so that a dry run still lists the migrations.
-        let flags = ChangeArgs {
-            expect: None,
-            ..self.change.clone()
-        };
-        let mut change = OneStepChange::new(context, ChangeAction::Migrate, &flags)?;
-
         let (status, stand_alone) = fetch_status(context, self.stand_alone).await?;
         status.require_known()?;
         let mut planned = planned_outcomes(&status, stand_alone.as_ref());
@@ -45,6 +38,7 @@ impl MigrateRunArgs {
         }
 
         let up_to_date = planned.is_empty();
+        let mut change = self.start_change(context, up_to_date)?;
         let precondition = if up_to_date {
             // Deploy scripts rerun the same command, so an unmet `--expect` is only a warning here.
             let expects_some = self.change.expect.is_some_and(|expected| expected > 0);
@@ -53,7 +47,8 @@ impl MigrateRunArgs {
             context
                 .console
                 .note("The whizbang_operator schema is up to date.");
-            change = change.without_reason();
+            // The note has said it all, so there is nothing to draw.
+            change = change.without_reason().screen(Screen::default());
             Ok(())
         } else {
             check_preconditions(context, &status, planned.len() as u64, self.change.expect).await
@@ -67,7 +62,7 @@ impl MigrateRunArgs {
         warn_about_owner(context, &status);
         let installation = Installation::of(&status, stand_alone.as_ref());
         if let Some(installation) = &installation {
-            change = change.screen(installation.draw_preview(flags.dry_run));
+            change = change.screen(installation.draw_preview(self.change.dry_run));
         }
 
         let conclusion = change
@@ -94,7 +89,7 @@ impl MigrateRunArgs {
                 let applied_all = result.tally().done == spec.requested_ids.len() as u64;
                 let screen = match installation {
                     Some(installation) if applied_all => Some(installation.draw_result()),
-                    _ => None,
+                    _ => up_to_date.then(Screen::default),
                 };
                 OneStepChange::report_with_screen(context, ChangeAction::Migrate, &result, screen)
             })
@@ -104,6 +99,18 @@ impl MigrateRunArgs {
             note_missing_service(context, &status);
         }
         Ok(conclusion)
+    }
+
+    fn start_change(&self, context: &Context<'_>, up_to_date: bool) -> Result<OneStepChange> {
+        let mut flags = self.change.clone();
+        // `--expect` is a precondition instead, so that a dry run still lists the migrations.
+        flags.expect = None;
+        if up_to_date {
+            // This is never recorded, because such a run applies nothing, not even a migration that
+            // becomes pending in the meantime.
+            flags.reason = Some("no migration is pending".to_owned());
+        }
+        OneStepChange::new(context, ChangeAction::Migrate, &flags)
     }
 
     /// Says who should run a migration that was denied, or which sessions blocked it.

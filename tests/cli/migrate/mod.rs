@@ -143,6 +143,24 @@ async fn run_is_idempotent() {
 }
 
 #[suite::test]
+async fn only_a_pending_migration_needs_a_reason() {
+    let mut screens = Screens::new();
+    let db = TestDatabase::empty().await;
+    let without_reason = |flags: &[&str]| {
+        let command = Whizbang::new(&db).by_owner().args(["migrate", "run"]);
+        command.args(flags).run()
+    };
+
+    screens.add(&without_reason(&["--yes"]).expect_status(2));
+    assert!(!is_up_to_date(&db));
+
+    run(&db, &[]).expect_status(0);
+    for flags in [&[][..], &["--yes"], &["--dry-run"]] {
+        screens.add(&without_reason(flags).expect_status(0));
+    }
+}
+
+#[suite::test]
 async fn concurrent_runs_apply_each_migration_once() {
     let db = TestDatabase::empty().await;
     let program = || {
