@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
+use serde_json::Value;
 use uuid::Uuid;
 
 use crate::changes;
@@ -10,6 +11,7 @@ use crate::changes::engine::declined::MAX_SUGGESTED_IDS;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb, warn_about_left_behind};
 use crate::commands::operation::watch::OperationWatchArgs;
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::runbook::worst_exit_status;
 use crate::domain::status_filter::StatusFilter;
@@ -52,8 +54,10 @@ impl ReplayArgs {
         let options = ReplayOptions {
             table: self.selection.table(),
             skip_held: self.selection.is_filter_without_status(),
-            includes_outage: self.is_confirmed_at_prompt(context),
-            ..self.options
+            is_one_per_second: self.is_one_per_second(),
+            ..self
+                .options
+                .with_prompt(self.is_confirmed_at_prompt(context))
         };
         let mut replay = ReplayVerb::new(options, &context.settings)?;
 
@@ -94,6 +98,12 @@ impl ReplayArgs {
         }
 
         Ok(conclusion)
+    }
+
+    fn is_one_per_second(&self) -> bool {
+        let pace = &self.selection.bulk.pace;
+        pace.resolve(ChangeAction::Replay, &Value::Null)
+            .is_ok_and(|pace| pace.parameters()["rate"] == 1)
     }
 
     /// Whether somebody sees a preview of this replay, and decides about it then.

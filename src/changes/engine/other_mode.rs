@@ -62,7 +62,12 @@ impl ChangeRun<'_> {
         let at_risk = prompt.expected_counts().changed() - in_order;
         let about = if prompt.is_estimated() { "about " } else { "" };
 
-        let (flags, added_count) = flags_like_prompt(script, &[MAX_INCARNATIONS]);
+        // A limit that was given holds at the prompt too, so a script needs no higher one.
+        let typed = TypedCommand::new(&context.argv[1..]).outline();
+        let has_limit = typed.is_some_and(|it| it.has(Flag::MaxIncarnations));
+        let limit: &[&str] = if has_limit { &[] } else { &[MAX_INCARNATIONS] };
+
+        let (flags, added_count) = flags_like_prompt(script, limit);
         // The flag can also admit messages that have failed again for good.
         let admits_more = prompt.covers_all_members()
             && script.ready_count() + added_count > prompt.ready_count();
@@ -72,7 +77,7 @@ impl ChangeRun<'_> {
             count => format!("With --yes alone, it would replay only {about}{count}."),
         };
         if at_risk > 0 && !admits_more {
-            let flags = flags_like_prompt(script, &[MAX_INCARNATIONS, ALLOW_UNKNOWN_ORDER]).0;
+            let flags = flags_like_prompt(script, &[limit, &[ALLOW_UNKNOWN_ORDER]].concat()).0;
             note += &format!(" With {flags}, it would include the {about}{at_risk} at risk.");
         }
         context.console.note(&note);

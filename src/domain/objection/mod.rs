@@ -138,11 +138,11 @@ pub fn find_suggested_flag(message: &str) -> Option<&str> {
     Some(flag)
 }
 
-/// Adds the flag that overrides an objection to its sentence about many items.
+/// Adds the flag that overrides an objection after its sentence about many items.
 pub fn with_flag(about_many: &str, flag: Option<impl fmt::Display>) -> String {
     match flag.map(|flag| flag.to_string()) {
         Some(flag) if !about_many.contains(&flag) => {
-            format!("{} ({flag}).", about_many.trim_end_matches('.'))
+            format!("{about_many} {REMEDY_START}{flag}{REMEDY_END}")
         }
         _ => about_many.to_owned(),
     }

@@ -46,8 +46,10 @@ pub struct ReplayRules {
     /// Whether to refuse a dead letter that an operator holds. This is set if a filter selected it
     /// without asking for held ones.
     pub skip_held: bool,
-    /// Whether somebody confirms the replay, which excuses the failures of an outage.
+    /// Whether the failures of an outage are excused from `max_incarnations`.
     pub includes_outage: bool,
+    /// Whether the replay has `--rate 1/s`.
+    pub is_one_per_second: bool,
 }
 
 /// Collects the objections that are specific to a replay, the most serious first.
@@ -496,8 +498,7 @@ fn repeated_failure_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option
     };
     let objection = if facts.failed_in_outage {
         let message = format!(
-            "It has failed {times} with a transient error, and only the service has retried it. A \
-             prompt would include it, but a script needs {higher_limit}."
+            "It has failed {times} with a transient error, and only the service has retried it."
         );
         Objection::unless(AGAIN, ObjectionCode::DiedAgain, message)
             .with_plural("They failed again with a transient error when the service retried them.")

@@ -46,7 +46,7 @@ pub fn warnings(
     warnings.extend(closed_dead_letters_warning(facts));
     warnings.extend(changed_position_warning(facts));
     if facts.may_be_reordered {
-        warnings.push(sorted_by_id_warning(facts));
+        warnings.push(sorted_by_id_warning(facts, rules));
     }
     warnings.extend(former_delay_warning(details, rules));
 
@@ -132,7 +132,7 @@ fn changed_position_warning(facts: &ReplayFacts) -> Option<Warning> {
     }
 }
 
-fn sorted_by_id_warning(facts: &ReplayFacts) -> Warning {
+fn sorted_by_id_warning(facts: &ReplayFacts, rules: ReplayRules) -> Warning {
     const CAUSE: &str = "This version of the service sorts waiting messages by id, and reorders them \
                          in the same way after any outage.";
     const ADVICE: &str = "A replay with `--rate 1/s` usually keeps the order among the replayed \
@@ -153,7 +153,7 @@ fn sorted_by_id_warning(facts: &ReplayFacts) -> Warning {
         ),
     };
     // The pace of a replay doesn't affect the service's own recovery.
-    let advice = (!facts.is_delegated_to_service).then_some(ADVICE);
+    let advice = (!facts.is_delegated_to_service && !rules.is_one_per_second).then_some(ADVICE);
     let explain = |risk| Sentences::from_iter([risk, CAUSE].into_iter().chain(advice));
 
     let warning = Warning::new(explain(one), explain(many));

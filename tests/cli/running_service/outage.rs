@@ -296,11 +296,43 @@ async fn a_prompt_skips_a_lasting_error_and_a_failed_replay(db: TestDatabase) {
 
     let mut prompt = command(&db, "replay --all --reason r").spawn_on_terminal();
     prompt.expect("Replay 1 of 3 dead letters");
-    prompt.expect("(--max-incarnations 4)");
+    prompt.expect("--max-incarnations 4");
     prompt.expect("Continue?");
     prompt.send_line("y");
     prompt.finish().expect_status(3);
     assert_eq!(worker.claim(WorkTable::Outbox).await, [undone[0].id]);
+}
+
+#[suite::test(era(EPlus))]
+async fn a_limit_that_was_given_is_exact_at_a_prompt(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [twice, once] = [(); 2].map(|()| Message::events::<1>());
+    die_twice(&db, &mut worker, &twice, UNREACHABLE).await;
+    once[0].send(&db).await;
+    die(&mut worker, &once, UNREACHABLE).await;
+
+    for (flags, ready) in [
+        ("", "2 would be"),
+        (" --max-incarnations 1", "0 would be"),
+        (" --max-incarnations 2", "1 would be"),
+        (" --max-incarnations 3", "2 would be"),
+    ] {
+        let line = format!("replay --all --dry-run --columns count{flags}");
+        let preview = command(&db, &line).run_on_terminal();
+        assert!(preview.stdout.contains(ready), "{preview:#?}");
+    }
+
+    let line = "replay --all --max-incarnations 2 --reason r";
+    let mut prompt = command(&db, line).spawn_on_terminal();
+    prompt.expect("Continue?");
+    prompt.send_line("y");
+    prompt.finish().expect_status(3);
+    assert_eq!(worker.claim(WorkTable::Outbox).await, [once[0].id]);
+
+    // A script that does what this prompt would do needs no higher limit.
+    db.insert(DeadLetter::outbox().status(2)).await;
+    let dry_run = command(&db, "replay --all --max-incarnations 2 --dry-run").run_on_terminal();
+    dry_run.assert_stdout_contains("With --allow-unknown-order,");
 }
 
 #[suite::test(era(EPlus))]

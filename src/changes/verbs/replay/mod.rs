@@ -15,7 +15,7 @@ mod verb;
 
 pub use edit::{EditVerb, object_to_uneditable};
 pub use left_behind::warn_about_left_behind;
-pub use options::ReplayOptions;
+pub use options::{DEFAULT_MAX_INCARNATIONS, ReplayOptions};
 pub use order::{StreamOrder, find_earlier_letters};
 pub use preview::{ReplayPreview, harmless_flag, preview_replays};
 pub use verb::{ReplayVerb, from_plan};

@@ -1,7 +1,7 @@
 //! The options of a replay, which `dlq edit` shares.
 
 use clap::Args;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
 use crate::domain::tables::SourceTable;
@@ -10,7 +10,7 @@ use crate::flags::at_least::at_least;
 use crate::flags::recorded::{self, overrides};
 
 /// After this many failures with the same signature in one generation, a replay skips a message.
-const DEFAULT_MAX_INCARNATIONS: u32 = 2;
+pub const DEFAULT_MAX_INCARNATIONS: u32 = 2;
 
 overrides! {
     // Flags that override objections to a replay.
@@ -42,7 +42,7 @@ overrides! {
     }
 }
 
-#[derive(Args, Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Args, Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[command(next_help_heading = "Replay")]
 pub struct ReplayOptions {
     /// The filter's `--table`, which picks one dead letter if a message has dead letters from
@@ -55,22 +55,24 @@ pub struct ReplayOptions {
     #[serde(default, rename = "found_unasked")]
     pub skip_held: bool,
     // Includes transient failures that only the service has retried, however often. It is set if
-    // somebody confirms a preview, because a script expects them to be skipped.
+    // somebody confirms a preview, because a script expects them to be skipped, and only without
+    // `--max-incarnations`, whose number is exact.
     #[arg(skip)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub includes_outage: bool,
+    // Whether the replay has `--rate 1/s`. A plan records that with its pace.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub is_one_per_second: bool,
 
     #[command(flatten)]
     #[serde(skip)]
     pub overrides: ReplayOverrides,
-    /// Skip messages that have failed this many times with the same error
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = DEFAULT_MAX_INCARNATIONS,
-        value_parser = at_least(1_u32)
-    )]
-    pub max_incarnations: u32,
+    /// Skip messages that have failed this many times with the same error [default: 2, but a prompt
+    /// includes the failures of an outage]
+    #[arg(long, value_name = "N", value_parser = at_least(1_u32))]
+    #[serde(serialize_with = "serialize_limit")]
+    pub max_incarnations: Option<u32>,
     /// Requeue messages at the end of their streams instead of at their original positions
     #[arg(long)]
     #[serde(default)]
@@ -85,28 +87,32 @@ pub struct ReplayOptions {
     pub reset_observations: bool,
 }
 
-impl Default for ReplayOptions {
-    fn default() -> Self {
-        Self {
-            table: None,
-            skip_held: false,
-            includes_outage: false,
-            overrides: ReplayOverrides::default(),
-            max_incarnations: DEFAULT_MAX_INCARNATIONS,
-            at_tail: false,
-            restore_priority: false,
-            reset_observations: false,
-        }
-    }
+/// Records the default as a number too, because earlier versions require one.
+fn serialize_limit<S: Serializer>(
+    limit: &Option<u32>,
+    serializer: S,
+) -> std::result::Result<S::Ok, S::Error> {
+    serializer.serialize_u32(limit.unwrap_or(DEFAULT_MAX_INCARNATIONS))
 }
 
 impl ReplayOptions {
     /// The options of a replay without flags. `will_prompt` means that somebody confirms it.
     pub fn plain(will_prompt: bool) -> Self {
+        Self::default().with_prompt(will_prompt)
+    }
+
+    /// The same flags, for a replay that somebody does or doesn't confirm.
+    pub fn with_prompt(self, has_prompt: bool) -> Self {
         Self {
-            includes_outage: will_prompt,
-            ..Self::default()
+            includes_outage: has_prompt && self.max_incarnations.is_none(),
+            ..self
         }
+    }
+
+    /// The number of failures with the same error at which a message is skipped.
+    pub fn failure_limit(&self) -> usize {
+        let limit = self.max_incarnations.unwrap_or(DEFAULT_MAX_INCARNATIONS);
+        usize::try_from(limit).unwrap_or(usize::MAX)
     }
 
     /// Reads the options of a recorded plan. Fails if a value cannot be read. Unknown options are
@@ -114,7 +120,43 @@ impl ReplayOptions {
     pub fn from_recorded(parameters: &Value) -> Result<Self> {
         Ok(Self {
             overrides: ReplayOverrides::from_recorded(parameters),
+            is_one_per_second: parameters["pace"]["rate"] == 1,
             ..recorded::parse_options(parameters)?
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_a_prompt_without_a_limit_includes_an_outage() {
+        for (max_incarnations, has_prompt, includes_outage) in [
+            (None, true, true),
+            (None, false, false),
+            (Some(2), true, false),
+            (Some(2), false, false),
+        ] {
+            let options = ReplayOptions {
+                max_incarnations,
+                ..ReplayOptions::default()
+            };
+            let recorded = json!(options.with_prompt(has_prompt));
+
+            assert_eq!(recorded["includes_outage"] == true, includes_outage);
+            assert_eq!(recorded["max_incarnations"], 2);
+        }
+    }
+
+    #[test]
+    fn an_earlier_plan_includes_an_outage_despite_its_limit() {
+        let recorded = json!({"includes_outage": true, "max_incarnations": 1});
+        let options = ReplayOptions::from_recorded(&recorded).unwrap();
+
+        assert!(options.includes_outage);
+        assert_eq!(options.failure_limit(), 1);
     }
 }

@@ -283,7 +283,7 @@ impl<'a> ReplayPlanner<'a> {
             options,
             rules: ReplayRules {
                 has_several_services: tx.capabilities().services.len() > 1,
-                max_incarnations: usize::try_from(options.max_incarnations).unwrap_or(usize::MAX),
+                max_incarnations: options.failure_limit(),
                 reset_observations: options.reset_observations,
                 now: tx.now(),
                 skips_streamless_rows: tx.capabilities().skips_streamless_rows(),
@@ -291,6 +291,7 @@ impl<'a> ReplayPlanner<'a> {
                 sorts_by_id: tx.capabilities().sorts_by_id(),
                 skip_held: options.skip_held,
                 includes_outage: options.includes_outage,
+                is_one_per_second: options.is_one_per_second,
             },
             capabilities: tx.capabilities().clone(),
             inbox_retention,

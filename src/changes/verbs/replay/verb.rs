@@ -269,10 +269,7 @@ impl Verb for ReplayVerb {
         has_prompt: bool,
         settings: &Settings,
     ) -> Option<Box<dyn any_verb::AnyVerb>> {
-        let options = ReplayOptions {
-            includes_outage: has_prompt,
-            ..self.options
-        };
+        let options = self.options.with_prompt(has_prompt);
         let mut verb = Self::new(options, settings).ok()?;
         verb.resent_ids.clone_from(&self.resent_ids);
         if !has_prompt {

@@ -12,7 +12,7 @@ use crate::base::duration::format_exact;
 use crate::base::json_path::{WhereClause, format_path};
 use crate::base::text::counted;
 use crate::changes::engine::declined::HOLD_KEY;
-use crate::changes::verbs::replay::ReplayOptions;
+use crate::changes::verbs::replay::DEFAULT_MAX_INCARNATIONS;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::replay::late_types::MAY_ARRIVE_LATE;
 use crate::domain::rerun::MAX_INCARNATIONS;
@@ -177,7 +177,7 @@ pub fn list_overrides(parameters: &Value) -> Vec<String> {
     let mut flags = BTreeSet::from_iter(flags.chain(switches.map(|key| flag_name(key))));
 
     let limit = parameters["max_incarnations"].as_u64();
-    let raised = limit.filter(|limit| *limit > ReplayOptions::default().max_incarnations.into());
+    let raised = limit.filter(|limit| *limit > DEFAULT_MAX_INCARNATIONS.into());
     flags.extend(raised.map(|limit| format!("{MAX_INCARNATIONS} {limit}")));
     flags.into_iter().collect()
 }
@@ -223,9 +223,7 @@ fn set_fields(object: &Value) -> impl Iterator<Item = (&str, &Value)> {
 fn is_default(key: &str, value: &Value) -> bool {
     match key {
         "max_attempts" => value.as_i64() == Some(DEFAULT_MAX_ATTEMPTS.into()),
-        "max_incarnations" => {
-            value.as_u64() == Some(ReplayOptions::default().max_incarnations.into())
-        }
+        "max_incarnations" => value.as_u64() == Some(DEFAULT_MAX_INCARNATIONS.into()),
         _ => false,
     }
 }

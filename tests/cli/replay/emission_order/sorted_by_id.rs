@@ -77,6 +77,21 @@ async fn received_events_get_the_warning_if_they_will_be_stored_out_of_order(db:
 }
 
 #[suite::test(era(S))]
+async fn the_warning_does_not_advise_the_rate_that_was_given(db: TestDatabase) {
+    let _service = LivingService::start(&db).await;
+    let events = receive(&db, [3, 2, 1]).await;
+    change(&db, &format!("promote {} --with-followers", events[0].id)).expect_status(0);
+
+    let mut screens = Screens::new();
+    for (rate, is_advised) in [("2/s", true), ("1/s", false)] {
+        let preview = run(&db, &format!("replay --all --rate {rate} --dry-run"));
+        let text = format!("{}{}", preview.stdout, preview.stderr);
+        assert_eq!(text.contains("`--rate 1/s`"), is_advised, "{text}");
+        screens.add(&preview);
+    }
+}
+
+#[suite::test(era(S))]
 async fn a_park_holds_back_only_the_events_with_higher_ids(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let events = receive(&db, [2, 1, 3]).await;
