@@ -70,5 +70,6 @@ Times are RFC 3339 in UTC, `infinity` or `-infinity`. Durations look like `4m 30
 missing values are null.
 
 Compatibility: within a version, fields are only added. Removing a field or changing its meaning
-increments the report's version and is listed in CHANGELOG.md.
+increments the report's version and is listed in CHANGELOG.md. A sentence may be reworded in any
+release, even if JSON carries it, so scripts should compare codes and enumerated values.
 ";
