@@ -122,7 +122,7 @@ pub fn report_failure(console: &mut Console, error: &Error, unreachable: CheckSt
     exit_status(state)
 }
 
-/// Prints the status line with performance data, and each check if there are several.
+/// Prints the status line, and each check if there are several. Only a pipe gets performance data.
 fn print_plugin_output(
     console: &mut Console,
     several_services: bool,
@@ -134,6 +134,11 @@ fn print_plugin_output(
         .flat_map(|result| labelled_measurements(result, several_services))
         .collect();
     sort_worst_first(&mut results);
+
+    let layout = console.layout();
+    if layout.width.is_some() && layout.shows_screen() {
+        return print_on_terminal(console, several_services, &results);
+    }
 
     let headline = match results.as_slice() {
         [only] => format_result_line(only, several_services),
@@ -155,13 +160,6 @@ fn print_plugin_output(
     );
 
     // A monitoring system gets plain lines, which it may filter or show one by one.
-    let layout = console.layout();
-    if results.len() > 1 && layout.width.is_some() && layout.shows_screen() {
-        let screen = screen::draw(&results, several_services, layout);
-        console.print(&format!("{output}\n"))?;
-        return console.show(&screen);
-    }
-
     if results.len() > 1 {
         for result in &results {
             output.push_str(&format_result_line(result, several_services));
@@ -169,6 +167,23 @@ fn print_plugin_output(
         }
     }
     console.print(&output)
+}
+
+fn print_on_terminal(
+    console: &mut Console,
+    several_services: bool,
+    results: &[CheckResult],
+) -> Result<()> {
+    let state = worst_state(results).name();
+    if let [only] = results {
+        let line = format_result_line(only, several_services);
+        return console.print(&format!("WHIZBANG {state}: {line}\n"));
+    }
+
+    let counts = format_state_counts(results);
+    console.print(&format!("WHIZBANG {state}: {counts}\n\n"))?;
+    let screen = screen::draw(results, several_services, console.layout());
+    console.show(&screen)
 }
 
 fn sort_worst_first(results: &mut [CheckResult]) {

@@ -13,6 +13,7 @@ use self::plugin_output::{PluginOutput, parse_plugin_output};
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 #[track_caller]
 fn run_check(db: &TestDatabase, args: &[&str]) -> PluginOutput {
@@ -36,4 +37,14 @@ async fn make_healthy(db: &TestDatabase) {
         .args(["invariant", "check"])
         .run()
         .expect_status(0);
+}
+
+#[suite::test(any_era)]
+async fn only_a_pipe_gets_the_performance_data(db: TestDatabase) {
+    let mut screens = Screens::new();
+    for line in ["check instances dead-letters", "check instances"] {
+        let check = || Whizbang::new(&db).args(line.split(' '));
+        screens.add(&check().run_on_terminal());
+        check().run().assert_stdout_contains(" | ");
+    }
 }
