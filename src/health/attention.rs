@@ -235,7 +235,11 @@ pub fn describe_holds_until_deploy(vitals: &ServiceVitals) -> Option<(String, Op
         staying => Some(format!("{staying} of them")),
     };
     let caveat = staying.map(|them| {
-        format!("An ordinary deploy won't release {them}. Use `replay` after the fix.")
+        if totals.held_beyond_upgrade_count() == totals.held_beyond_deploy_count() {
+            format!("A deploy won't release {them}. Use `replay` after the fix.")
+        } else {
+            format!("An ordinary deploy won't release {them}. Use `replay` after the fix.")
+        }
     });
     let at_least = if vitals.partial_tables.contains(&TablePart::DeadLetters) {
         "at least "

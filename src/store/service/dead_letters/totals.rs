@@ -40,6 +40,8 @@ struct TotalsBucket {
     count: i64,
     /// How many of them an ordinary deploy wouldn't retry.
     outlasts_deploy: i64,
+    /// How many of those even an upgrade of the library wouldn't retry.
+    outlasts_upgrade: i64,
     /// Whether any of them is pending, and has failed in a receptor.
     has_begun_receptors: bool,
     oldest: Instant,
@@ -192,6 +194,12 @@ impl DeadLetterVitals {
         held.map(|bucket| bucket.outlasts_deploy).sum()
     }
 
+    /// Counts those of them that no deploy retries, not even one that upgrades the library.
+    pub fn held_beyond_upgrade_count(&self) -> i64 {
+        let held = self.buckets.iter().filter(|it| it.is_held_until_deploy());
+        held.map(|bucket| bucket.outlasts_upgrade).sum()
+    }
+
     /// Counts the dead letters that `--status detached` matches.
     pub fn detached_count(&self) -> i64 {
         self.sum(|bucket| bucket.could_run_again)
@@ -271,6 +279,7 @@ impl FromRow<'_, PgRow> for TotalsBucket {
             hours_ago: hours_ago.and_then(|ago| usize::try_from(ago).ok()),
             count: row.try_get("count")?,
             outlasts_deploy: row.try_get("outlasts_deploy")?,
+            outlasts_upgrade: row.try_get("outlasts_upgrade")?,
             has_begun_receptors: row.try_get("has_begun_receptors")?,
             oldest: row.try_get("oldest")?,
             newest: row.try_get("newest")?,

@@ -66,6 +66,11 @@ async fn the_overview_says_if_a_deploy_will_not_release_it(db: TestDatabase) {
         db.execute(&sql).await;
         screens.add(&run(&db, "overview"));
     }
+
+    // Without retries left, an upgrade of the library doesn't release it either.
+    db.execute("UPDATE wh_dead_letters SET recovery_attempts = 99")
+        .await;
+    screens.add(&run(&db, "overview"));
 }
 
 #[suite::test(any_era)]
