@@ -295,7 +295,8 @@ pub fn describe_automatic_retries(vitals: &ServiceVitals) -> Option<String> {
         return None;
     }
 
-    let at_least = if vitals.partial_tables.is_empty() {
+    let is_exact = stream_count == 0 || vitals.survey().is_some_and(|survey| survey.is_exact());
+    let at_least = if is_exact && vitals.partial_tables.is_empty() {
         ""
     } else {
         "at least "

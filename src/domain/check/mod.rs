@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::text::counted;
+
 pub use acknowledgement::{AcknowledgedCheck, AcknowledgedProblem};
 pub use perfdata::{escape_plugin_output, format_perfdata};
 pub use range::ThresholdRange;
@@ -109,6 +111,30 @@ impl MeasuredValue {
         Self::AtLeast(count as f64)
     }
 
+    /// A count that is a lower bound unless everything was examined.
+    pub fn of_search(count: i64, is_complete: bool) -> Self {
+        if is_complete {
+            Self::from_count(count)
+        } else {
+            Self::at_least(count)
+        }
+    }
+
+    /// Another count from the same search, which is no more complete than this one.
+    #[must_use]
+    pub fn with_count(&self, count: i64) -> Self {
+        Self::of_search(count, matches!(self, Self::Known(_)))
+    }
+
+    /// Words a count, as in `at least 20 streams are stuck`.
+    pub fn counted(&self, singular: &str, plural: &str) -> String {
+        match *self {
+            Self::Known(count) => counted(count, singular, plural),
+            Self::AtLeast(count) => format!("at least {}", counted(count, singular, plural)),
+            Self::Unknown => format!("an unknown number of {plural}"),
+        }
+    }
+
     pub fn number(&self) -> Option<f64> {
         match self {
             Self::Known(number) | Self::AtLeast(number) => Some(*number),
@@ -185,6 +211,18 @@ fn numbers_by_label(measurements: &[Measurement]) -> BTreeMap<String, f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_count_says_whether_it_is_a_lower_bound() {
+        let words = |value: MeasuredValue| value.counted("stream is stuck", "streams are stuck");
+        let exact = MeasuredValue::of_search(20, true);
+        let partial = MeasuredValue::of_search(20, false);
+
+        assert_eq!(words(exact.with_count(1)), "1 stream is stuck");
+        assert_eq!(words(partial.with_count(1)), "at least 1 stream is stuck");
+        assert_eq!(words(exact), "20 streams are stuck");
+        assert_eq!(words(partial), "at least 20 streams are stuck");
+    }
 
     fn thresholds(warning: &str, critical: &str) -> Thresholds {
         Thresholds {

@@ -52,6 +52,11 @@ pub enum SurveyScope {
 }
 
 impl LaneSurvey {
+    /// Whether the counts of streams are exact, rather than lower bounds.
+    pub fn is_exact(&self) -> bool {
+        !self.is_incomplete && !self.streams.is_lower_bound
+    }
+
     /// Counts the lanes that resume automatically.
     pub fn resuming_count(&self) -> i64 {
         self.total - self.stalled
@@ -108,11 +113,7 @@ impl LaneSurvey {
 
     fn describe_stuck(&self, scope: SurveyScope) -> String {
         let is_filtered = scope == SurveyScope::Filtered;
-        let at_least = if self.is_incomplete || self.streams.is_lower_bound {
-            "at least "
-        } else {
-            ""
-        };
+        let at_least = if self.is_exact() { "" } else { "at least " };
 
         match self.streams.stuck {
             0 if self.is_incomplete => "no stuck streams were found".to_owned(),

@@ -1,6 +1,6 @@
 //! Checks the number of blocked streams, and how many of them need an operator.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::domain::check::MeasuredValue;
 use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, SurveyScope, diagnose_row};
 use crate::domain::tables::WorkTable;
@@ -36,12 +36,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let survey = blocked.survey();
     let streams = survey.streams;
 
-    let counts = [streams.total, streams.stuck];
-    let values = if survey.is_incomplete || streams.is_lower_bound {
-        counts.map(MeasuredValue::at_least)
-    } else {
-        counts.map(MeasuredValue::from_count)
-    };
+    let total = MeasuredValue::of_search(streams.total, survey.is_exact());
+    let stuck = total.with_count(streams.stuck);
 
     let mut message = survey.summary(circumstances.standstill_reason(), SurveyScope::All);
     if let Some(gap) = blocked.gaps.first() {
@@ -56,19 +52,20 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         LaneSurvey { stalled: 1.., .. } => "stream blocked --stuck",
         _ => "stream blocked",
     };
-    let reading = CheckReading::new(values, message, command);
+    let reading = CheckReading::new([total.clone(), stuck.clone()], message, command);
     if survey.total == 0 {
         return Ok(reading);
     }
 
-    let advice = match streams.stuck {
-        0 => counted(streams.total, "stream is waiting", "streams are waiting"),
-        stuck_count => {
-            let summary = counted(stuck_count, "stream is stuck", "streams are stuck");
-            match count_stuck_followers(blocked, &circumstances, survey.stalled) {
-                None | Some(0) => summary,
-                Some(1) => format!("{summary}, 1 message waiting"),
-                Some(count) => format!("{summary}, {count} messages waiting"),
+    let advice = if streams.stuck == 0 {
+        total.counted("stream is waiting", "streams are waiting")
+    } else {
+        let summary = stuck.counted("stream is stuck", "streams are stuck");
+        match count_stuck_followers(blocked, &circumstances, survey.stalled) {
+            None | Some(0) => summary,
+            Some(count) => {
+                let followers = stuck.with_count(count).counted("message", "messages");
+                format!("{summary}, {followers} waiting")
             }
         }
     };

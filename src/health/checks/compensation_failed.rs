@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted, saga_reading};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, saga_reading};
 use crate::base::amount::Amount;
 use crate::domain::alert::MAX_TRACKED_NAMES;
 use crate::domain::check::MeasuredValue;
@@ -36,8 +36,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     let failed = &sagas.failed_compensations;
     let names = failed.keys().cloned().collect();
-    let message = format!("{}{}", summarize(failed.values()), format_name_list(&names));
-    let summary = summarize(failed.values());
+    let is_complete = sagas.read_errors.is_empty() && !tx.capabilities().is_audit_log_hidden();
+    let count = MeasuredValue::of_search(count, is_complete);
+    let summary = summarize(&count, failed.values());
+    let message = format!("{summary}{}", format_name_list(&names));
     let remedy = match failed
         .keys()
         .filter(|key| sagas.postponed.contains(key))
@@ -62,10 +64,6 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         Some(_) => "finding list --state open".to_owned(),
     };
     let mut reading = saga_reading(sagas, count, message.clone(), command);
-    if count > 0 && tx.capabilities().is_audit_log_hidden() {
-        reading.values = vec![MeasuredValue::at_least(count)];
-    }
-
     if total == 0 {
         return Ok(reading);
     }
@@ -89,10 +87,13 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 }
 
 /// Counts failed compensations with their money, as in `2 compensations failed (74.33 EUR)`.
-fn summarize<'m>(money: impl ExactSizeIterator<Item = &'m Option<(Amount, String)>>) -> String {
-    let count = money.len();
-    let summary = counted(count, "compensation failed", "compensations failed");
-    match format_amounts(&Vec::from_iter(money.flatten().cloned()), count) {
+fn summarize<'m>(
+    count: &MeasuredValue,
+    money: impl ExactSizeIterator<Item = &'m Option<(Amount, String)>>,
+) -> String {
+    let saga_count = money.len();
+    let summary = count.counted("compensation failed", "compensations failed");
+    match format_amounts(&Vec::from_iter(money.flatten().cloned()), saga_count) {
         Some(amounts) => format!("{summary} ({amounts})"),
         None => summary,
     }

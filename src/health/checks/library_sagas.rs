@@ -3,9 +3,7 @@
 //! `check` and `metrics` leave this out by default, because only the service's own code can clear
 //! an abandoned saga. An operator couldn't resolve the alert.
 
-use super::{
-    CheckOptions, CheckReading, HealthCheck, MeasureDefinition, SagaCounts, ServiceCache, counted,
-};
+use super::{CheckOptions, CheckReading, HealthCheck, MeasureDefinition, SagaCounts, ServiceCache};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
@@ -65,26 +63,17 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     let finds_postponed = false;
     let sagas = SagaCounts::fetch(tx, &discovered.definitions, finds_postponed).await?;
-    let message = counted(
-        sagas.stuck_count,
-        "library saga is stuck",
-        "library sagas are stuck",
-    );
     let unreadable = match discovered.unreadable.first() {
         Some(table) if options.requested_by_name => Some(format!("this role can't read {table}")),
         _ => None,
     };
-    let reading = match sagas.read_errors.first().or(unreadable.as_ref()) {
-        Some(reason) => CheckReading::new(
-            [MeasuredValue::at_least(sagas.stuck_count)],
-            format!("at least {message} ({reason})"),
-            COMMAND,
-        ),
-        None => CheckReading::new(
-            [MeasuredValue::from_count(sagas.stuck_count)],
-            message.clone(),
-            COMMAND,
-        ),
+    let gap = sagas.read_errors.first().or(unreadable.as_ref());
+    let is_complete = gap.is_none();
+    let stuck = MeasuredValue::of_search(sagas.stuck_count, is_complete);
+    let message = stuck.counted("library saga is stuck", "library sagas are stuck");
+    let reading = match gap {
+        Some(reason) => CheckReading::new([stuck], format!("{message} ({reason})"), COMMAND),
+        None => CheckReading::new([stuck], message.clone(), COMMAND),
     };
 
     if sagas.stuck_count == 0 {
@@ -101,11 +90,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         return Ok(reading);
     };
     let other_count = configured.other_stuck_count();
-    let other = if other_count < configured.stuck_count {
-        " other"
+    let total = MeasuredValue::of_search(
+        other_count + sagas.stuck_count,
+        is_complete && configured.read_errors.is_empty(),
+    );
+    let text = if other_count < configured.stuck_count {
+        total.counted("other saga is stuck", "other sagas are stuck")
     } else {
-        ""
+        total.counted("saga is stuck", "sagas are stuck")
     };
-    let total = other_count + sagas.stuck_count;
-    Ok(reading.joined_with("stuck-sagas", format!("{total}{other} sagas are stuck")))
+    Ok(reading.joined_with("stuck-sagas", text))
 }

@@ -369,19 +369,20 @@ impl CheckReading {
     }
 }
 
-/// Reports a count of sagas, as a lower bound if some could not be read.
-fn saga_reading(sagas: &SagaCounts, count: i64, message: String, command: String) -> CheckReading {
+/// Reports a count of sagas, with the reason if some could not be read.
+fn saga_reading(
+    sagas: &SagaCounts,
+    count: MeasuredValue,
+    message: String,
+    command: String,
+) -> CheckReading {
     match sagas.read_errors.first() {
         _ if sagas.definition_count == 0 => CheckReading::new(
             [MeasuredValue::from_count(0)],
             "no sagas are configured".to_owned(),
             "config show",
         ),
-        Some(reason) => CheckReading::new(
-            [MeasuredValue::at_least(count)],
-            format!("at least {message} ({reason})"),
-            command,
-        ),
-        None => CheckReading::new([MeasuredValue::from_count(count)], message, command),
+        Some(reason) => CheckReading::new([count], format!("{message} ({reason})"), command),
+        None => CheckReading::new([count], message, command),
     }
 }

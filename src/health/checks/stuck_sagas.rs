@@ -1,7 +1,8 @@
 //! Checks for configured sagas that are stuck.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted, saga_reading};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, saga_reading};
 use crate::base::sentences::list_in_prose;
+use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::health::saga_counts::SagaCounts;
 use crate::store::ReadTx;
@@ -25,10 +26,11 @@ const MAX_NAMED_ENDLESS: usize = 5;
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let includes_library_sagas = cache.options.include_library_sagas;
     let sagas = cache.sagas(tx).await?;
-    let message = counted(sagas.stuck_count, "saga is stuck", "sagas are stuck");
+    let stuck = MeasuredValue::of_search(sagas.stuck_count, sagas.read_errors.is_empty());
+    let message = stuck.counted("saga is stuck", "sagas are stuck");
     let mut reading = saga_reading(
         sagas,
-        sagas.stuck_count,
+        stuck.clone(),
         message.clone(),
         "saga stuck".to_owned(),
     );
@@ -41,7 +43,9 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let advice = match sagas.other_stuck_count() {
         0 => return Ok(reading),
         count if count == sagas.stuck_count => message.clone(),
-        count => counted(count, "other saga is stuck", "other sagas are stuck"),
+        count => stuck
+            .with_count(count)
+            .counted("other saga is stuck", "other sagas are stuck"),
     };
 
     // No job reports a saga that keeps changing, so each is news, however many others are stuck.

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{first_json_record, nested_row};
+use crate::saga;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -244,4 +245,21 @@ async fn several_services_have_a_record_each(db: TestDatabase) {
             && table.contains("poison list --schema billing_svc"),
         "{table}"
     );
+}
+
+#[suite::test]
+async fn a_count_is_a_lower_bound_only_if_something_could_not_be_read() {
+    let db = saga::database().await;
+    let stuck = saga::checkout(1, "PAYING").times("-2h", "-2h");
+    stuck.insert(&db).await;
+    saga::checkout(2, "COMPENSATION_FAILED").insert(&db).await;
+    let overview = || Whizbang::new(&db).config(saga::CONFIG).args(["overview"]);
+
+    let complete = overview().run();
+    assert!(!complete.stdout.to_lowercase().contains("at least"));
+
+    db.execute("DROP TABLE orders_svc.wh_per_returns").await;
+    let partial = overview().run();
+    partial.assert_stdout_contains("At least 1 other saga is stuck");
+    partial.assert_stdout_contains("At least 1 compensation failed");
 }
