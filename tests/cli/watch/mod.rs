@@ -27,3 +27,27 @@ async fn insert_blocked_stream(db: &TestDatabase) -> Uuid {
 pub fn open_screen(db: &TestDatabase, extra_args: &[&str]) -> TriageScreen {
     TriageScreen::open(Whizbang::new(db).args(extra_args))
 }
+
+#[suite::test(era(EPlus))]
+async fn a_group_has_the_same_mark_as_in_dlq_groups(db: TestDatabase) {
+    let timeout = "TimeoutException: the carrier did not answer";
+    db.insert(Row::live_instance()).await;
+    for error in [timeout, "SocketException: Connection refused"] {
+        let letter = DeadLetter::outbox().error(error).status(2);
+        db.insert(letter).await;
+    }
+    db.execute("UPDATE wh_dead_letters SET dead_lettered_at = now() - interval '2 hours'")
+        .await;
+    let failing = Row::outbox().attempts(1).failed(timeout);
+    db.insert(failing.scheduled_in("55s")).await;
+
+    let groups = Whizbang::new(&db).args(["dlq", "groups"]).run_on_terminal();
+    groups.assert_stdout_contains("▲ Timeout");
+    groups.assert_stdout_contains("  Socket");
+
+    let mut screen = open_screen(&db, &[]);
+    screen.select_problem("Dead letters");
+    screen.expect_screen("▲ Timeout");
+    screen.expect_screen("  Socket");
+    screen.quit();
+}

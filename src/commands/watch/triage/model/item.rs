@@ -13,6 +13,7 @@ use crate::commands::dlq::groups::table::cause;
 use crate::commands::saga::columns::canonical_uuid;
 use crate::commands::saga::stuck::StuckSaga;
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::error_activity::ErrorActivity;
 use crate::domain::finding::InvariantFinding;
 use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::{SagaDefinition, SagaStatus};
@@ -151,6 +152,8 @@ pub struct ListedGroup {
     pub group: SignatureGroup,
     /// Its newest dead letters, which may be fewer than it has.
     pub members: Vec<ListedLetter>,
+    /// Whether its error still occurs.
+    pub activity: ErrorActivity,
     /// When it was counted. Later dead letters were not shown, so they don't belong to it.
     pub counted_at: Instant,
     /// Whether only a part of a very large table was counted.

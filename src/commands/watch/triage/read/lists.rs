@@ -29,6 +29,7 @@ use crate::store::service::dead_letters::groups::{self, GroupDetails};
 use crate::store::service::filters::verdict_filter::VerdictCounting;
 use crate::store::service::messages::tenants;
 use crate::store::service::partial_reads::{self, TablePart};
+use crate::store::service::recent_errors;
 use crate::store::service::streams::{BlockedFilter, EntryContent};
 
 /// The maximum number of items in a list. Longer lists are better handled on the command line.
@@ -225,9 +226,10 @@ async fn error_groups(context: &mut Context<'_>, letters: StatusFilter) -> Resul
     let read_groups = async |tx: &mut ReadTx<'_>| {
         let groups = groups::group_by_signature(tx, &filter, MAX_ITEMS as i64, details).await?;
         let is_partial = partial_reads::row_limit(tx, TablePart::DeadLetters).is_some();
-        Ok((groups, tx.now(), is_partial))
+        let recent = recent_errors::fetch(tx).await?;
+        Ok((groups, recent, tx.now(), is_partial))
     };
-    let (found, counted_at, is_count_partial) = context.store.read(read_groups).await?;
+    let (found, recent, counted_at, is_count_partial) = context.store.read(read_groups).await?;
 
     let mut members: BTreeMap<_, Vec<ListedLetter>> = BTreeMap::new();
     for listed in newest_letters(context, filter, MAX_MEMBERS).await?.lines {
@@ -242,8 +244,10 @@ async fn error_groups(context: &mut Context<'_>, letters: StatusFilter) -> Resul
         lines: found.groups,
     };
     Ok(to_list(groups, |group| {
+        let evidence = recent.summarize([group.signature]);
         Some(Item::Group(ListedGroup {
             letters,
+            activity: evidence.map(|it| it.activity).unwrap_or_default(),
             members: members.remove(&group.signature).unwrap_or_default(),
             group,
             counted_at,

@@ -19,6 +19,7 @@ use crate::commands::watch::triage::model::problem::{
 use crate::commands::watch::triage::read::ReadResult;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::error_activity::ErrorActivity;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{ErrorClass, Verdict};
 use crate::domain::signature::signature;
@@ -235,6 +236,7 @@ fn group(verdict: Verdict, members: Vec<ListedLetter>) -> Item {
         letters: StatusFilter::NeedsDecision,
         group,
         members,
+        activity: ErrorActivity::default(),
         counted_at: NOW,
         is_count_partial: false,
         unfiltered_count: None,

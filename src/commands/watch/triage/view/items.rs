@@ -48,7 +48,12 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, board: &Board) {
     };
     frame.render_widget(pane::with_remark(block, remark), area);
 
-    let table = tables::of_items(&board.items, board.shown_list(), inner.width.into());
+    let table = tables::of_items(
+        &board.items,
+        board.shown_list(),
+        inner.width.into(),
+        &layout,
+    );
     let indexes = std::iter::once(None).chain(window.clone().map(Some));
     let lines = render_window(&table, window, &layout);
     for ((index, line), line_area) in indexes.zip(lines).zip(inner.rows()) {

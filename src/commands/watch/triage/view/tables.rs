@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use crate::base::instant::Instant;
 use crate::commands::dlq::groups::table::cause;
 use crate::commands::invariant::details::describe_amount;
 use crate::commands::saga::columns::{AMOUNT, id_cell};
@@ -16,19 +17,29 @@ use crate::domain::finding::InvariantFinding;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::operation::OperationState;
 use crate::domain::work_row::WorkState;
-use crate::output::format::{Cell, Column, Field, NestedRows, Tone, short_type};
+use crate::output::format::{Cell, Column, Field, Layout, Mark, NestedRows, Tone, short_type};
 use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell, queue_name};
 use crate::store::operator::activity::OpenOperation;
 
-pub fn of_items(items: &[Rc<Item>], source: Option<ListSource>, width: usize) -> NestedRows {
+pub fn of_items(
+    items: &[Rc<Item>],
+    source: Option<ListSource>,
+    width: usize,
+    layout: &Layout,
+) -> NestedRows {
     let first = items.first().map(|item| &**item);
     let items = items.iter().map(|item| &**item);
 
     match (first, source) {
-        (Some(Item::Group(_)), _) if width >= WIDE_TABLE => {
-            NestedRows::new(WIDE_GROUPS, items.filter_map(Item::as_group))
+        (Some(Item::Group(_)), _) => {
+            let columns = if width >= WIDE_TABLE {
+                WIDE_GROUPS
+            } else {
+                GROUPS
+            };
+            let groups = items.filter_map(Item::as_group);
+            NestedRows::new(columns, groups.map(|group| GroupRow::new(group, layout)))
         }
-        (Some(Item::Group(_)), _) => NestedRows::new(GROUPS, items.filter_map(Item::as_group)),
         (Some(Item::Saga(_)), _) => NestedRows::new(SAGAS, items.filter_map(Item::as_saga)),
         (Some(Item::Finding(_)), _) => {
             NestedRows::new(FINDINGS, items.filter_map(Item::as_finding))
@@ -49,36 +60,59 @@ const AGE: Column = Column::titled("Age").align_right();
 /// From this width on, a group's tenant leaves its error enough room.
 const WIDE_TABLE: usize = 110;
 
-const COUNT: Field<ListedGroup> = Column::titled("Count")
+const COUNT: Field<GroupRow> = Column::titled("Count")
     .align_right()
-    .with_cell(|group| group.group.count.into());
-const CAUSE: Field<ListedGroup> = Column::titled("Cause").with_cell(cause_cell);
-const LAST: Field<ListedGroup> = Column::titled("Last")
+    .with_cell(|row| row.count.into());
+const CAUSE: Field<GroupRow> = Column::titled("Cause").with_cell(|row| row.cause.clone());
+const LAST: Field<GroupRow> = Column::titled("Last")
     .align_right()
-    .with_cell(|group| Cell::Age(group.group.newest));
-const TYPES: Field<ListedGroup> = MESSAGE.low_priority().with_cell(|group| {
-    let names = group
-        .members
-        .iter()
-        .map(|member| member.letter.subject_name());
-    common_value(names.map(short_type), "types")
-});
-const TENANTS: Field<ListedGroup> = Column::titled("Tenant").low_priority().with_cell(|group| {
-    let tenants = group
-        .members
-        .iter()
-        .filter_map(|member| member.tenant.as_deref());
-    common_value(tenants, "tenants")
-});
-const GROUP_ERROR: Field<ListedGroup> =
-    ERROR.with_cell(|group| error_cell(group.group.error.as_deref()));
+    .with_cell(|row| Cell::Age(row.newest));
+const TYPES: Field<GroupRow> = MESSAGE.low_priority().with_cell(|row| row.types.clone());
+const TENANTS: Field<GroupRow> = Column::titled("Tenant")
+    .low_priority()
+    .with_cell(|row| row.tenants.clone());
+const GROUP_ERROR: Field<GroupRow> = ERROR.with_cell(|row| row.error.clone());
 
-const GROUPS: &[Field<ListedGroup>] = &[COUNT, CAUSE, LAST, TYPES, GROUP_ERROR];
-const WIDE_GROUPS: &[Field<ListedGroup>] = &[COUNT, CAUSE, LAST, TYPES, TENANTS, GROUP_ERROR];
+const GROUPS: &[Field<GroupRow>] = &[COUNT, CAUSE, LAST, TYPES, GROUP_ERROR];
+const WIDE_GROUPS: &[Field<GroupRow>] = &[COUNT, CAUSE, LAST, TYPES, TENANTS, GROUP_ERROR];
 
-fn cause_cell(group: &ListedGroup) -> Cell {
-    let is_transient = matches!(group.group.causes()[..], [(ErrorCause::Transient, _)]);
-    Cell::from(cause(&group.group)).toned(is_transient.then_some(Tone::Good))
+/// The cells of a group. They are built in advance, because its mark depends on the layout.
+struct GroupRow {
+    count: i64,
+    cause: Cell,
+    newest: Instant,
+    types: Cell,
+    tenants: Cell,
+    error: Cell,
+}
+
+impl GroupRow {
+    fn new(listed: &ListedGroup, layout: &Layout) -> Self {
+        let ListedGroup { group, members, .. } = listed;
+        let names = members.iter().map(|member| member.letter.subject_name());
+        let tenants = members.iter().filter_map(|member| member.tenant.as_deref());
+
+        // Green invites a replay, so it is not for a group that `dlq groups` says to wait with.
+        let must_wait = listed.activity.calls_for_waiting();
+        let is_transient = matches!(group.causes()[..], [(ErrorCause::Transient, _)]);
+        let error = match group.error.as_deref() {
+            Some(error) if must_wait => {
+                let mark = Mark::Warning.to_char(layout);
+                Cell::text(format!("{mark} {}", brief_headline(error))).toned(Tone::Warning)
+            }
+            error => error_cell(error),
+        };
+
+        Self {
+            count: group.count,
+            cause: Cell::from(cause(group))
+                .toned((is_transient && !must_wait).then_some(Tone::Good)),
+            newest: group.newest,
+            types: common_value(names.map(short_type), "types"),
+            tenants: common_value(tenants, "tenants"),
+            error,
+        }
+    }
 }
 
 /// The value that all members have, or else the number of different ones.
