@@ -162,6 +162,14 @@ impl Instant {
         }
     }
 
+    /// Like [`Instant::ago`], for use after a verb, where `parked now` would describe a state.
+    pub fn ago_in_sentence(self, now: Self) -> String {
+        match now.since(self) {
+            Some(age) if age.as_secs() == 0 => "just now".to_owned(),
+            _ => self.ago(now),
+        }
+    }
+
     /// Like [`Instant::relative_to`], but never drops the second unit: `in 14h 5m`.
     pub fn relative_exactly(self, now: Self) -> String {
         match (now.since(self), self.since(now)) {
@@ -339,6 +347,13 @@ mod tests {
             1_796_040_000_000_007
         );
         assert_eq!(Instant::Infinity.rfc3339_local(), "infinity");
+    }
+
+    #[test]
+    fn a_sentence_says_that_something_happened_just_now() {
+        let ago = |seconds| NOON.saturating_sub(secs(seconds)).ago_in_sentence(NOON);
+        assert_eq!(ago(0), "just now");
+        assert_eq!(ago(1), "1s ago");
     }
 
     #[test]

@@ -40,9 +40,6 @@ const FORCED_SCAN_INTERVAL: Duration = Duration::from_secs(70 * MINUTE);
 /// When the service acts on a dead letter that is due. It puts its scans off while it has work.
 pub const AT_NEXT_SCAN: &str = "when it is next idle";
 
-/// Explains [`AT_NEXT_SCAN`].
-pub const BUSY_SERVICE_NOTE: &str = "Automatic retries will be slow while any stream is blocked.";
-
 /// How long a service that is never idle needs to reach the last of `count` due dead letters.
 pub fn longest_wait_if_busy(count: u64) -> Duration {
     let scans = u32::try_from(count.div_ceil(FORCED_BATCH_SIZE)).unwrap_or(u32::MAX);

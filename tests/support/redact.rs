@@ -35,7 +35,7 @@ const TIMING: [(&str, &str); 6] = [
     (r"\b\d+ms ago\b", "now"),
     (r"\b\d+(?:\.\d+)? ?(?:ms|µs|us|ns)\b", "[span]"),
     (r"\b\d+[dhm](?: \d+[hms])*\b", "[span]"),
-    (r"\b\d+s ago\b", "now"),
+    (r"\b(?:\d+s ago|just now)\b", "now"),
     (r"\b\d+s\b", "[span]"),
 ];
 
@@ -190,7 +190,7 @@ ID                                    SINCE              ROLE                   
 
 #[test]
 fn a_slow_run_has_the_same_screen_as_a_fast_one() {
-    let fast = "parked now by maria   in 5m      took 3ms\nheld 1m 2s ago, last: now";
+    let fast = "parked just now by maria   in 5m      took 3ms\nheld 1m 2s ago, last: now";
     let slow = "parked 3s ago by maria  in 4m 57s  took 12.5 ms\nheld 1m 5s ago, last: 2s ago";
     assert_eq!(for_comparison(fast), for_comparison(slow));
 }

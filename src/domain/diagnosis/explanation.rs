@@ -171,7 +171,7 @@ fn describe_parking(facts: &RowFacts, now: Instant) -> Option<String> {
     Some(format!(
         "it was parked by {} {} (\"{}\")",
         parked_by.actor,
-        parked_by.at.ago(now),
+        parked_by.at.ago_in_sentence(now),
         parked_by.reason
     ))
 }

@@ -92,7 +92,10 @@ pub(super) fn summarize_lane(lane: &LaneDiagnosis, circumstances: &ServiceCircum
     if lane.is_blocked {
         sentences.push(describe_followers(lane, now));
     } else if lane.condition == LaneCondition::Delayed {
-        sentences.push(format!("It was stored {}.", facts.row.created_at.ago(now)));
+        sentences.push(format!(
+            "It was stored {}.",
+            facts.row.created_at.ago_in_sentence(now)
+        ));
     }
     sentences.join(" ")
 }

@@ -165,6 +165,12 @@ impl Layout {
             .unwrap_or_else(|| time.ago(self.now))
     }
 
+    /// Like [`format_past`](Self::format_past), for use after a verb: `parked just now`.
+    pub fn format_past_in_sentence(&self, time: Instant) -> String {
+        self.format_absolute(time)
+            .unwrap_or_else(|| time.ago_in_sentence(self.now))
+    }
+
     /// Formats the time at which something is due: `in 5m 10s`, or `never`.
     pub fn format_due(&self, time: Instant) -> String {
         self.format_absolute(time)

@@ -39,7 +39,7 @@ impl PageInfo {
             ),
             None => {
                 let rows = counted(count, "row", "rows");
-                format!("Showing only {rows}. Use --limit 1000000 to list them all.")
+                format!("Showing only {rows}. Use a higher --limit to list more.")
             }
         }
     }

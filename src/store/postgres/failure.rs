@@ -175,7 +175,7 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
         "42501" => (ExitStatus::Forbidden, None),
         "25006" => (
             ExitStatus::Forbidden,
-            Some("this server is read-only; connect to the primary"),
+            Some("this session is read-only; connect to the primary"),
         ),
         "42P01" | "42703" | "42883" | "3F000" | "42725" => (ExitStatus::Schema, None),
         "57P01" | "57P02" | "57P03" | "57P05" => (

@@ -14,9 +14,7 @@ use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::envelope;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::outcome::Doubt;
-use crate::domain::recovery_policy::{
-    AT_NEXT_SCAN, BUSY_SERVICE_NOTE, PolicyStep, RecoveryEndState, next_step,
-};
+use crate::domain::recovery_policy::{AT_NEXT_SCAN, PolicyStep, RecoveryEndState, next_step};
 use crate::domain::rerun::LikelyLoss;
 use crate::domain::signature::{ErrorGroupKey, signature};
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
@@ -91,7 +89,7 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
         "{} {} was dead-lettered {}, after {}.",
         short_type(letter.subject_name()),
         letter.dead_letter_id,
-        layout.format_past(letter.dead_lettered_at),
+        layout.format_past_in_sentence(letter.dead_lettered_at),
         counted(letter.attempts, "attempt", "attempts")
     ));
 
@@ -171,17 +169,12 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
         }
         DeadLetterState::WillBeRetried(at) => {
             let when = format_scan_time(at, layout);
-            let forecast = match next_step(letter.failure_reason, letter.recovery_attempts) {
+            match next_step(letter.failure_reason, letter.recovery_attempts) {
                 PolicyStep::Recover { attempt, policy } => format!(
                     "The service will retry it {when} (retry {attempt} of {}).",
                     policy.max_attempts
                 ),
                 PolicyStep::End { .. } => format!("The service will retry it {when}."),
-            };
-            if at > Some(layout.now) {
-                forecast
-            } else {
-                format!("{forecast} {BUSY_SERVICE_NOTE}")
             }
         }
         DeadLetterState::HeldUntilDeploy if letter.is_released_by_deploy() => {
@@ -199,12 +192,15 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
         DeadLetterState::OnHold => "It is on hold. The service won't retry it.".to_owned(),
         DeadLetterState::Promoted => "It was promoted. The service won't retry it.".to_owned(),
         DeadLetterState::Replaced => describe_replacement(details),
-        DeadLetterState::GivenUp => "It was given up. The service won't retry it.".to_owned(),
+        DeadLetterState::GivenUp => "It was given up.".to_owned(),
         DeadLetterState::Requeued if details.incarnation.never_ran() => {
             "The message never ran, because the service discarded this dead letter.".to_owned()
         }
         DeadLetterState::Requeued => match letter.recovered_at {
-            Some(at) => format!("It was requeued, and closed {}.", layout.format_past(at)),
+            Some(at) => format!(
+                "It was requeued, and closed {}.",
+                layout.format_past_in_sentence(at)
+            ),
             None if replay.is_some_and(|replay| replay.has_probably_run) => {
                 format!("It was requeued. {}", Doubt::NeverClosed.explain())
             }
