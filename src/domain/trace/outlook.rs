@@ -120,10 +120,7 @@ impl MessageTrace {
                 "The service will group it with other messages.",
             )
         } else if row.awaits_stream_head() {
-            QueueOutlook::new(
-                "is waiting",
-                "It runs after an earlier event of its stream.",
-            )
+            QueueOutlook::new("is waiting", "It runs after another event of its stream.")
         } else if wait.due_since.is_some() && self.is_skipped_for_lack_of_stream(row) {
             QueueOutlook::new(
                 "is waiting",
@@ -142,6 +139,10 @@ impl MessageTrace {
         self.may_skip_streamless_rows && row.table == WorkTable::Inbox && row.stream_id.is_none()
     }
 
+    fn is_out_of_attempts(&self, row: &WorkRow) -> bool {
+        self.keeps_dead_letters && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
+    }
+
     fn parked_outlook(&self, row: &WorkRow) -> QueueOutlook {
         // The service parks an occurrence when it fails; one that an operator parked may never have
         // run.
@@ -158,18 +159,20 @@ impl MessageTrace {
             );
         }
 
-        let flags = if row.at_most_once_schedule.is_some() {
-            &format!(" {BREAK_AT_MOST_ONCE}")
-        } else {
-            ""
-        };
+        let mut flags = String::new();
+        if self.is_out_of_attempts(row) {
+            flags.push_str(" --reset-attempts");
+        }
+        if row.at_most_once_schedule.is_some() {
+            flags = format!("{flags} {BREAK_AT_MOST_ONCE}");
+        }
         let forecast = if row.table == WorkTable::Perspective {
             format!("It won't be retried until someone unparks it. {PROJECTION_CAVEAT}")
         } else {
             "It won't run until someone unparks it.".to_owned()
         };
         QueueOutlook::new("is parked", forecast)
-            .with_remedy(self.row_command("unpark", row, flags), "let it run")
+            .with_remedy(self.row_command("unpark", row, &flags), "let it run")
     }
 
     fn leased_outlook(
@@ -213,7 +216,7 @@ impl MessageTrace {
     }
 
     fn unleased_outlook(&self, row: &WorkRow, wait: &RowWait, now: Instant) -> QueueOutlook {
-        let is_out_of_attempts = self.keeps_dead_letters && row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
+        let is_out_of_attempts = self.is_out_of_attempts(row);
         let last_claim = "The service will dead-letter it without running it, unless its limit \
                           of attempts is above the default.";
 
@@ -221,6 +224,7 @@ impl MessageTrace {
             let state = match postponement.kind {
                 PostponementKind::Paused => "is paused",
                 kind if kind.is_park() => "is parked",
+                _ if is_out_of_attempts => "has no attempts left",
                 _ if row.status.is_failed() => "is waiting for a retry",
                 _ => "is scheduled",
             };
