@@ -268,6 +268,12 @@ impl Context<'_> {
         })
     }
 
+    /// Like [`operator`](Self::operator), for a screen. An invalid actor owns nothing, because
+    /// only a change has to fail for it.
+    pub fn reader(&self) -> Operator {
+        self.operator().unwrap_or_default()
+    }
+
     /// Warns if the result may be incomplete because of a standby, unknown schema objects or
     /// missing grants. `doctor` has the details.
     pub fn warn_about_schema(&mut self) {

@@ -30,14 +30,20 @@ pub async fn add_advice(
         return Ok(());
     }
 
+    let reader = context.reader();
     let settings = &context.settings;
     let read = async |tx: &mut ReadTx<'_>| {
         tx.set_timeout(QUERY_TIMEOUT).await?;
         let mut explanations = Vec::new();
         for blockage in read_blockages(tx, stream_ids).await? {
-            let lanes =
-                explain::fetch_blocked_lanes(tx, blockage.stream_id, blockage.table, settings)
-                    .await?;
+            let lanes = explain::fetch_blocked_lanes(
+                tx,
+                blockage.stream_id,
+                blockage.table,
+                settings,
+                &reader,
+            )
+            .await?;
             explanations.push((blockage, lanes));
         }
         Ok(explanations)
@@ -62,7 +68,7 @@ pub async fn add_advice(
     for (id, table, group) in failing.take(MAX_EXPLAINED_STREAMS) {
         let read = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(QUERY_TIMEOUT).await?;
-            explain::fetch_blocked_lanes(tx, id, table, settings).await
+            explain::fetch_blocked_lanes(tx, id, table, settings, &reader).await
         };
         let has_followers = false;
         group.add_blocked_lanes(

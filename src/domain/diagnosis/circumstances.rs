@@ -8,6 +8,8 @@ use uuid::Uuid;
 use super::outage::{BrokerOutage, UnsentMessages};
 use crate::base::instant::Instant;
 use crate::domain::claim_window::CrowdedQueue;
+use crate::domain::judgement::ErrorCause;
+use crate::domain::postponement::Operator;
 use crate::domain::row_wait::RowWait;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -187,6 +189,8 @@ pub struct ParkedBy {
     pub actor: String,
     pub reason: String,
     pub at: Instant,
+    /// Whether the reader parked it. See [`RowFacts::recognize_own_park`].
+    pub is_own: bool,
 }
 
 impl ParkedBy {
@@ -196,7 +200,7 @@ impl ParkedBy {
             "Message {message_id} is no longer parked, although {} parked it {} (\"{}\"). The \
              audit log doesn't say why, so the service or a manual SQL change unparked it.",
             self.actor,
-            self.at.ago(now),
+            self.at.ago_in_sentence(now),
             self.reason
         )
     }
@@ -232,6 +236,34 @@ pub struct RowFacts {
     pub parked_by: Option<ParkedBy>,
     /// A park that should still keep the row waiting, but doesn't (facts §18.5).
     pub lost_park: Option<ParkedBy>,
+}
+
+impl RowFacts {
+    /// Notes whether `operator` parked the row, and so has nobody to ask before changing it.
+    pub fn recognize_own_park(&mut self, operator: &Operator, session_role: &str) {
+        if let Some((park, postponement)) =
+            self.parked_by.as_mut().zip(self.wait.postponement.as_ref())
+        {
+            park.is_own = operator.has_made(postponement, session_role);
+        }
+    }
+
+    /// Whether only a park keeps the row's followers behind it. Otherwise they overtake it when it
+    /// fails again, or when the service dead-letters it.
+    ///
+    /// The service deletes a parked inbox row, and a park doesn't pause a projection. Other errors
+    /// may pass by themselves, and a leased row can't be parked without `--steal`.
+    pub fn needs_park_to_keep_order(&self, cause: Option<ErrorCause>, now: Instant) -> bool {
+        let row = &self.row;
+        let is_parked = row.is_parked() || self.parked_by.is_some() && !self.wait.is_paused();
+
+        cause == Some(ErrorCause::NeedsAFix)
+            && row.table == WorkTable::Outbox
+            && row.stream_id.is_some()
+            && row.coalesce_group.is_none()
+            && !is_parked
+            && !row.is_leased(now)
+    }
 }
 
 impl ServiceCircumstances {

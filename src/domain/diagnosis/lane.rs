@@ -8,10 +8,10 @@ use super::condition::LaneCondition;
 use super::label::WaitLabel;
 use super::notes::{build_notes, describe_lost_parks};
 use super::outage::BROKER_IS_UNREACHABLE;
-use super::remedy::{LaneRemedy, sort_by_usefulness, suggest_remedies};
+use super::remedy::{LaneRemedy, sort_by_usefulness, suggest_remedies, suggest_unpark};
 use super::{explanation, wording};
 use crate::base::instant::Instant;
-use crate::domain::judgement::{ErrorCause, ErrorClass, Verdict};
+use crate::domain::judgement::{ErrorClass, Verdict};
 use crate::domain::overtaking;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -94,8 +94,8 @@ pub struct LaneDiagnosis {
     pub subject: Option<(RowFacts, WaitCause)>,
     /// Whether the subject is a head, so that rows behind it cannot be claimed.
     pub is_blocked: bool,
-    /// Whether the followers may run if the head's next attempt fails.
-    pub can_be_overtaken: bool,
+    /// Whether later rows are in line behind the subject, or may be because they weren't counted.
+    pub may_have_followers: bool,
     /// Whether the subject's next claim dead-letters it, with the default limit of attempts.
     pub is_out_of_attempts: bool,
     /// Whether the broker rejects the subject, so that its next attempt could delete it as sent.
@@ -119,6 +119,8 @@ pub struct LaneDiagnosis {
     pub requested_row_state: Option<String>,
     pub notes: Vec<String>,
     pub remedies: Vec<LaneRemedy>,
+    /// The command that ends the reader's own park, if there is one and that is safe to suggest.
+    pub unpark_command: Option<String>,
 }
 
 impl LaneDiagnosis {
@@ -153,13 +155,22 @@ impl LaneDiagnosis {
     }
 
     /// Chooses the remedies that suit the error of the subject.
-    pub fn advise_for(&mut self, class: Option<ErrorClass>) {
-        let needs_fix = class.is_some_and(|class| class.cause == ErrorCause::NeedsAFix);
-        self.suggests_park = self.can_be_overtaken && needs_fix
-            || self.is_paused() && self.is_out_of_attempts
-            || self.is_losing_messages;
+    pub fn advise_for(&mut self, class: Option<ErrorClass>, now: Instant) {
+        let cause = class.map(|class| class.cause);
+        let keeps_order = self.may_have_followers
+            && self
+                .subject
+                .as_ref()
+                .is_some_and(|(facts, _)| facts.needs_park_to_keep_order(cause, now));
+        self.suggests_park =
+            keeps_order || self.is_paused() && self.is_out_of_attempts || self.is_losing_messages;
         if !self.is_paused() {
             self.rank_remedies(class.map(|class| class.verdict));
+        }
+
+        // People follow the first suggestion, and every other one can reorder the stream.
+        if keeps_order {
+            self.remedies.sort_by_key(|remedy| remedy.name != "park");
         }
     }
 
@@ -228,12 +239,13 @@ pub fn diagnose(
     let first_followers = head
         .map(|head| list_followers(&diagnosed_rows[head].0.row, &later_blockers, circumstances))
         .unwrap_or_default();
-    let head_waits_until = head.and_then(|head| diagnosed_rows[head].0.row.scheduled_for);
-    later_blockers.retain(|(facts, cause)| {
-        let row = &facts.row;
-        let returns_with_head = row.has_aside_mark() && row.scheduled_for <= head_waits_until;
-        blocks_followers(facts, cause, circumstances) && !returns_with_head
-    });
+    if let Some(head) = head {
+        retain_blockers(
+            &mut later_blockers,
+            &diagnosed_rows[head].0.row,
+            circumstances,
+        );
+    }
     notes.extend(build_notes(
         &diagnosed_rows,
         head,
@@ -246,13 +258,13 @@ pub fn diagnose(
     let subject = head
         .or_else(|| subject_without_head(&diagnosed_rows))
         .map(|index| diagnosed_rows.swap_remove(index));
+    let may_have_followers = match head {
+        Some(_) => counts.followers != Some(0),
+        None => subject
+            .as_ref()
+            .is_some_and(|(facts, _)| is_followed(&facts.row, &diagnosed_rows)),
+    };
     let status = lane_status(subject.as_ref(), head.is_some(), &counts);
-    let reasons = subject
-        .as_ref()
-        .map(|(facts, cause)| explanation::explain_cause(facts, cause, circumstances));
-    let subject_label = subject
-        .as_ref()
-        .map(|(facts, cause)| WaitLabel::new(facts, cause, circumstances));
     let requested_row_state = match (requested, &subject) {
         (Some(requested), Some((subject, _))) => requested.describe(&subject.row, circumstances),
         _ => None,
@@ -262,34 +274,69 @@ pub fn diagnose(
         .awaits_broker(lane.table)
         .then_some(BROKER_IS_UNREACHABLE);
 
-    let subject_facts = subject.as_ref().map(|(facts, _)| facts);
     let mut diagnosis = LaneDiagnosis {
         lane,
         status,
         condition: LaneCondition::of(status, subject.as_ref()),
-        is_losing_messages: subject_facts
-            .is_some_and(|facts| facts.row.is_losing_messages(circumstances.now())),
-        is_out_of_attempts: subject_facts
-            .is_some_and(|facts| wording::has_no_attempts_left(facts, circumstances)),
+        is_losing_messages: false,
+        is_out_of_attempts: false,
         subject,
         is_blocked: head.is_some(),
-        can_be_overtaken,
+        may_have_followers,
         suggests_park: false,
-        subject_label,
+        subject_label: None,
         first_followers,
         later_blockers,
         counts,
         standstill: circumstances.standstill_reason().or(outage),
         summary: String::new(),
-        reasons: reasons.unwrap_or_default(),
+        reasons: Vec::new(),
         requested_row_state,
         notes,
         remedies: Vec::new(),
+        unpark_command: None,
     };
-    diagnosis.summary = wording::summarize_lane(&diagnosis, circumstances);
-    diagnosis.remedies = suggest_remedies(&diagnosis, circumstances, service);
-    diagnosis.rank_remedies(None);
+    explain_lane(&mut diagnosis, circumstances, service);
     diagnosis
+}
+
+/// Fills in the parts of a diagnosis that are derived from the rest of it.
+fn explain_lane(
+    lane: &mut LaneDiagnosis,
+    circumstances: &ServiceCircumstances,
+    service: Option<&str>,
+) {
+    if let Some((facts, cause)) = &lane.subject {
+        lane.is_losing_messages = facts.row.is_losing_messages(circumstances.now());
+        lane.is_out_of_attempts = wording::has_no_attempts_left(facts, circumstances);
+        lane.subject_label = Some(WaitLabel::new(facts, cause, circumstances));
+        lane.reasons = explanation::explain_cause(facts, cause, circumstances);
+    }
+
+    lane.summary = wording::summarize_lane(lane, circumstances);
+    lane.remedies = suggest_remedies(lane, circumstances, service);
+    lane.unpark_command = suggest_unpark(lane, circumstances, service);
+    lane.rank_remedies(None);
+}
+
+/// Whether a row of the outbox that doesn't block at the moment has later ones in line behind it.
+fn is_followed(row: &WorkRow, others: &[(RowFacts, WaitCause)]) -> bool {
+    let mut others = others.iter().map(|(facts, _)| &facts.row);
+    row.table == WorkTable::Outbox
+        && others.any(|other| other.processed_at.is_none() && waits_for(other, row))
+}
+
+/// Keeps those of the rows behind `head` that still block once it has stopped blocking.
+fn retain_blockers(
+    later_rows: &mut Vec<(RowFacts, WaitCause)>,
+    head: &WorkRow,
+    circumstances: &ServiceCircumstances,
+) {
+    later_rows.retain(|(facts, cause)| {
+        let row = &facts.row;
+        let returns_with_head = row.has_aside_mark() && row.scheduled_for <= head.scheduled_for;
+        blocks_followers(facts, cause, circumstances) && !returns_with_head
+    });
 }
 
 /// Whether this head has followers that may run if its next attempt fails.

@@ -57,8 +57,12 @@ pub(super) fn build_notes(
         // Further pauses can keep its attempts from running out.
         && !head_facts.wait.is_paused()
         && matches!(head_cause, WaitCause::RetryScheduled(_))
+        && let Some(forecast) = forecast_dead_lettering(head_facts, circumstances)
     {
-        notes.extend(forecast_dead_lettering(head_facts, circumstances));
+        notes.push(forecast);
+        if counts.followers != Some(0) {
+            notes.push("The messages behind it can then run without it.".to_owned());
+        }
     }
 
     notes
@@ -143,14 +147,12 @@ fn forecast_dead_lettering(
         circumstances.now(),
     )?);
 
-    let forecast = if has_no_attempts_left(facts, circumstances) {
-        format!("The service will dead-letter it in {time_left} without running it")
+    Some(if has_no_attempts_left(facts, circumstances) {
+        format!("The service will dead-letter it in {time_left} (default limit: {cap} attempts).")
     } else {
         format!(
-            "If it keeps failing, the service will dead-letter it in {time_left} at the earliest"
+            "If it keeps failing, the service will dead-letter it in {time_left} at the earliest \
+             (default limit: {cap} attempts)."
         )
-    };
-    Some(format!(
-        "{forecast} (default limit: {cap} attempts). That unblocks the stream."
-    ))
+    })
 }

@@ -96,6 +96,31 @@ pub(super) fn suggest_remedies(
     ]
 }
 
+/// Builds the command that ends the reader's own park of the lane's subject.
+///
+/// Returns `None` if unparking could run the message twice or lose it. Other advice covers those.
+pub(super) fn suggest_unpark(
+    lane: &LaneDiagnosis,
+    circumstances: &ServiceCircumstances,
+    service: Option<&str>,
+) -> Option<String> {
+    let (facts, cause) = lane.subject.as_ref()?;
+    let is_own = facts.parked_by.as_ref()?.is_own && !facts.wait.is_paused();
+    if !is_own || facts.row.at_most_once_schedule.is_some() || facts.row.is_rejected_by_broker() {
+        return None;
+    }
+
+    let inputs = RemedyInputs {
+        lane,
+        facts,
+        cause,
+        circumstances,
+        service,
+    };
+    let reset = inputs.is_out_of_attempts().then_some("--reset-attempts");
+    Some(inputs.format_command("unpark", reset.as_slice()))
+}
+
 /// Sorts the best remedy first, and those without effect last.
 pub(super) fn sort_by_usefulness(
     remedies: &mut [LaneRemedy],
@@ -527,31 +552,60 @@ impl RemedyInputs<'_> {
             flags.push(BREAK_AT_MOST_ONCE);
         }
 
-        let effect = match (self.cause, &row.at_most_once_schedule) {
-            (WaitCause::Obstructed(ClaimObstacle::StateMissing), _) => {
-                "its missing row is created and it runs now"
-            }
-            (_, Some(_)) if row.status.is_failed() => {
-                "it runs a second time, which breaks its at-most-once guarantee"
-            }
-            (_, Some(_)) => "it runs now, which may break its at-most-once guarantee",
-            (_, None) => "it runs now",
-        };
-        let effect = match self.circumstances.standstill_reason() {
-            None => effect.to_owned(),
-            Some(_) if self.circumstances.has_live_instance() => {
-                effect.replace(" now", " once the service claims work")
-            }
-            Some(_) => effect.replace(" now", " once an instance is running"),
-        };
-
         LaneRemedy {
             name: "retry",
-            effect: self.with_followers(&effect),
+            effect: self.with_followers(self.describe_effect_of_retry()),
             purpose: self.retry_purpose(),
             claimable_count: self.freed_count_with_head(),
             remaining_blocker_count: self.remaining_blocker_count(),
             command: Some(self.format_command("retry", &flags)),
+        }
+    }
+
+    fn describe_effect_of_retry(&self) -> &'static str {
+        enum Start {
+            Now,
+            OnceClaiming,
+            OnceRunning,
+        }
+
+        let start = match self.circumstances.standstill_reason() {
+            None => Start::Now,
+            Some(_) if self.circumstances.has_live_instance() => Start::OnceClaiming,
+            Some(_) => Start::OnceRunning,
+        };
+        let row = &self.facts.row;
+        let is_at_most_once = row.at_most_once_schedule.is_some();
+
+        match self.cause {
+            WaitCause::Obstructed(ClaimObstacle::StateMissing) => match start {
+                Start::Now => "Its missing row is created and it runs now.",
+                Start::OnceClaiming => {
+                    "Its missing row is created and it runs once the service claims work."
+                }
+                Start::OnceRunning => {
+                    "Its missing row is created and it runs once an instance is running."
+                }
+            },
+            _ if is_at_most_once && row.status.is_failed() => {
+                "It runs a second time, which breaks its at-most-once guarantee."
+            }
+            _ if is_at_most_once => match start {
+                Start::Now => "It runs now, which may break its at-most-once guarantee.",
+                Start::OnceClaiming => {
+                    "It runs once the service claims work, which may break its at-most-once \
+                     guarantee."
+                }
+                Start::OnceRunning => {
+                    "It runs once an instance is running, which may break its at-most-once \
+                     guarantee."
+                }
+            },
+            _ => match start {
+                Start::Now => "It runs now.",
+                Start::OnceClaiming => "It runs once the service claims work.",
+                Start::OnceRunning => "It runs once an instance is running.",
+            },
         }
     }
 
@@ -656,7 +710,9 @@ impl RemedyInputs<'_> {
                 WorkTable::Perspective => "postpone its retry",
                 _ if row.is_rejected_by_broker() => "keep it and its followers from being lost",
                 _ if self.facts.lost_park.is_some() => "park it again",
-                _ if self.lane.can_be_overtaken => "keep the order until there is a fix",
+                WorkTable::Outbox if self.lane.may_have_followers => {
+                    "keep the order until there is a fix"
+                }
                 _ => "keep it from running for now",
             },
             ..self.ineffective_remedy("park", &effect)

@@ -79,7 +79,7 @@ async fn every_parked_message_arrives_once_and_in_order(db: TestDatabase) {
         assert_eq!(Vec::from_iter(arrived.copied()), ids);
     }
     let last = run(&db, &format!("stream blocked {}", unwanted.id));
-    last.assert_stdout_contains("colleague parked it on purpose");
+    last.assert_stdout_contains("Ask colleague before you change it.");
     assert!(!run(&db, "stream blocked").stderr.contains("unpark"));
 }
 

@@ -19,6 +19,7 @@ use crate::domain::diagnosis::{
 };
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{ClassFilter, Judgement};
+use crate::domain::postponement::Operator;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
@@ -78,10 +79,19 @@ pub async fn run(
         || columns.needs(ColumnLookup::Verdict)
         || verdict_filter.has_client_side_conditions();
 
+    let reader = context.reader();
     let examine = async |tx: &mut ReadTx<'_>| {
         let tables = &filter.tables;
-        let mut diagnosis =
-            examine(tx, id, search, tables, &verdict_filter, needs_verdicts).await?;
+        let mut diagnosis = examine(
+            tx,
+            id,
+            search,
+            tables,
+            &verdict_filter,
+            needs_verdicts,
+            &reader,
+        )
+        .await?;
         let mut heads = diagnosis.lanes.iter().filter_map(|it| it.0.subject_row());
         if let Some(head) = heads.find(|head| head.is_rejected_by_broker()) {
             let parked = rejections::fetch_parked(tx).await?;
@@ -303,13 +313,14 @@ async fn examine(
     tables: &[WorkTable],
     verdict_filter: &MessageFilter,
     needs_verdicts: bool,
+    reader: &Operator,
 ) -> Result<StreamDiagnosis> {
     let service = tx.capabilities().service.clone();
     let StreamFacts {
         resolved,
         circumstances,
         checkup,
-        lanes,
+        mut lanes,
         gaps,
     } = streams::examine(tx, id, search).await?;
 
@@ -320,6 +331,9 @@ async fn examine(
         .any(|topic| matches!(topic, HealthTopic::Schedules | HealthTopic::Rewinds));
     let is_known = has_trace || resolved.is_found() || !lanes.is_empty() || !gaps.is_empty();
 
+    for facts in lanes.iter_mut().flat_map(|lane| &mut lane.rows) {
+        facts.recognize_own_park(reader, &tx.capabilities().session_role);
+    }
     let lanes = lanes
         .into_iter()
         .filter(|facts| tables.is_empty() || tables.contains(&facts.lane.table))
@@ -363,6 +377,7 @@ pub async fn draw_oldest(context: &mut Context<'_>) -> Result<Option<Screen>> {
         judge: Arc::clone(context.settings.judge.or_default()),
         ..MessageFilter::default()
     };
+    let reader = context.reader();
     let read = async |tx: &mut ReadTx<'_>| {
         let Some(oldest) = streams::find_oldest(tx, &[]).await? else {
             return Ok(None);
@@ -370,8 +385,16 @@ pub async fn draw_oldest(context: &mut Context<'_>) -> Result<Option<Screen>> {
 
         let id = oldest.message_id;
         let needs_verdicts = true;
-        let diagnosis =
-            examine(tx, id, DEFAULT_SEARCH, &[], &verdict_filter, needs_verdicts).await?;
+        let diagnosis = examine(
+            tx,
+            id,
+            DEFAULT_SEARCH,
+            &[],
+            &verdict_filter,
+            needs_verdicts,
+            &reader,
+        )
+        .await?;
         Ok(Some((id, diagnosis)))
     };
     let Some((id, diagnosis)) = context.store.read(read).await? else {
@@ -394,6 +417,7 @@ pub async fn fetch_blocked_lanes(
     id: Uuid,
     table: WorkTable,
     settings: &Settings,
+    reader: &Operator,
 ) -> Result<Vec<LaneDiagnosis>> {
     let verdict_filter = MessageFilter {
         judge: Arc::clone(settings.judge.or_default()),
@@ -407,6 +431,7 @@ pub async fn fetch_blocked_lanes(
         &[table],
         &verdict_filter,
         needs_verdicts,
+        reader,
     )
     .await?;
 
@@ -447,7 +472,7 @@ async fn judge_lanes(
         };
         let class = judgement.as_ref().map(Judgement::class);
 
-        lane.advise_for(class);
+        lane.advise_for(class, tx.now());
         if filter.classes.admits(class) {
             admitted.push((lane, judgement));
         }

@@ -55,6 +55,12 @@ pub fn describe_lane(name: &str, lane: &LaneDiagnosis) -> String {
         (LaneCondition::Blocked | LaneCondition::Bypassed, None) if lane.is_paused() => {
             format!("{name} is waiting for a paused message in {queue}.")
         }
+        (LaneCondition::Blocked, None) if is_retrying && lane.is_out_of_attempts => {
+            format!("{name} is blocked in {queue}.")
+        }
+        (LaneCondition::Bypassed, None) if is_retrying && lane.is_out_of_attempts => {
+            format!("{name} has no attempts left in {queue}.")
+        }
         (LaneCondition::Blocked | LaneCondition::Bypassed, None) if is_retrying => {
             format!("{name} is waiting for a retry in {queue}.")
         }
@@ -131,11 +137,8 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
         && lasting_failure.is_none()
         && error_cause.is_none_or(|it| is_transient || it == ErrorCause::Unknown);
     screen.lines(advise_waiting(lane, cause, may_pass));
-    screen.lines(deliberate_park(lane).map(|park| {
-        let advice = format!(
-            "{} parked it on purpose. If that isn't you, ask before you change it.",
-            park.actor
-        );
+    screen.lines(colleagues_park(lane).map(|park| {
+        let advice = format!("Ask {} before you change it.", park.actor);
         Text::data(advice).toned(Tone::Warning)
     }));
     let keeps_order = facts.row.is_parked() && facts.row.table != WorkTable::Perspective;
@@ -208,7 +211,7 @@ pub fn subject_entry(lane: &LaneDiagnosis, layout: &Layout) -> Option<Entry> {
         (Some(parking), _) => {
             let parked = format!(
                 "parked {} by {}",
-                layout.format_past(parking.at),
+                layout.format_past_in_sentence(parking.at),
                 parking.actor
             );
             match cause {
@@ -226,7 +229,10 @@ pub fn subject_entry(lane: &LaneDiagnosis, layout: &Layout) -> Option<Entry> {
             None,
             WaitCause::Unclaimed(_) | WaitCause::LateLease { .. } | WaitCause::BrokerDown { .. },
         ) => {
-            format!("{label}, stored {}", layout.format_past(row.created_at))
+            format!(
+                "{label}, stored {}",
+                layout.format_past_in_sentence(row.created_at)
+            )
         }
         (None, _) => label,
     };
@@ -391,7 +397,11 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
         return Vec::new();
     }
 
-    let park = deliberate_park(lane);
+    if let Some(unpark) = &lane.unpark_command {
+        return own_park_steps(lane, unpark);
+    }
+
+    let park = colleagues_park(lane);
     let may_have_run = at_most_once_row(lane);
     let is_scheduled = is_scheduled_by_application(lane);
     let first_look = park.map(read_reason_step).or_else(|| {
@@ -401,9 +411,11 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
             None => is_scheduled.then(|| NextStep::new(&show, "see what is scheduled")),
         }
     });
+    // Parking the head would usually just keep its followers waiting longer. In the inbox it is
+    // refused, because the service would delete the message.
+    let offers_park = lane.suggests_park || !lane.is_blocked && lane.lane.table != WorkTable::Inbox;
     let remedies = useful_remedies(lane)
-        // Parking the head would usually just keep its followers waiting longer.
-        .filter(|remedy| remedy.name != "park" || !lane.is_blocked || lane.suggests_park)
+        .filter(|remedy| remedy.name != "park" || offers_park)
         .filter_map(|remedy| {
             let purpose = match (park, remedy.name) {
                 (Some(_), "promote") => "dead-letter it, but ask first",
@@ -419,6 +431,26 @@ pub fn remedy_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
             })
         });
     first_look.into_iter().chain(remedies).collect()
+}
+
+/// The ways to end a park that the reader has made.
+fn own_park_steps(lane: &LaneDiagnosis, unpark: &str) -> Vec<NextStep> {
+    let resume = NextStep {
+        line: unpark.to_owned(),
+        purpose: "resume it once the problem is fixed".to_owned(),
+    };
+    let promote = lane.remedies.iter().find(|remedy| remedy.name == "promote");
+    let promote = promote.and_then(|remedy| {
+        let purpose = match remedy.claimable_count {
+            Some(0) => remedy.purpose,
+            _ => "dead-letter it, and let the others run",
+        };
+        Some(NextStep {
+            line: remedy.command.clone()?,
+            purpose: purpose.to_owned(),
+        })
+    });
+    [resume].into_iter().chain(promote).collect()
 }
 
 /// The lane's first message, if it has failed and must not run twice. Only the other system knows
@@ -443,6 +475,10 @@ pub fn deliberate_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
     let (facts, cause) = lane.subject.as_ref()?;
     let park = facts.parked_by.as_ref();
     park.filter(|_| !facts.wait.is_paused() && is_scheduled(cause))
+}
+
+fn colleagues_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
+    deliberate_park(lane).filter(|park| !park.is_own)
 }
 
 /// The commands that send the messages which were parked because of a rejected publish.

@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 use super::*;
 use crate::base::instant::Instant;
-use crate::domain::judgement::Verdict;
+use crate::domain::judgement::{ErrorCause, ErrorClass, Verdict};
 use crate::domain::row_wait::{RecordedWait, RowWait};
 use crate::domain::status::MessageStatus;
 use crate::domain::tables::WorkTable::{self, Inbox, Outbox, Perspective};

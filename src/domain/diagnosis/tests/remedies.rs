@@ -224,3 +224,43 @@ fn no_retry_is_promised_after_the_last_attempt() {
         "{retry:?}"
     );
 }
+
+#[test]
+fn park_comes_first_only_if_it_keeps_followers_behind_a_message_that_needs_a_fix() {
+    use ErrorCause::{NeedsAFix, Transient};
+
+    let soon = minutes_ahead(4);
+    for (table, attempts, schedule, has_follower, cause, expected) in [
+        (Outbox, 3, soon, true, NeedsAFix, true),
+        (Outbox, 10, soon, true, NeedsAFix, true),
+        (Outbox, 10, minutes_ago(7), true, NeedsAFix, true),
+        (Outbox, 10, minutes_ago(7), false, NeedsAFix, false),
+        (Outbox, 10, soon, false, NeedsAFix, false),
+        (Outbox, 10, soon, true, Transient, false),
+        (Outbox, 10, Instant::Infinity, true, NeedsAFix, false),
+        (Inbox, 10, soon, true, NeedsAFix, false),
+        (Perspective, 10, soon, true, NeedsAFix, false),
+    ] {
+        let head = modified(scheduled(table, 8, schedule), |facts| {
+            facts.row.attempts = attempts;
+            facts.row.status = MessageStatus::FAILED;
+        });
+        let mut rows = vec![head];
+        rows.extend(has_follower.then(|| row(table, 7)));
+        let counts = LaneCounts {
+            followers: Some(has_follower.into()),
+            ..waiting(1 + i64::from(has_follower))
+        };
+
+        let mut lane = diagnose_lane(table, rows, counts);
+        let verdict = Verdict::Quarantine;
+        lane.advise_for(Some(ErrorClass { verdict, cause }), now());
+
+        let is_first = remedy_names(&lane).first() == Some(&"park");
+        assert_eq!(
+            (lane.suggests_park, is_first),
+            (expected, expected),
+            "{table:?} {attempts} {schedule:?} {has_follower} {cause:?}"
+        );
+    }
+}

@@ -89,6 +89,7 @@ impl RecordedSchedule {
             actor: self.actor.clone(),
             reason: self.reason.clone(),
             at: self.started_at,
+            is_own: false,
         }
     }
 

@@ -143,6 +143,7 @@ impl SelectionFacts {
                     {
                         &[]
                     }
+                    Some(best) if best.name == "park" => &[Pause, Promote],
                     Some(best) if best.name == "retry" => &[Run, Promote],
                     _ if message.row.tries() == 0 && lane.is_none() => &[],
                     None if is_transient => &[Run, Promote],

@@ -147,6 +147,7 @@ async fn add_message_facts(
 ) -> Result<()> {
     let rules = verdict_rules(context);
     let rows = Vec::from_iter(messages.iter().map(|message| &message.row));
+    let reader = context.reader();
     let settings = &context.settings;
 
     let read = async |tx: &mut ReadTx<'_>| {
@@ -156,7 +157,8 @@ async fn add_message_facts(
             return Ok((judged, None));
         };
 
-        let lanes = explain::fetch_blocked_lanes(tx, row.message_id, row.table, settings).await?;
+        let lanes =
+            explain::fetch_blocked_lanes(tx, row.message_id, row.table, settings, &reader).await?;
         let mut lanes = lanes.into_iter();
         Ok((judged, lanes.find(|lane| lane.is_about(row.message_id))))
     };
