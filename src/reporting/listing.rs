@@ -174,15 +174,15 @@ pub trait PagedList {
         Vec::new()
     }
 
-    /// A last command to suggest, given the first row shown. It may change all rows of the list only
-    /// if the page had them all, and they are of one service.
-    fn closing_step(
+    /// The last commands to suggest, given the first row shown. They may change all rows of the
+    /// list only if the page had them all, and they are of one service.
+    fn closing_steps(
         &self,
         _first: &Self::Key,
         _service: &str,
         _is_whole_list: bool,
-    ) -> Option<NextStep> {
-        None
+    ) -> Vec<NextStep> {
+        Vec::new()
     }
 
     /// A sentence for people that sums up the rows shown. It is printed above them, and only if
@@ -365,7 +365,9 @@ async fn print_page<L: PagedList>(
     let whole_count = (page_args.after.is_none() && next.is_none()).then_some(count);
     let (total, headline) = sum_up(list, store, whole_count, needs_totals).await;
     let is_whole_list = whole_count.is_some() && has_one_service && store.omissions().is_empty();
-    steps.extend(first.and_then(|(key, service)| list.closing_step(&key, &service, is_whole_list)));
+    if let Some((key, service)) = first {
+        steps.extend(list.closing_steps(&key, &service, is_whole_list));
+    }
     let page = PageInfo {
         limit,
         count: writer.row_count(),

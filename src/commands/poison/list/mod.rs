@@ -1,15 +1,17 @@
 //! `whizbang poison list`: lists unprocessed rows with many attempts, whether or not a failure was
 //! ever reported.
 
+mod heads;
 mod table;
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clap::Args;
 use uuid::Uuid;
 
+use self::heads::HeadToPark;
 use self::table::{PoisonTotals, TABLE};
 use super::hidden;
 use crate::base::cursor::CursorKey;
@@ -19,6 +21,7 @@ use crate::changes::check_exclusions_of_list;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, time_until_dead_lettered};
 use crate::domain::diagnosis::{BrokerOutage, UNSUPPORTED_SERVICE, diagnose_row};
 use crate::domain::filter::WorkFilter;
+use crate::domain::judgement::ErrorCause;
 use crate::domain::rejection::{PARK_PURPOSE, describe_rejection, park_rejected};
 use crate::domain::sort_order::{CandidateOrder, TimeOrder, TimePosition};
 use crate::domain::tables::WorkTable;
@@ -123,6 +126,7 @@ impl PoisonListArgs {
             by_signature: self.by_signature,
             order: self.sort,
             hidden_note,
+            heads: context.console.layout().is_human_readable().then(Vec::new),
             shown: PoisonTotals::default(),
             broker_outage: None,
             has_paused: false,
@@ -150,6 +154,7 @@ pub async fn fetch_candidates(
         by_signature: false,
         order: CandidateOrder::Attempts,
         hidden_note: None,
+        heads: None,
         shown: PoisonTotals::default(),
         broker_outage: None,
         has_paused: false,
@@ -169,6 +174,8 @@ struct PoisonListing {
     order: CandidateOrder,
     /// Describes the matches that the default minimum of attempts hides, if there are any.
     hidden_note: Option<String>,
+    /// The rows shown that should be parked, or `None` if nobody reads the suggestions.
+    heads: Option<Vec<HeadToPark>>,
     shown: PoisonTotals,
     /// Set if it explains the attempts of some messages.
     broker_outage: Option<BrokerOutage>,
@@ -192,6 +199,64 @@ pub struct PoisonRow {
     has_attempts_left: bool,
     pub dead_lettered_in: Option<Duration>,
     judged: RowJudgement,
+    to_park: Option<HeadToPark>,
+}
+
+impl PoisonListing {
+    async fn fetch_sorted(
+        &self,
+        tx: &mut ReadTx<'_>,
+        after: Option<&PageStart<PoisonCursor>>,
+        limit: i64,
+    ) -> Result<Vec<poison::PoisonCandidate>> {
+        // Without a minimum of attempts every waiting row is a candidate, and most never failed. It
+        // is then faster to filter by signature and verdict before paging.
+        let messages = &self.filter.messages;
+        let judged = messages.has_client_side_conditions()
+            && messages.attempts.min.is_none_or(|least| least == 0);
+        let candidates = PoisonSelection {
+            filter: &self.filter,
+            judge_up_front: judged,
+            order: self.order,
+        };
+        let start = after.map(|PageStart { key, inclusive }| key.to_page_start(*inclusive));
+        let mut rows = poison::list(tx, candidates, start.as_ref(), limit).await?;
+        rows.sort_by_cached_key(|(key, _)| PoisonCursor::new(key, self.order));
+        rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
+        Ok(rows)
+    }
+
+    /// Whether to look for more heads. One beyond the maximum shows that there are others.
+    fn wants_heads(&self) -> bool {
+        self.heads
+            .as_ref()
+            .is_some_and(|found| found.len() <= heads::MAX_PARKED)
+    }
+}
+
+/// Marks the rows of a page that have to be parked to keep their streams in order.
+async fn mark_heads(
+    tx: &mut ReadTx<'_>,
+    page: &mut [(CandidateKey, DecodedRow<PoisonRow>)],
+) -> Result<()> {
+    let mut needing_fix = BTreeMap::new();
+    for (key, row) in page {
+        if let DecodedRow::Read(row) = row
+            && key.table == WorkTable::Outbox
+            && let Some(judgement) = &row.judged.judgement
+            && judgement.cause == ErrorCause::NeedsAFix
+        {
+            needing_fix.insert(key.message_id, row);
+        }
+    }
+
+    let ids = Vec::from_iter(needing_fix.keys().copied());
+    for head in heads::find(tx, &ids).await? {
+        if let Some(row) = needing_fix.get_mut(&head.id) {
+            row.to_park = Some(head);
+        }
+    }
+    Ok(())
 }
 
 /// A position in one of the sort orders. It includes the table because the same id may be in two
@@ -329,21 +394,9 @@ impl listing::PagedList for PoisonListing {
         limit: i64,
         columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
-        // Without a minimum of attempts every waiting row is a candidate, and most never failed. It
-        // is then faster to filter by signature and verdict before paging.
-        let messages = &self.filter.messages;
-        let judged = messages.has_client_side_conditions()
-            && messages.attempts.min.is_none_or(|least| least == 0);
-        let candidates = PoisonSelection {
-            filter: &self.filter,
-            judge_up_front: judged,
-            order: self.order,
-        };
-        let start = after.map(|PageStart { key, inclusive }| key.to_page_start(*inclusive));
-        let mut rows = poison::list(tx, candidates, start.as_ref(), limit).await?;
-        rows.sort_by_cached_key(|(key, _)| PoisonCursor::new(key, self.order));
-        rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
+        let rows = self.fetch_sorted(tx, after, limit).await?;
 
+        let messages = &self.filter.messages;
         let now = tx.now();
         let Obstacles {
             stalled,
@@ -357,7 +410,8 @@ impl listing::PagedList for PoisonListing {
         self.has_rejected |= readable.iter().any(|row| row.is_losing_messages(tx.now()));
         let needs_verdicts = columns.needs(ColumnLookup::Verdict)
             || !messages.classes.is_empty()
-            || self.by_signature;
+            || self.by_signature
+            || self.wants_heads();
         let mut judgements = judge_rows(tx, messages, needs_verdicts, &readable)
             .await?
             .into_iter();
@@ -391,9 +445,13 @@ impl listing::PagedList for PoisonListing {
                     None
                 },
                 judged: judgements.next().unwrap_or_default(),
+                to_park: None,
                 work,
             });
             page.push((key, candidate));
+        }
+        if self.wants_heads() {
+            mark_heads(tx, &mut page).await?;
         }
         Ok(page)
     }
@@ -428,7 +486,11 @@ impl listing::PagedList for PoisonListing {
     }
 
     fn on_row_shown(&mut self, (_, candidate): &Self::Row) {
-        self.shown.add(candidate.as_read());
+        let row = candidate.as_read();
+        self.shown.add(row);
+        if let Some(heads) = &mut self.heads {
+            heads.extend(row.and_then(|row| row.to_park.clone()));
+        }
     }
 
     fn headline(&self) -> Option<String> {
@@ -464,14 +526,9 @@ impl listing::PagedList for PoisonListing {
             return vec![NextStep::new(&explain, "see why the first one waits")];
         }
 
-        let mut steps = vec![
-            ("look at the first one", command!("message show {id}")),
-            ("see its contents", command!("message show {id} --payload")),
-        ];
+        let mut steps = vec![("look at the first one", command!("message show {id}"))];
         if self.has_rejected {
             steps.insert(0, (PARK_PURPOSE, command!("{}", park_rejected())));
-        } else if self.is_unsupported {
-            steps.push(("see what it blocks", command!("stream blocked {id}")));
         }
 
         steps
@@ -480,28 +537,39 @@ impl listing::PagedList for PoisonListing {
             .collect()
     }
 
-    fn closing_step(
+    fn closing_steps(
         &self,
         first: &PoisonCursor,
         service: &str,
         is_whole_list: bool,
-    ) -> Option<NextStep> {
-        let id = first.message_id();
-        if self.broker_outage.is_some()
-            || self.has_paused
-            || self.has_rejected
-            || self.is_unsupported
-        {
-            return None;
+    ) -> Vec<NextStep> {
+        if self.broker_outage.is_some() || self.has_paused {
+            return Vec::new();
         }
 
-        let (promote, purpose) = match &self.promote_flags {
+        let id = first.message_id();
+        let contents = command!("message show {id} --payload").for_service(service);
+        let contents = NextStep::new(&contents, "see its contents");
+        if self.has_rejected {
+            return vec![contents];
+        }
+
+        let park = self.heads.as_deref().and_then(heads::park_step);
+        let (last, purpose) = match &self.promote_flags {
+            _ if self.is_unsupported => (command!("stream blocked {id}"), "see what it blocks"),
+            Some(flags) if is_whole_list && park.is_some() => (
+                command!("promote{flags}"),
+                "dead-letter them all, and let the others run",
+            ),
             Some(flags) if is_whole_list => {
                 (command!("promote{flags}"), "dead-letter all of these")
             }
             _ => (command!("promote {id}"), "dead-letter the first one"),
         };
-        Some(NextStep::new(&promote.for_service(service), purpose))
+        vec![
+            park.unwrap_or(contents),
+            NextStep::new(&last.for_service(service), purpose),
+        ]
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {
