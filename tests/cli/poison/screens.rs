@@ -92,6 +92,22 @@ async fn the_first_change_on_offer_keeps_the_streams_in_order(db: TestDatabase) 
 }
 
 #[suite::test(any_era)]
+async fn the_park_on_offer_reaches_the_heads_beyond_the_first_page(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    for _ in 0..60 {
+        insert_poison(&db, Row::outbox, BAD_JSON, 1).await;
+    }
+    insert_poison(&db, Row::outbox, "TimeoutException: no answer", 1).await;
+    insert_poison(&db, Row::inbox, BAD_JSON, 1).await;
+
+    let list = run_as(&db, "maria", "poison list");
+    let park = list.next_steps()[1];
+    assert!(park.len() < 70, "{park}");
+    let parked = run_as(&db, "maria", &format!("{park} --reason bug --yes -o json"));
+    assert_eq!(parked.json()["summary"]["matched"], 60);
+}
+
+#[suite::test(any_era)]
 async fn only_whoever_parked_a_message_is_offered_to_unpark_it(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;

@@ -1,7 +1,7 @@
 //! Finds the poison messages that have to be parked to keep their streams in order.
 //!
-//! They are parked by id. A filter would also park inbox rows, which the service then deletes, and
-//! messages whose errors would have passed.
+//! The list's own filter would also park inbox rows, which the service then deletes, and messages
+//! whose errors would have passed. So a few are parked by id, and more by a narrower filter.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,14 +11,17 @@ use crate::domain::followers::{QueuedRow, blocking_impact};
 use crate::domain::judgement::ErrorCause;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
+use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::command;
 use crate::output::format::NextStep;
 use crate::store::ReadTx;
 use crate::store::service::streams;
 use crate::store::service::work_rows::followers;
 
-/// The most ids that the suggested command names. The next list offers the rest.
-pub(super) const MAX_PARKED: usize = 40;
+/// The most ids that the suggested command names, so that it fits on one line.
+pub(super) const MAX_NAMED: usize = 5;
+/// A terminal may cut off a longer list, and then has no short ids for the rest.
+pub(super) const MAX_VISIBLE_ROWS: u64 = 10;
 
 /// An outbox message whose followers will run without it unless it is parked.
 #[derive(Clone)]
@@ -59,11 +62,31 @@ pub(super) async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<HeadTo
     })))
 }
 
-/// Suggests parking the heads, as far as one command can. Returns `None` if there are none.
-pub(super) fn park_step(heads: &[HeadToPark]) -> Option<NextStep> {
+/// Suggests parking the heads. Returns `None` if there are none.
+///
+/// `filter` selects the messages of the list, if any filter does. `shows_all` says whether they
+/// are all on the screen.
+pub(super) fn park_step(
+    heads: &[HeadToPark],
+    filter: Option<&SuggestedFilter>,
+    shows_all: bool,
+) -> Option<NextStep> {
     let service = heads.first()?.service.as_str();
     let named = heads.iter().filter(|head| head.service == service);
-    let named = Vec::from_iter(named.take(MAX_PARKED));
+    let named = Vec::from_iter(named.take(MAX_NAMED));
+    let names_all = shows_all && named.len() == heads.len();
+
+    if let Some(filter) = filter.filter(|_| !names_all) {
+        let filter = filter
+            .clone()
+            .with(FilterFlag::Table, [WorkTable::Outbox.name()])
+            .with(FilterFlag::Cause, [ErrorCause::NeedsAFix]);
+        let park = command!("park{filter}").for_service(service);
+        return Some(NextStep::new(
+            &park,
+            "keep the streams that need a fix in order",
+        ));
+    }
 
     let ids = Vec::from_iter(named.iter().map(|head| head.id.to_string())).join(" ");
     let park = if named.iter().any(|head| head.is_in_several_tables) {
@@ -72,7 +95,7 @@ pub(super) fn park_step(heads: &[HeadToPark]) -> Option<NextStep> {
         command!("park {ids}")
     };
     let purpose = match named.len() {
-        count if count < heads.len() => "keep these streams in order, then list again for the rest",
+        _ if !names_all => "keep the first streams in order until there is a fix",
         1 => "keep its stream in order until there is a fix",
         _ => "keep their streams in order until there is a fix",
     };

@@ -230,7 +230,7 @@ impl PoisonListing {
     fn wants_heads(&self) -> bool {
         self.heads
             .as_ref()
-            .is_some_and(|found| found.len() <= heads::MAX_PARKED)
+            .is_some_and(|found| found.len() <= heads::MAX_NAMED)
     }
 }
 
@@ -554,7 +554,9 @@ impl listing::PagedList for PoisonListing {
             return vec![contents];
         }
 
-        let park = self.heads.as_deref().and_then(heads::park_step);
+        let shows_all = is_whole_list && self.shown.count() <= heads::MAX_VISIBLE_ROWS;
+        let found = self.heads.as_deref().unwrap_or_default();
+        let park = heads::park_step(found, self.promote_flags.as_ref(), shows_all);
         let (last, purpose) = match &self.promote_flags {
             _ if self.is_unsupported => (command!("stream blocked {id}"), "see what it blocks"),
             Some(flags) if is_whole_list && park.is_some() => (

@@ -65,6 +65,10 @@ pub(super) struct PoisonTotals {
 }
 
 impl PoisonTotals {
+    pub fn count(&self) -> u64 {
+        self.with_attempts_left + self.used_up
+    }
+
     /// Counts a row, which is `None` if it is unreadable.
     pub fn add(&mut self, row: Option<&PoisonRow>) {
         let Some(row) = row else {
