@@ -70,9 +70,10 @@ pub fn redact(text: &str) -> String {
 
 /// Numbers the ids in the order of their first appearance. A short id stays short.
 pub fn number_ids(text: &str) -> String {
-    // Other words are matched too, so that no part of one is taken for a short id.
+    // Other words are matched too, so that no part of one is taken for a short id, and so are
+    // styles, whose last letter would become part of the next word.
     static PATTERN: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(&format!(r"({UUID})|\w+(?:\.\w+)*")).unwrap());
+        LazyLock::new(|| Regex::new(&format!(r"({UUID})|\x1b\[[0-9;]*m|\w+(?:\.\w+)*")).unwrap());
 
     let mut seen: Vec<String> = Vec::new();
     let numbered = PATTERN.replace_all(text, |found: &Captures| {
