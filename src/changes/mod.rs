@@ -21,7 +21,7 @@ pub use self::engine::exclusions::check_exclusions_of_list;
 pub use self::engine::guards::{ConfiguredGuards, RunnableMessage};
 pub use self::engine::locks::{Locks, OnLocked};
 pub use self::engine::one_step::{OneStepChange, PromptPolicy};
-pub use self::engine::outcome::{HANDED_OVER, done, moved};
+pub use self::engine::outcome::{HANDED_OVER, done, moved, not_done};
 pub use self::engine::run;
 pub use self::engine::selected::SelectedItems;
 use self::engine::{any_verb, bulk, items};
@@ -156,7 +156,7 @@ pub trait Verb {
         _tx: &mut ReadTx<'_>,
         items: &[&PlannedItem<Self::Facts>],
     ) -> Result<Vec<ItemOutcome>> {
-        let outcome = |item: &&PlannedItem<_>| done(item, item.effect.clone(), Value::Null);
+        let outcome = |item: &&PlannedItem<_>| done(item, Value::Null);
         Ok(items.iter().map(outcome).collect())
     }
 

@@ -278,7 +278,9 @@ mod tests {
                     assert_eq!(aliases, Some(vec!['y']), "{}", command.get_name());
                 }
             }
-            command.get_subcommands().for_each(assert_has_aliases);
+            for subcommand in command.get_subcommands() {
+                assert_has_aliases(subcommand);
+            }
         }
 
         assert_has_aliases(&Cli::full_command());

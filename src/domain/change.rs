@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use super::tables::WorkTable;
 use crate::base::sentences::Sentences;
+use crate::domain::effect::{self, Effect};
 use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
 
 /// The kind of change that an operation makes.
@@ -283,9 +284,7 @@ pub struct PlannedItem<F> {
     pub target: Option<ItemTarget>,
     pub objections: Vec<Objection>,
     pub warnings: Vec<Warning>,
-    /// What is true after the change. The sentences are in the present tense, so that they suit
-    /// both a preview and a result.
-    pub effect: Sentences,
+    pub effects: Vec<Effect>,
     /// The action-specific data about the row, or `None` if there is no readable row.
     pub facts: Option<F>,
 }
@@ -297,7 +296,7 @@ impl<F> PlannedItem<F> {
             target: self.target,
             objections: self.objections,
             warnings: self.warnings,
-            effect: self.effect,
+            effects: self.effects,
             facts: self.facts.map(convert),
         }
     }
@@ -341,7 +340,7 @@ impl<F> PlannedItem<F> {
             target: None,
             objections: vec![objection],
             warnings: Vec::new(),
-            effect: Sentences::default(),
+            effects: Vec::new(),
             facts: None,
         }
     }
@@ -417,9 +416,11 @@ pub struct ItemOutcome {
     pub result: ItemResult,
     /// A stable code for how the item was changed, or why it was not.
     pub code: Option<String>,
-    /// A human-readable description of the change, or of why it was not made.
-    pub message: String,
-    /// The objections that `message` explains. They are not recorded.
+    /// What a verb has done to the item, or would do.
+    pub effects: Vec<Effect>,
+    /// Why the item was not changed, or what a change without a verb does.
+    pub explanation: String,
+    /// The objections that `explanation` describes. They are not recorded.
     pub objections: Vec<Objection>,
     pub warnings: Vec<Warning>,
     /// The fields that identify or describe the row after the change.
@@ -437,15 +438,24 @@ impl ItemOutcome {
         }
     }
 
+    /// Describes the change, or why it was not made, for JSON and the audit log.
+    pub fn message(&self) -> String {
+        if self.effects.is_empty() {
+            self.explanation.clone()
+        } else {
+            effect::describe_one(&self.effects).to_string()
+        }
+    }
+
     /// The message for the audit log. It notes when the configuration allowed late delivery, which
     /// the recorded command line doesn't show.
     pub fn recorded_message(&self) -> String {
         let mut warnings = self.warnings.iter();
         match warnings.find(|it| it.kind == WarningKind::AllowedToBeLate) {
             Some(allowance) if self.result == ItemResult::Done => {
-                format!("{} {}", self.message, allowance.about_one)
+                format!("{} {}", self.message(), allowance.about_one)
             }
-            _ => self.message.clone(),
+            _ => self.message(),
         }
     }
 
@@ -457,14 +467,15 @@ impl ItemOutcome {
     pub fn new(
         requested_id: impl Into<String>,
         result: ItemResult,
-        message: impl Into<String>,
+        explanation: impl Into<String>,
     ) -> Self {
         Self {
             requested_id: requested_id.into(),
             target: None,
             result,
             code: None,
-            message: message.into(),
+            effects: Vec::new(),
+            explanation: explanation.into(),
             objections: Vec::new(),
             warnings: Vec::new(),
             after: Value::Null,

@@ -15,6 +15,7 @@
 
 use uuid::Uuid;
 
+use super::effect::{Effect, EffectKind};
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
@@ -57,9 +58,17 @@ pub const MANY_WAITING_EVENTS: u64 = 50;
 /// The `lease_expiry` that marks a row without an instance as set aside. The service ignores it.
 pub const SET_ASIDE_MARK: Instant = Instant::from_unix_micros(0);
 
+const MANY_SET_ASIDE: &str =
+    "The messages behind them are set aside, so that other streams keep running.";
+
 /// What a preview says if followers will be set aside. A result has their number instead.
-pub const ANNOUNCEMENT: &str =
-    "The messages behind it are set aside, so that other streams keep running.";
+pub fn set_aside_forecast() -> Effect {
+    let one = "The messages behind it are set aside, so that other streams keep running.";
+    Effect {
+        kind: EffectKind::Forecast,
+        ..Effect::new(one, MANY_SET_ASIDE)
+    }
+}
 
 /// How many followers a change has set aside in a stream, and how many it has brought back.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -73,8 +82,8 @@ pub struct MovedFollowers {
 }
 
 impl MovedFollowers {
-    /// The sentences for the result of an item in that stream.
-    pub fn describe(self) -> impl Iterator<Item = String> {
+    /// The effects for the result of an item in that stream.
+    pub fn effects(self) -> impl Iterator<Item = Effect> {
         let set_aside = match self.set_aside {
             0 => None,
             1 => Some("1 blocked message is set aside, so that other streams keep running.".into()),
@@ -96,7 +105,19 @@ impl MovedFollowers {
                 "The {count} messages that were set aside have returned, in their order."
             )),
         };
-        [set_aside, kept_aside, returned].into_iter().flatten()
+        [
+            (set_aside, MANY_SET_ASIDE),
+            (
+                kept_aside,
+                "The messages behind them stay set aside until their streams continue.",
+            ),
+            (
+                returned,
+                "The messages that were set aside have returned, in their order.",
+            ),
+        ]
+        .into_iter()
+        .filter_map(|(one, many)| Some(Effect::new(one?, many)))
     }
 }
 

@@ -1,5 +1,5 @@
 //! Counts the followers of a work row (facts §4): the rows that parking it would block, and that
-//! promoting or retrying it would free.
+//! run without it if it is promoted.
 
 use std::collections::BTreeSet;
 
@@ -50,24 +50,17 @@ pub struct BlockingImpact {
     pub leased_count: u64,
     /// Other rows at the target's own position. They don't wait for it.
     pub tied_count: u64,
-    /// Followers that can be claimed as soon as the target stops blocking.
-    pub freed_count: u64,
-    /// Whether the target is blocking now.
-    pub is_blocking: bool,
     /// Earlier rows that block the target.
     pub earlier_blocker_count: u64,
-    /// The rows that keep the remaining followers waiting, if there are any.
-    pub other_blockers: Option<OtherBlockers>,
+    /// The first other row that keeps some followers waiting, if there is one.
+    pub next_blocker: Option<NextBlocker>,
 }
 
-/// The rows that still block the queue, or wait for their own schedule, once the target has left
-/// it.
+/// A row that still blocks the queue, or waits for its own schedule, once the target has left it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct OtherBlockers {
-    pub count: u64,
-    pub first_id: Uuid,
-    /// When the first of these rows stops blocking.
-    pub first_blocks_until: Option<Instant>,
+pub struct NextBlocker {
+    pub message_id: Uuid,
+    pub blocks_until: Option<Instant>,
 }
 
 /// Returns the ids of the waiting rows behind row `id`, nearest first.
@@ -110,25 +103,16 @@ pub fn blocking_impact(
         .filter(|row| row.blocks && row.place < target.place)
         .count();
 
-    // Count the blockers ahead of the last follower, and that follower too if it is a blocker.
+    // The last follower counts too if it waits for its own schedule.
     let last_follower_position = followers.iter().map(|row| row.place).max();
     let delays_a_follower = |row: &QueuedRow| {
         last_follower_position
             .is_some_and(|last| row.place < last || (row.waiting && row.place == last))
     };
-    let other_blockers: Vec<&QueuedRow> = others
+    let next_blocker = others
         .iter()
-        .copied()
         .filter(|row| row.blocks && delays_a_follower(row))
-        .collect();
-
-    // Followers behind the next blocker keep waiting for it.
-    let next_blocker = other_blockers.iter().min_by_key(|row| row.sort_key());
-    let freed = followers
-        .iter()
-        .filter(|row| row.due && !row.blocks)
-        .filter(|row| next_blocker.is_none_or(|blocker| row.place <= blocker.place))
-        .count();
+        .min_by_key(|row| row.sort_key());
 
     Some(BlockingImpact {
         follower_count: followers.len() as u64,
@@ -140,13 +124,10 @@ pub fn blocking_impact(
             .iter()
             .filter(|row| row.waiting && row.place == target.place)
             .count() as u64,
-        freed_count: if target.blocks { freed as u64 } else { 0 },
-        is_blocking: target.blocks,
         earlier_blocker_count: earlier_blockers as u64,
-        other_blockers: next_blocker.map(|blocker| OtherBlockers {
-            count: other_blockers.len() as u64,
-            first_id: blocker.message_id,
-            first_blocks_until: blocker.until,
+        next_blocker: next_blocker.map(|blocker| NextBlocker {
+            message_id: blocker.message_id,
+            blocks_until: blocker.until,
         }),
     })
 }
@@ -177,11 +158,10 @@ mod tests {
         row(number, false)
     }
 
-    fn other_blockers(rows: u64, first: u128) -> Option<OtherBlockers> {
-        Some(OtherBlockers {
-            count: rows,
-            first_id: Uuid::from_u128(first),
-            first_blocks_until: Some(Instant::Infinity),
+    fn blocked_by(number: u128) -> Option<NextBlocker> {
+        Some(NextBlocker {
+            message_id: Uuid::from_u128(number),
+            blocks_until: Some(Instant::Infinity),
         })
     }
 
@@ -190,14 +170,12 @@ mod tests {
     }
 
     #[test]
-    fn the_only_blocker_frees_all_that_wait() {
+    fn the_rows_behind_a_blocker_are_its_followers() {
         let queue = [blocker(1), due_row(2), due_row(3)];
         assert_eq!(
             impact_of(&queue, 1),
             BlockingImpact {
                 follower_count: 2,
-                freed_count: 2,
-                is_blocking: true,
                 ..BlockingImpact::default()
             }
         );
@@ -217,10 +195,8 @@ mod tests {
             follower_count: 3,
             leased_count: 0,
             tied_count: 0,
-            freed_count: 1,
-            is_blocking: true,
             earlier_blocker_count: 0,
-            other_blockers: other_blockers(1, 3),
+            next_blocker: blocked_by(3),
         };
         assert_eq!(impact_of(&queue, 1), first);
         assert_eq!(
@@ -229,17 +205,15 @@ mod tests {
                 follower_count: 1,
                 leased_count: 0,
                 tied_count: 0,
-                freed_count: 0,
-                is_blocking: true,
                 earlier_blocker_count: 1,
-                other_blockers: other_blockers(1, 1)
+                next_blocker: blocked_by(1)
             }
         );
 
         let queue = [blocker(1), blocker(2), blocker(3)];
         assert_eq!(
-            impact_of(&queue, 1).other_blockers,
-            other_blockers(2, 2),
+            impact_of(&queue, 1).next_blocker,
+            blocked_by(2),
             "the last one waits for its own time"
         );
     }
@@ -250,8 +224,6 @@ mod tests {
         let removed = [1, 2].map(Uuid::from_u128).into();
         let free = BlockingImpact {
             follower_count: 1,
-            freed_count: 1,
-            is_blocking: true,
             ..BlockingImpact::default()
         };
         assert_eq!(
@@ -261,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_that_blocks_nothing_frees_nothing() {
+    fn a_row_that_is_due_has_followers_too() {
         assert_eq!(
             impact_of(&[due_row(1), due_row(2)], 1),
             BlockingImpact {

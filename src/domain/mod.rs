@@ -17,6 +17,7 @@ pub mod correlation;
 pub mod dead_letter;
 pub mod dead_letter_state;
 pub mod diagnosis;
+pub mod effect;
 pub mod envelope;
 pub mod error_activity;
 pub mod error_text;

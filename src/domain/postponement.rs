@@ -329,7 +329,7 @@ impl Postponement {
         let why = self.reason.as_ref().map(|text| format!(" (\"{text}\")"));
         let why = why.unwrap_or_default();
         let (ago, when) = match (self.until, self.decided_at, now) {
-            (Instant::Infinity, Some(time), Some(now)) => (Some(time.ago(now)), None),
+            (Instant::Infinity, Some(time), Some(now)) => (Some(time.ago_in_sentence(now)), None),
             (Instant::Infinity, time, _) => (None, time.map(|time| ("at", time))),
             (until, ..) => (None, Some(("until", until))),
         };

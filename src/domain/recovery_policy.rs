@@ -147,6 +147,10 @@ pub fn next_step(reason: FailureReason, recovery_attempts: i32) -> PolicyStep {
 }
 
 impl PolicyStep {
+    pub const fn is_retry(self) -> bool {
+        matches!(self, Self::Recover { .. })
+    }
+
     /// `recover`, `hold` or `give-up`, as in JSON.
     pub const fn name(self) -> &'static str {
         match self {

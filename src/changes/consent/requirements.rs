@@ -157,9 +157,7 @@ impl RunRequirements {
         }
 
         if self.ready_count == 0 && self.ready_with_flags.is_empty() {
-            console.note(&format!(
-                "{DRY_RUN_NOTE} The real run would also change nothing."
-            ));
+            console.note(DRY_RUN_NOTE);
             return;
         }
 

@@ -10,7 +10,7 @@ use crate::changes::consent::approver;
 use crate::changes::consent::requirements::{DRY_RUN_NOTE, confirmation_flags, has_implied_count};
 use crate::changes::engine::bulk;
 use crate::changes::engine::preview::Preview;
-use crate::changes::engine::trial::Trial;
+use crate::changes::engine::trial::{Trial, WOULD_FAIL_TOO};
 use crate::changes::report::PreviewReport;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
@@ -80,10 +80,9 @@ impl ChangeRun<'_> {
             self.describe_other_mode(context, &items, preview).await?;
         }
         if is_requester {
-            context.console.note(
-                "This dry run is only a preview, because your role can only request changes. The \
-                 runner decides whether the change needs approval.",
-            );
+            context
+                .console
+                .note("The runner decides whether the change needs approval.");
         } else if is_reader {
             context
                 .console
@@ -255,9 +254,9 @@ impl ChangeRun<'_> {
         let conclusion = self
             .preview_report(&preview, &self.verb.overrides())
             .print(context)?;
-        context.console.note(&format!(
-            "{DRY_RUN_NOTE} The real run would be refused: {refusal}"
-        ));
+        context
+            .console
+            .note(&format!("{DRY_RUN_NOTE} {WOULD_FAIL_TOO}"));
 
         Ok(conclusion)
     }

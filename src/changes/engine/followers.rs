@@ -8,10 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use crate::base::sentences::Sentences;
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
-use crate::domain::claim_window::{ANNOUNCEMENT, MovedFollowers, crowded_from};
+use crate::domain::claim_window::{MovedFollowers, crowded_from};
+use crate::domain::effect::EffectKind;
 use crate::domain::objection::Warning;
 use crate::domain::overtaking;
 use crate::domain::tables::WorkTable;
@@ -126,17 +126,12 @@ async fn try_to_set_aside(
 }
 
 fn record(outcome: &mut ItemOutcome, table: WorkTable, moved: MovedFollowers) {
-    if moved == MovedFollowers::default() && !outcome.message.contains(ANNOUNCEMENT) {
+    let effects = &mut outcome.effects;
+    effects.retain(|effect| effect.kind != EffectKind::Forecast);
+    if moved == MovedFollowers::default() {
         return;
     }
-
-    let planned = Sentences::split(&outcome.message);
-    let mut message: Sentences = planned
-        .iter()
-        .filter(|&text| text != ANNOUNCEMENT)
-        .collect();
-    message.extend(moved.describe());
-    outcome.message = message.to_string();
+    effects.extend(moved.effects());
 
     let price = overtaking::set_aside_warning();
     if table == WorkTable::Perspective && moved.set_aside > 0 && !outcome.warnings.contains(&price)

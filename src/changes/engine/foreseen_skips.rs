@@ -33,7 +33,7 @@ impl ForeseenSkips {
 
         for (count, example) in by_code.into_values() {
             let id = &example.requested_id;
-            let why = &example.message;
+            let why = example.message();
             console.note(&match count {
                 1 => format!("Skipping {id}. {why}"),
                 _ => format!("Skipping {count} like {id}. {why}"),

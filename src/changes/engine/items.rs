@@ -254,7 +254,7 @@ fn object_to_left_out<F>(
         if let Some(shown) = left_out.iter().find(is_same_item) {
             let message = format!(
                 "It was not part of the change that you confirmed. {}",
-                shown.message
+                shown.message()
             );
             item.objections
                 .push(Objection::new(ObjectionCode::NotAgreed, message));
@@ -297,7 +297,8 @@ pub async fn change_all(
     {
         Some(unchanged) => Err(Error::conflict(format!(
             "{}: {}",
-            unchanged.requested_id, unchanged.message
+            unchanged.requested_id,
+            unchanged.message()
         ))),
         None => Ok(outcomes),
     }

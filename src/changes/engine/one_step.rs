@@ -178,14 +178,6 @@ impl OneStepChange {
         }
     }
 
-    /// Doesn't ask for a reason. This is for a run that will neither change nor record anything.
-    pub fn without_reason(self) -> Self {
-        Self {
-            needs_reason: false,
-            ..self
-        }
-    }
-
     pub fn prompt(self, prompt: PromptPolicy) -> Self {
         Self { prompt, ..self }
     }

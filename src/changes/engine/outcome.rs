@@ -9,16 +9,31 @@ use crate::error::{Error, ExitStatus};
 use crate::store::OperationResult;
 
 /// The outcome of an item that was changed. `after` describes the new state of its row.
-pub fn done<F>(item: &PlannedItem<F>, message: impl Into<String>, after: Value) -> ItemOutcome {
+pub fn done<F>(item: &PlannedItem<F>, after: Value) -> ItemOutcome {
     ItemOutcome {
         requested_id: item.requested_id.to_string(),
         target: item.target.clone(),
         result: ItemResult::Done,
         code: None,
-        message: message.into(),
+        effects: item.effects.clone(),
+        explanation: String::new(),
         objections: Vec::new(),
         warnings: item.warnings.clone(),
         after,
+    }
+}
+
+/// The outcome of an item that had no objection, but could not be changed after all.
+pub fn not_done<F>(
+    item: &PlannedItem<F>,
+    result: ItemResult,
+    code: ObjectionCode,
+    explanation: impl Into<String>,
+) -> ItemOutcome {
+    ItemOutcome {
+        effects: Vec::new(),
+        explanation: explanation.into(),
+        ..done(item, Value::Null).unchanged(result, code)
     }
 }
 
@@ -40,7 +55,7 @@ pub fn mark_handed_over_as_pending(result: &OperationResult) -> OperationResult 
 /// The outcome of an item whose row was no longer in the expected state.
 pub fn moved<F>(item: &PlannedItem<F>) -> ItemOutcome {
     let message = "The row changed in the meantime.";
-    done(item, message, Value::Null).unchanged(ItemResult::Skipped, ObjectionCode::Moved)
+    not_done(item, ItemResult::Skipped, ObjectionCode::Moved, message)
 }
 
 /// The outcome of an item with objections. Override flags are named only if they would help.
@@ -64,7 +79,9 @@ pub fn refused<F>(item: &PlannedItem<F>, overrides: &[&'static str]) -> ItemOutc
         result,
         code,
         objections: objections.into_iter().cloned().collect(),
-        ..done(item, reasons, Value::Null)
+        effects: Vec::new(),
+        explanation: reasons.to_string(),
+        ..done(item, Value::Null)
     }
 }
 
@@ -80,8 +97,13 @@ pub fn without_consequences(mut objections: Vec<&Objection>) -> Vec<&Objection> 
 }
 
 pub(super) fn refused_by_server<F>(item: &PlannedItem<F>, error: &Error) -> ItemOutcome {
-    done(item, error.message_with_causes(), Value::Null)
-        .unchanged(ItemResult::Failed, ObjectionCode::ServerRefused)
+    let reason = error.message_with_causes();
+    not_done(
+        item,
+        ItemResult::Failed,
+        ObjectionCode::ServerRefused,
+        reason,
+    )
 }
 
 /// The outcome of an argument that is not an id.

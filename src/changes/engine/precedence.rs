@@ -97,7 +97,6 @@ impl LapsedObjections {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::sentences::Sentences;
     use crate::domain::change::ItemTarget;
     use crate::domain::objection::ObjectionCode;
 
@@ -118,7 +117,7 @@ mod tests {
             }),
             objections: waits_for.map(objection).into_iter().collect(),
             warnings: Vec::new(),
-            effect: Sentences::default(),
+            effects: Vec::new(),
             facts: Some(()),
         }
     }

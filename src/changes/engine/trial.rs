@@ -26,6 +26,9 @@ use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult};
 /// it must stay small.
 const MAX_ITEMS: u64 = 500;
 
+/// Ends a dry run that has already printed an error.
+pub(super) const WOULD_FAIL_TOO: &str = "The real run would fail too.";
+
 /// Why a change was not tried.
 #[derive(Clone, Copy, Debug, Default)]
 enum NotTried {
@@ -143,10 +146,10 @@ impl Trial {
         self.outcomes.get(&requested_id.to_string())
     }
 
-    /// Explains why there is only a preview, if the trial was skipped or failed.
+    /// Explains why there is only a preview, if the trial failed or, with `--wide`, was skipped.
     pub fn print_why_only_a_preview(&self, console: &mut Console) {
         if let Some(reason) = self.not_tried
-            && !console.layout().is_short()
+            && console.layout().wide
         {
             let reason = match reason {
                 NotTried::RowsLocked => "some rows are locked by other sessions",
@@ -169,8 +172,8 @@ impl Trial {
         }
     }
 
-    /// Prints the requirements of the real run (see [`RunRequirements::print`]), or the reason why
-    /// it would be refused.
+    /// Prints the requirements of the real run (see [`RunRequirements::print`]), or that it would
+    /// fail.
     pub fn print_conclusion(
         &self,
         console: &mut Console,
@@ -178,14 +181,11 @@ impl Trial {
         required_flags: &[String],
         other_needs: &[&str],
     ) {
-        match &self.refusal {
-            Some(refusal) => {
-                requirements.print_override_flags(console);
-                console.note(&format!(
-                    "{DRY_RUN_NOTE} The real run would be refused: {refusal}"
-                ));
-            }
-            None => requirements.print(console, required_flags, other_needs),
+        if self.refusal.is_some() {
+            requirements.print_override_flags(console);
+            console.note(&format!("{DRY_RUN_NOTE} {WOULD_FAIL_TOO}"));
+        } else {
+            requirements.print(console, required_flags, other_needs);
         }
     }
 }

@@ -58,6 +58,10 @@ impl ChangeRun<'_> {
 
         // A list also has the dead letters that a change leaves out without counting them.
         let filter = match members {
+            // A hint about the text of errors is true either way, so it needs no query.
+            _ if filter.is_some_and(|it| !it.error_contains.is_empty()) => {
+                return context.console.note(hint);
+            }
             MemberSelection::DeadLetters(matching) => &matching.filter,
             MemberSelection::Finished(filter) => filter,
             _ => return context.console.note(hint),

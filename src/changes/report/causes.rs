@@ -67,12 +67,13 @@ impl CauseSummary {
                     (_, false) => format!("{count} of them"),
                 };
                 let predicate = wording.predicate(count);
-                let advice = if self.has_rejected_publish {
-                    RETRY_ADVICE
-                } else {
-                    wording.advice
-                };
-                Some(format!("{subject} {predicate}. {advice}"))
+                Some(match wording.advice {
+                    _ if self.has_rejected_publish => {
+                        format!("{subject} {predicate}. {RETRY_ADVICE}")
+                    }
+                    Some(advice) => format!("{subject} {predicate}. {advice}"),
+                    None => format!("{subject} will fail again unless a fix has been deployed."),
+                })
             }
             _ => {
                 let total: i64 = lasting.iter().map(|(count, _)| count).sum();
@@ -94,7 +95,8 @@ impl CauseSummary {
 struct CauseWording {
     singular: &'static str,
     plural: &'static str,
-    advice: &'static str,
+    /// `None` if only a fix helps, which may have been deployed already.
+    advice: Option<&'static str>,
 }
 
 impl CauseWording {
@@ -104,26 +106,26 @@ impl CauseWording {
             ErrorCause::NeedsAFix => Self {
                 singular: "needs a fix",
                 plural: "need a fix",
-                advice: "Retries will fail until the fix is deployed.",
+                advice: None,
             },
             ErrorCause::Rejected => Self {
                 singular: "was rejected",
                 plural: "were rejected",
-                advice: "A retry will probably fail too.",
+                advice: Some("A retry will probably fail too."),
             },
             ErrorCause::CheckFirst => Self {
                 singular: "may have taken effect",
                 plural: "may have taken effect",
-                advice: "Check the other system first.",
+                advice: Some("Check the other system first."),
             },
             ErrorCause::Unknown => Self {
                 singular: "has an unknown cause",
                 plural: "have an unknown cause",
-                advice: if needs_trial {
+                advice: Some(if needs_trial {
                     "Read the error, and try a few first with `--canary 5`."
                 } else {
                     "Read the error first."
-                },
+                }),
             },
         })
     }

@@ -94,7 +94,7 @@ const ITEM_COLUMNS: &[Field<ChangeItemRow>] = &[
     }),
     Column::new("message", "what was done, or why the item was not changed")
         .no_truncate()
-        .with_cell(|item| item.outcome.message.as_str().into()),
+        .with_cell(|item| item.outcome.message().into()),
 ];
 
 const ITEM_SUMMARY_FIELDS: &[(&str, &str)] = &[

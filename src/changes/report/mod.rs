@@ -9,10 +9,10 @@ mod preview;
 pub mod preview_screen;
 pub mod remarks;
 mod result_screen;
-pub mod warnings;
+pub mod summary;
 pub mod wording;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -23,16 +23,17 @@ use self::kinds::{ChangeItemRow, ResultRow};
 pub(super) use self::preview::PreviewReport;
 use self::preview_screen::PreviewScreen;
 use self::remarks::RunRemarks;
-use self::warnings::ItemWarnings;
+use self::summary::{CountBasis, ItemSummary};
 use self::wording::ActionWording;
 use super::engine::outcome::{HANDED_OVER, exit_status, mark_handed_over_as_pending};
 use super::engine::preview::Preview;
 use crate::base::ids::IdSpace;
-use crate::base::sentences::as_clause;
+use crate::base::sentences::{Sentences, as_clause};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
+use crate::domain::effect::{self, Effect, EffectKind};
 use crate::domain::objection::ObjectionCode;
-use crate::domain::objection::WarningKind;
+use crate::domain::objection::{Warning, WarningKind};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
@@ -127,23 +128,37 @@ fn prints_warnings(context: &Context<'_>) -> bool {
     context.console.layout().is_human_readable() || is_watched_step
 }
 
-/// Lists the warnings of the items that are, or would be, changed.
+/// Lists the warnings and risks of the items that are, or would be, changed.
 fn list_item_warnings(outcomes: &[ItemOutcome]) -> Vec<String> {
-    let changed = outcomes.iter().filter(|outcome| is_changed(outcome));
+    let changed = Vec::from_iter(outcomes.iter().filter(|outcome| is_changed(outcome)));
 
     // With a single item, there is no need to say which one is meant.
-    if outcomes.len() == 1 {
-        let warnings = changed.flat_map(|outcome| &outcome.warnings);
-        let warnings = warnings.filter(|warning| warning.is_listed());
-        return warnings.map(|it| it.about_one.to_string()).collect();
+    if let [only] = changed[..]
+        && outcomes.len() == 1
+    {
+        let warnings = only.warnings.iter().filter(|warning| warning.is_listed());
+        let risks = only.effects.iter().filter(|effect| effect.is_risk());
+        let warnings = warnings.map(|warning| warning.about_one.to_string());
+        return warnings
+            .chain(risks.map(|risk| risk.about_one.to_string()))
+            .collect();
     }
 
-    let total = changed.clone().count() as u64;
-    let mut warnings = ItemWarnings::default();
-    for outcome in changed {
-        warnings.add(&outcome.requested_id, &outcome.warnings);
+    let basis = CountBasis::Total(changed.len() as u64);
+    ItemSummary::of(changed).warning_lines(basis)
+}
+
+/// Lists the effects of several changed items, other than their risks.
+fn list_item_news(items: &[&ItemOutcome]) -> Vec<String> {
+    ItemSummary::of(items.iter().copied()).news_lines(CountBasis::Total(items.len() as u64))
+}
+
+/// Describes a single item. Its risks are left to the warnings.
+fn describe_item(item: &ItemOutcome) -> Sentences {
+    if item.effects.is_empty() {
+        return item.explanation.as_str().into();
     }
-    warnings.format_lines(total)
+    effect::describe_one(item.effects.iter().filter(|effect| !effect.is_risk()))
 }
 
 pub(super) fn print_item_warnings(console: &mut Console, outcomes: &[ItemOutcome]) {
@@ -245,13 +260,14 @@ impl<'a> ItemReport<'a> {
         let shows_screen = console.layout().shows_screen();
         abbreviate_ids(console, self.action, outcomes);
 
+        let news = self.without_previewed(outcomes);
         let write_result = if shows_screen {
-            console.show(&self.draw(outcomes))
+            console.show(&self.draw(&news, console.layout()))
         } else {
             self.emit(console, &reported)
         };
         if prints_warnings {
-            print_item_warnings(console, &self.without_previewed_warnings(outcomes));
+            print_item_warnings(console, &news);
         }
 
         if needs_totals_line(console.layout()) || write_result.is_err() {
@@ -279,40 +295,40 @@ impl<'a> ItemReport<'a> {
         Ok(to_conclusion(operation, tally))
     }
 
-    /// Removes the warnings that a prompt has shown. What happened while it was open remains, such
-    /// as a colleague's hold.
-    fn without_previewed_warnings(&self, outcomes: &[ItemOutcome]) -> Vec<ItemOutcome> {
+    /// Removes the warnings and effects that a prompt has shown. What happened while it was open
+    /// remains, such as a colleague's hold.
+    fn without_previewed(&self, outcomes: &[ItemOutcome]) -> Vec<ItemOutcome> {
         let mut outcomes = outcomes.to_vec();
         let Some(previewed) = self.previewed else {
             return outcomes;
         };
 
-        let shown: BTreeSet<(&str, &str)> = previewed
-            .iter()
-            .flat_map(|item| {
-                let id = item.requested_id.as_str();
-                item.warnings
-                    .iter()
-                    .map(move |warning| (id, warning.about_many.as_str()))
-            })
-            .collect();
-        for ItemOutcome {
-            requested_id,
-            warnings,
-            ..
-        } in &mut outcomes
-        {
-            // A runner doesn't know what its requester was shown.
-            warnings.retain(|warning| {
-                warning.kind == WarningKind::AcceptedLoss
-                    || !previewed.is_empty()
-                        && !shown.contains(&(requested_id, &warning.about_many))
-            });
+        // A runner doesn't know what its requester was shown, but that included all warnings.
+        let was_shown_elsewhere = previewed.is_empty();
+        let by_id = BTreeMap::from_iter(previewed.iter().map(|it| (&it.requested_id, it)));
+        let is_single = outcomes.len() == 1;
+        for outcome in &mut outcomes {
+            let shown = by_id.get(&outcome.requested_id);
+            let is_known_warning = |warning: &Warning| {
+                let mut shown = shown.into_iter().flat_map(|item| &item.warnings);
+                was_shown_elsewhere || shown.any(|it| it.about_many == warning.about_many)
+            };
+            let is_known_effect = |effect: &Effect| {
+                let mut shown = shown.into_iter().flat_map(|item| &item.effects);
+                let is_counted = !is_single && effect.kind != EffectKind::Detail;
+                (was_shown_elsewhere && effect.is_risk())
+                    || shown
+                        .any(|it| it == effect || is_counted && it.about_many == effect.about_many)
+            };
+
+            let warnings = &mut outcome.warnings;
+            warnings.retain(|it| it.kind == WarningKind::AcceptedLoss || !is_known_warning(it));
+            outcome.effects.retain(|it| !is_known_effect(it));
         }
         outcomes
     }
 
-    fn draw(&self, outcomes: &[ItemOutcome]) -> Screen {
+    fn draw(&self, outcomes: &[ItemOutcome], layout: &Layout) -> Screen {
         if let Some(screen) = &self.screen {
             return screen.clone();
         }
@@ -320,8 +336,7 @@ impl<'a> ItemReport<'a> {
         match self.stage {
             ReportStage::Preview => PreviewScreen::dry_run(self.action).draw_items(outcomes),
             ReportStage::Result => {
-                let previewed = self.previewed.map(Vec::as_slice).unwrap_or_default();
-                result_screen::draw_items(ActionWording::of(self.action), outcomes, previewed)
+                result_screen::draw_items(ActionWording::of(self.action), outcomes, layout)
             }
         }
     }
@@ -422,8 +437,8 @@ pub(super) fn report_run(
     let console = &mut *context.console;
     if prints_warnings {
         let is_known = |key: &str, count| console.has_shown(key, count);
-        let news = remarks.warnings.clone().without(is_known);
-        for line in news.format_lines(stored_tally.done) {
+        let news = remarks.summary.clone().without(is_known);
+        for line in news.warning_lines(CountBasis::Total(stored_tally.done)) {
             console.warn(&as_clause(&line));
         }
     }
@@ -482,7 +497,8 @@ pub fn draw_unchanged(action: &str, groups: &[ResultGroup]) -> Screen {
     if groups.is_empty() {
         return Screen::default();
     }
-    result_screen::draw_groups(ActionWording::of_recorded(action), &groups, None)
+    let wording = ActionWording::of_recorded(action);
+    result_screen::draw_groups(wording, &groups, None, &ItemSummary::default())
 }
 
 /// Prints grouped results. Their totals also go to standard error, if that is needed.
@@ -501,13 +517,14 @@ fn print_groups(
 
     let shows_screen = context.console.layout().is_default_for_people();
     let write_result = if shows_screen {
-        context.console.show(&result_screen::draw_groups(
-            ActionWording::of_recorded(action),
-            &groups,
-            remarks,
-        ))
+        let is_known = |key: &str, count| context.console.has_shown(key, count);
+        let news = remarks.map(|remarks| remarks.summary.clone().without(is_known));
+        let wording = ActionWording::of_recorded(action);
+        let screen =
+            result_screen::draw_groups(wording, &groups, remarks, &news.unwrap_or_default());
+        context.console.show(&screen)
     } else {
-        let warnings = remarks.map(|remarks| &remarks.warnings);
+        let warnings = remarks.map(|remarks| &remarks.summary);
         emit_groups(
             context,
             operation,
@@ -573,16 +590,17 @@ fn group_outcomes(outcomes: &[ItemOutcome]) -> Vec<ResultGroup> {
     let mut by_key = BTreeMap::new();
     for outcome in outcomes {
         let result = outcome.result.name();
+        let message = outcome.message();
         let group = by_key.entry((result, &outcome.code));
         let group = group.or_insert_with(|| ResultGroup {
             result: result.to_owned(),
             code: outcome.code.clone(),
             count: 0,
-            message: Some(outcome.message.clone()),
+            message: Some(message.clone()),
             is_shared: true,
         });
         group.count += 1;
-        group.is_shared &= group.message.as_ref() == Some(&outcome.message);
+        group.is_shared &= group.message.as_ref() == Some(&message);
     }
 
     let mut groups = Vec::from_iter(by_key.into_values());
@@ -596,7 +614,7 @@ fn emit_groups(
     action: &str,
     mut groups: Vec<ResultGroup>,
     tally: ItemTally,
-    warnings: Option<&ItemWarnings>,
+    warnings: Option<&ItemSummary>,
     more_fields: Summary,
 ) -> Result<()> {
     if context.console.layout().format == Format::Ids {
@@ -615,7 +633,7 @@ fn emit_groups(
     for (key, value) in tally.summary_fields() {
         summary.insert(key.to_owned(), value);
     }
-    let warnings = warnings.map_or(Value::Null, ItemWarnings::to_json);
+    let warnings = warnings.map_or(Value::Null, ItemSummary::warnings_to_json);
     summary.insert("warnings".to_owned(), warnings);
     summary.extend(more_fields);
 

@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 
 use super::causes::CauseSummary;
 use super::order;
-use super::wording::{ActionWording, about_each};
-use super::{abbreviate_ids, is_changed, list_item_warnings, should_list_items};
+use super::wording::ActionWording;
+use super::{
+    abbreviate_ids, describe_item, is_changed, list_item_news, list_item_warnings,
+    should_list_items,
+};
 use crate::base::sentences::{Sentences, as_clause, as_sentence, capitalize};
 use crate::changes::consent::approver::ApprovalNeed;
 use crate::changes::engine::preview::{ItemProspect, Preview, SkipReason, error_headline};
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
+use crate::domain::change::{ChangeAction, ItemOutcome};
 use crate::domain::error_activity::ActivitySummary;
 use crate::domain::objection::ObjectionCode;
 use crate::error::Result;
@@ -42,7 +45,7 @@ pub fn show_before_prompt(
         screen.gap().line(approval.describe());
     }
     console.show_before_prompt(&screen);
-    console.mark_as_shown(preview.warning_counts());
+    console.mark_as_shown(preview.summary_counts());
 }
 
 /// Shows why a change has nothing to ask about.
@@ -146,7 +149,7 @@ impl PreviewScreen {
         }
 
         let (details, skipped) = if lists_items {
-            let details = self.draw_ready_items(items, subjects);
+            let details = self.draw_ready_items(items, subjects, layout.wide);
             (details, self.draw_skipped_items(items, subjects))
         } else {
             let details = draw_members(preview, layout);
@@ -172,12 +175,12 @@ impl PreviewScreen {
         top
     }
 
-    /// Draws the previewed outcomes of items that have no type or error.
+    /// Draws the previewed outcomes of items that have no type or error, each with its own text.
     pub fn draw_items(self, items: &[ItemOutcome]) -> Screen {
         let subjects = ItemSubjects::new();
         let mut screen = self.begin_list(items, &subjects, &CauseSummary::default());
         screen
-            .append(self.draw_ready_items(items, &subjects))
+            .append(self.draw_ready_items(items, &subjects, true))
             .gap()
             .append(self.draw_skipped_items(items, &subjects));
         screen
@@ -256,32 +259,38 @@ impl PreviewScreen {
         }
     }
 
-    fn draw_ready_items(self, items: &[ItemOutcome], subjects: &ItemSubjects) -> Screen {
-        let details = |item: &ItemOutcome| -> Vec<Text> {
-            let subject = subjects.get(&item.requested_id);
-            let error = subject.and_then(error_headline);
-            let error = error.map(|error| Text::data(error).one_line());
-            let effect = Sentences::split(&item.message);
-            error
-                .into_iter()
-                .chain(effect.iter().map(Text::from))
-                .collect()
+    /// Lists the items. Several share the lines about their effects, unless `describes_each` is set.
+    fn draw_ready_items(
+        self,
+        items: &[ItemOutcome],
+        subjects: &ItemSubjects,
+        describes_each: bool,
+    ) -> Screen {
+        let error = |item: &ItemOutcome| {
+            let error = subjects.get(&item.requested_id).and_then(error_headline);
+            error.map(|error| Text::data(error).one_line())
         };
         let entry = |item: &ItemOutcome| {
-            if subjects.contains_key(&item.requested_id) {
-                Entry::marked(Mark::Bullet, self.name(item, subjects)).details(details(item))
+            let own_text = describes_each.then(|| item.message());
+            if own_text.is_some() && !subjects.contains_key(&item.requested_id) {
+                Entry::new(item.requested_id.as_str()).cell(item.message())
             } else {
-                Entry::new(item.requested_id.as_str()).cell(item.message.as_str())
+                let entry = Entry::marked(Mark::Bullet, self.name(item, subjects));
+                entry.details(error(item)).details(own_text)
             }
         };
 
         let ready: Vec<&ItemOutcome> = items.iter().filter(|item| is_changed(item)).collect();
         let mut screen = Screen::default();
         screen.indented(|list| {
-            match ready[..] {
-                [only] => list.lines(details(only)),
-                _ => list.entries(ready.iter().copied().map(entry)),
-            };
+            if let [only] = ready[..] {
+                list.lines(error(only)).lines(describe_item(only).iter());
+            } else {
+                list.entries(ready.iter().copied().map(entry));
+                if !describes_each {
+                    list.lines(list_item_news(&ready));
+                }
+            }
         });
         screen
     }
@@ -292,7 +301,7 @@ impl PreviewScreen {
                 Some(_) => format!("Skipping {}.", self.name(item, subjects)),
                 None => format!("Skipping {}.", item.requested_id),
             };
-            Entry::marked(Mark::Warning, sentence).details(Sentences::split(&item.message).iter())
+            Entry::marked(Mark::Warning, sentence).details(describe_item(item).iter())
         };
 
         let mut screen = Screen::default();
@@ -354,6 +363,7 @@ impl PreviewScreen {
                     .drain(MAX_REASONS - 1..)
                     .map(|reason| reason.count)
                     .sum(),
+                ids: Vec::new(),
                 sentences: vec![
                     "They have other reasons, which --dry-run --wide shows.".to_owned(),
                 ],
@@ -370,7 +380,7 @@ impl PreviewScreen {
     }
 }
 
-/// Describes the items by their types, their errors and the effect that they share.
+/// Describes the items by their types, their errors and the effects on them.
 fn draw_members(preview: &Preview, layout: &Layout) -> Screen {
     let mut screen = Screen::default();
     if preview.expected_counts().changed() == 0 && !preview.is_estimated() {
@@ -379,7 +389,7 @@ fn draw_members(preview: &Preview, layout: &Layout) -> Screen {
 
     screen.indented(|summary| {
         summary.entries(describe_members(preview, layout.abridged_length()));
-        summary.lines(describe_shared_effects(preview));
+        summary.lines(preview.news_lines());
         if preview.canary_size > 0 {
             summary.line(format!("A canary of {} runs first.", preview.canary_size));
         }
@@ -464,28 +474,4 @@ fn describe_members(preview: &Preview, max_lines: usize) -> Vec<Entry> {
     .into_iter()
     .flatten()
     .collect()
-}
-
-/// Says what is true of every item that would be changed, if all of those are known.
-fn describe_shared_effects(preview: &Preview) -> Option<String> {
-    if preview.items.len() as u64 != preview.member_count {
-        return None;
-    }
-
-    let ready = preview
-        .items
-        .iter()
-        .filter(|item| item.result == ItemResult::Done);
-    let effects: Vec<Sentences> = ready.map(|item| Sentences::split(&item.message)).collect();
-    let is_shared = |sentence: &&str| {
-        let contains = |effect: &Sentences| effect.iter().any(|other| other == *sentence);
-        effects.iter().all(contains)
-    };
-
-    let candidates = effects.first().into_iter().flat_map(Sentences::iter);
-    let shared = Sentences::from_iter(candidates.filter(is_shared)).to_string();
-
-    (!shared.is_empty()).then(|| {
-        about_each(&shared).unwrap_or_else(|| format!("The same applies to each one. {shared}"))
-    })
 }

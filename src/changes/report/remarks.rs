@@ -1,13 +1,14 @@
 //! What a run has to say about its items, beyond the counts in the audit log.
 
-use super::warnings::ItemWarnings;
+use super::summary::ItemSummary;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::changes::engine::preview::SkipReasons;
 use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::objection::Warning;
 
 #[derive(Debug, Default)]
 pub struct RunRemarks {
-    pub warnings: ItemWarnings,
+    pub summary: ItemSummary,
     pub skips: SkipReasons,
     /// How many items this run has changed, apart from those that it has handed to the service.
     pub done_count: u64,
@@ -16,11 +17,14 @@ pub struct RunRemarks {
 
 impl RunRemarks {
     pub fn from_outcomes(outcomes: &[ItemOutcome]) -> Self {
-        let mut remarks = Self {
-            warnings: ItemWarnings::from_outcomes(outcomes),
-            ..Self::default()
-        };
+        let mut remarks = Self::default();
         for outcome in outcomes {
+            if outcome.result == ItemResult::Done {
+                let followers = follower_warnings(outcome);
+                let warnings = followers.iter().chain(&outcome.warnings);
+                let id = &outcome.requested_id;
+                remarks.summary.add(id, warnings, &outcome.effects);
+            }
             match outcome.result {
                 _ if outcome.code.as_deref() == Some(HANDED_OVER) => remarks.handed_over_count += 1,
                 ItemResult::Done => remarks.done_count += 1,
@@ -32,9 +36,28 @@ impl RunRemarks {
     }
 
     pub fn merge(&mut self, other: Self) {
-        self.warnings.merge(other.warnings);
+        self.summary.merge(other.summary);
         self.skips.merge(other.skips);
         self.done_count += other.done_count;
         self.handed_over_count += other.handed_over_count;
     }
+}
+
+/// These are for scripts, whose summary has no effects other than risks.
+fn follower_warnings(outcome: &ItemOutcome) -> Vec<Warning> {
+    let warnings = [
+        (
+            "followers_set_aside",
+            "Blocked messages of its stream were set aside, so that other streams keep running.",
+        ),
+        (
+            "followers_returned",
+            "The messages of its stream that were set aside have returned, in their order.",
+        ),
+    ];
+    warnings
+        .into_iter()
+        .filter(|(field, _)| outcome.after.get(field).is_some())
+        .map(|(_, text)| Warning::general(text).minor())
+        .collect()
 }

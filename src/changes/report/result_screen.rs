@@ -2,14 +2,16 @@
 
 use super::preview_screen::reason_entry;
 use super::remarks::RunRemarks;
-use super::wording::{ActionWording, about_each};
+use super::summary::{CountBasis, ItemSummary};
+use super::wording::ActionWording;
+use super::{describe_item, list_item_news};
 use crate::base::sentences::Sentences;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::changes::engine::preview::SkipReasons;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::objection::ObjectionCode;
 use crate::domain::objection::{find_suggested_flag, with_flag};
-use crate::output::format::{Entry, Mark, Screen, Text, Tone};
+use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
 use crate::store::operator::bulk::ResultGroup;
 
 /// The sections of a result, in the order in which they are shown.
@@ -63,25 +65,14 @@ impl ResultSection {
     }
 }
 
-/// Draws the result of each item. What `previewed` has already said about an item isn't repeated.
+/// Draws the results of a few items, and names them.
 pub(super) fn draw_items(
     wording: ActionWording,
     outcomes: &[ItemOutcome],
-    previewed: &[ItemOutcome],
+    layout: &Layout,
 ) -> Screen {
     let mut screen = begin(wording, outcomes.is_empty());
     for &section in ResultSection::ALL {
-        let news = |item: &ItemOutcome| -> Sentences {
-            let preview = previewed
-                .iter()
-                .find(|preview| section.is_change() && preview.requested_id == item.requested_id);
-            let is_new =
-                |sentence: &&str| preview.is_none_or(|known| !known.message.contains(sentence));
-            Sentences::split(&item.message)
-                .iter()
-                .filter(is_new)
-                .collect()
-        };
         let items: Vec<&ItemOutcome> = outcomes
             .iter()
             .filter(|item| ResultSection::of(item.result.name(), item.code.as_deref()) == section)
@@ -92,42 +83,57 @@ pub(super) fn draw_items(
             [only] => {
                 section.begin(&mut screen, wording, &wording.name(only));
                 screen.indented(|details| {
-                    details.lines(news(only).iter());
+                    details.lines(describe_item(only).iter());
                 });
             }
             _ => {
                 section.begin(&mut screen, wording, &wording.count(items.len() as u64));
-                let news = Vec::from_iter(items.iter().map(|item| news(item).to_string()));
-                let ids = items.iter().map(|item| item.requested_id.as_str());
-                let entries = match &news[..] {
-                    [first, ..] if !first.is_empty() && news.iter().all(|it| it == first) => {
-                        let ids = Vec::from_iter(ids).join(", ");
-                        let shared = about_each(first).unwrap_or_else(|| first.clone());
-                        vec![Entry::new(Text::muted(ids)), Entry::new(shared.as_str())]
-                    }
-                    _ => ids
-                        .zip(&news)
-                        .filter(|(_, news)| !news.is_empty())
-                        .map(|(id, news)| Entry::new(Text::muted(id)).cell(news.as_str()))
-                        .collect(),
-                };
-                screen.indented(|details| {
-                    details.entries(entries);
-                });
+                screen.indented(|details| draw_several(details, &items, layout.wide));
             }
         }
     }
     screen
 }
 
+/// Says each fact about the items once. With `--wide`, each item has its own line instead.
+fn draw_several(screen: &mut Screen, items: &[&ItemOutcome], is_wide: bool) {
+    let join_ids = |items: &[&ItemOutcome]| {
+        let ids = Vec::from_iter(items.iter().map(|item| item.requested_id.as_str()));
+        Text::muted(ids.join(", "))
+    };
+    let is_shared = |item: &&ItemOutcome| item.explanation == items[0].explanation;
+
+    if !is_wide && items.iter().all(|item| !item.objections.is_empty()) {
+        let mut skips = SkipReasons::default();
+        for item in items {
+            skips.add_outcome(item);
+        }
+        // Several ids leave no room beside them, so their reason goes below.
+        for reason in skips.list() {
+            let ids = Entry::new(Text::muted(reason.ids.join(", ")));
+            screen.entries([match &reason.sentences[..] {
+                [own] if reason.count == 1 => ids.cell(own.as_str()),
+                sentences => ids.details(sentences.iter().map(String::as_str)),
+            }]);
+        }
+    } else if !is_wide && items.iter().all(is_shared) {
+        screen.line(join_ids(items)).lines(list_item_news(items));
+        screen.lines(Sentences::from(items[0].explanation.as_str()).iter());
+    } else {
+        let entry = |item: &&ItemOutcome| Entry::new(join_ids(&[item])).cell(item.message());
+        screen.entries(items.iter().map(entry));
+    }
+}
+
 /// Draws the results of many items, with a line for each reason why some were not changed.
 ///
 /// The groups cover the whole operation. `run` says which changes are those of this run, and has
-/// more exact reasons for its skips.
+/// more exact reasons for its skips. `news` has the effects that no prompt has shown.
 pub(super) fn draw_groups(
     wording: ActionWording,
     groups: &[ResultGroup],
     run: Option<&RunRemarks>,
+    news: &ItemSummary,
 ) -> Screen {
     let groups_in = |section| {
         let is_in = move |group: &&ResultGroup| {
@@ -137,9 +143,14 @@ pub(super) fn draw_groups(
     };
     let total_of = |section| -> u64 { groups_in(section).map(|it| it.count.unsigned_abs()).sum() };
 
+    let own_count = run.map_or(0, |run| run.done_count + run.handed_over_count);
+    let last_change = match run {
+        Some(run) if run.handed_over_count > 0 => ResultSection::HandedOver,
+        _ => ResultSection::Done,
+    };
+
     let mut screen = begin(wording, groups.is_empty());
-    if let Some(run) = run {
-        let own_count = run.done_count + run.handed_over_count;
+    if run.is_some() {
         let total = total_of(ResultSection::Done) + total_of(ResultSection::HandedOver);
         if total > own_count {
             let others = wording.count(total - own_count);
@@ -161,7 +172,11 @@ pub(super) fn draw_groups(
         }
 
         section.begin(&mut screen, wording, &wording.count(count));
-        if !section.is_change() {
+        if section == last_change {
+            screen.indented(|details| {
+                details.lines(news.news_lines(CountBasis::Total(own_count)));
+            });
+        } else if !section.is_change() {
             let is_complete = |skips: &&SkipReasons| {
                 section == ResultSection::Skipped && skips.item_count() == count
             };

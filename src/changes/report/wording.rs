@@ -276,8 +276,3 @@ impl ActionWording {
         format!("{} {items}{}.", self.past, self.ending)
     }
 }
-
-/// Gives a sentence about one item a subject that stands for several, if its subject is "It".
-pub(super) fn about_each(sentence: &str) -> Option<String> {
-    Some(format!("Each one {}", sentence.strip_prefix("It ")?))
-}

@@ -4,10 +4,10 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::error::Result;
 use crate::store::operator::erasure::{self, StreamLeftovers};
@@ -85,7 +85,10 @@ impl Verb for EraseStreamVerb {
             let dead_letters = dead_letter_counts.get(stream).copied().unwrap_or_default();
             let saved_rows = saved_row_counts.get(stream).copied().unwrap_or_default();
             let after = json!({"dead_letters": dead_letters, "saved_rows": saved_rows});
-            done(item, describe_effect(dead_letters, saved_rows), after)
+            ItemOutcome {
+                effects: vec![describe_effect(dead_letters, saved_rows)],
+                ..done(item, after)
+            }
         };
 
         Ok(items.iter().map(outcome).collect())
@@ -108,7 +111,7 @@ fn plan_stream(
         }),
         warnings: Vec::new(),
         objections: Vec::new(),
-        effect: Sentences::default(),
+        effects: Vec::new(),
         facts: Some(()),
     };
 
@@ -120,7 +123,10 @@ fn plan_stream(
         return item;
     };
 
-    item.effect = describe_effect(leftovers.dead_letters, leftovers.saved_rows);
+    item.effects = vec![describe_effect(
+        leftovers.dead_letters,
+        leftovers.saved_rows,
+    )];
     if leftovers.dead_letters == 0 && leftovers.saved_rows == 0 {
         let message = "the stream has nothing left to erase";
         item.objections
@@ -131,11 +137,11 @@ fn plan_stream(
     item
 }
 
-fn describe_effect(dead_letters: i64, saved_rows: i64) -> Sentences {
-    format!(
-        "This deletes {} and {}.",
-        counted(dead_letters, "dead letter", "dead letters"),
-        counted(saved_rows, "saved row", "saved rows")
+fn describe_effect(dead_letters: i64, saved_rows: i64) -> Effect {
+    let dead_letters = counted(dead_letters, "dead letter", "dead letters");
+    let saved_rows = counted(saved_rows, "saved row", "saved rows");
+    Effect::risk(
+        format!("This deletes {dead_letters} and {saved_rows}."),
+        "This deletes their dead letters and saved rows.",
     )
-    .into()
 }

@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::finding::InvariantFinding;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::error::Result;
@@ -99,11 +100,13 @@ impl ResolveFindingVerb {
             }),
             objections,
             warnings,
-            effect: format!(
-                "The finding of {} for {} reopens only if it changes.",
-                finding.invariant, finding.key
-            )
-            .into(),
+            effects: vec![Effect::new(
+                format!(
+                    "The finding of {} for {} reopens only if it changes.",
+                    finding.invariant, finding.key
+                ),
+                "They reopen only if they change.",
+            )],
             facts: Some(finding.clone()),
         }
     }
@@ -206,7 +209,7 @@ impl Verb for ResolveFindingVerb {
                     "digest": finding.digest,
                     "evidence": self.evidence,
                 });
-                done(item, item.effect.clone(), after)
+                done(item, after)
             }
             _ => moved(item),
         });

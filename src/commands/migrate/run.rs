@@ -48,7 +48,7 @@ impl MigrateRunArgs {
                 .console
                 .note("The whizbang_operator schema is up to date.");
             // The note has said it all, so there is nothing to draw.
-            change = change.without_reason().screen(Screen::default());
+            change = change.screen(Screen::default());
             Ok(())
         } else {
             check_preconditions(context, &status, planned.len() as u64, self.change.expect).await

@@ -84,14 +84,17 @@ impl OperationDecideArgs {
             && !self.change.yes
             && !self.change.dry_run;
 
-        // Previewing the items takes time, so it is done only for someone who has yet to decide.
-        let preview = if will_prompt || self.change.dry_run {
+        // Previewing the items takes time, so it is done only for someone who has yet to decide, or
+        // who would otherwise approve without seeing any risk, as in a plan that a script has made.
+        let options: PlanOptions = recorded::parse_options(&operation.parameters)?;
+        let lacks_risks = decision == ApprovalDecision::Approved && options.warnings.is_empty();
+        let preview = if will_prompt || self.change.dry_run || lacks_risks {
             let items = remaining::draw(context, self.id, &operation, PreviewScreen::dry_run).await;
             items.map(|items| items.screen)
         } else {
             remaining::draw_repair(&operation, context.console.layout())
         };
-        let mut plan = draw_plan(context, self.id, &operation, preview)?;
+        let mut plan = draw_plan(context, self.id, &operation, &options, preview);
         let mut saga = None;
         if let Some(repair) = remaining::repair_to_make(&operation) {
             let found = find_planned_saga(context, &repair).await;
@@ -125,9 +128,9 @@ fn draw_plan(
     context: &Context<'_>,
     id: Uuid,
     operation: &OperationProgress,
+    options: &PlanOptions,
     preview: Option<Screen>,
-) -> Result<Screen> {
-    let options: PlanOptions = recorded::parse_options(&operation.parameters)?;
+) -> Screen {
     let has_preview = preview.is_some();
 
     let mut plan = screen::draw_plan(id, operation, preview, context.console.layout());
@@ -136,7 +139,7 @@ fn draw_plan(
         let warnings = warnings.map(|warning| format!("when planned: {warning}"));
         plan.gap().append(draw_warnings(warnings));
     }
-    Ok(plan)
+    plan
 }
 
 /// Warns if the facts in the plan of a repair are not, or may not be, the current ones.

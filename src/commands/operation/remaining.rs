@@ -48,7 +48,7 @@ pub(super) async fn draw(
     match read_preview(context, id, action, operation).await {
         Ok(preview) => {
             let console = &mut *context.console;
-            console.mark_as_shown(preview.warning_counts());
+            console.mark_as_shown(preview.summary_counts());
             Some(RemainingItems {
                 screen: style(action).draw(&preview, console.layout()),
                 are_all_skipped: preview.member_count > 0 && preview.ready_if_confirmed() == 0,

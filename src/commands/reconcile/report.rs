@@ -326,7 +326,7 @@ fn answer_names(case: &SagaCase) -> Vec<String> {
 /// Describes the repair's outcome or, if there was none, the problems and the probes' answers.
 fn describe_case(case: &SagaCase) -> String {
     if let Some(repaired) = &case.repair_report {
-        return repaired.outcome.message.clone();
+        return repaired.outcome.message();
     }
 
     let sentences = [

@@ -153,7 +153,7 @@ fn summarize(standing: CaseStanding, effect: Option<&str>, cases: &[&SagaCase]) 
         {
             None
         }
-        Some(report) => Some(as_sentence(&report.outcome.message)),
+        Some(report) => Some(as_sentence(&report.outcome.message())),
         None => case.why_not_repaired(),
     };
 
@@ -268,7 +268,7 @@ fn explain(standing: CaseStanding, case: &SagaCase) -> Vec<Text> {
     let others: Vec<String> = match (standing, &case.repair_report) {
         (CaseStanding::Repaired(_), _) => return Vec::new(),
         (CaseStanding::Confirmable | CaseStanding::Proposed(_), _) => Vec::new(),
-        (_, Some(report)) => vec![as_sentence(&report.outcome.message)],
+        (_, Some(report)) => vec![as_sentence(&report.outcome.message())],
         (_, None) => {
             let sentences = [case.describe_answers(), case.why_not_repaired()];
             sentences.into_iter().flatten().collect()

@@ -478,17 +478,10 @@ fn to_item_outcome(report: &StepReport) -> ItemOutcome {
         StepResult::NotRun => (ItemResult::Pending, Some("not-run")),
     };
 
+    let explanation = report.message.as_ref().unwrap_or(&report.command);
     ItemOutcome {
-        requested_id: report.name.clone(),
-        target: None,
-        result,
         code: code.map(str::to_owned),
-        message: report
-            .message
-            .clone()
-            .unwrap_or_else(|| report.command.clone()),
-        objections: Vec::new(),
-        warnings: Vec::new(),
         after: report.to_audit_json(),
+        ..ItemOutcome::new(&report.name, result, explanation)
     }
 }

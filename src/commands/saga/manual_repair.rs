@@ -335,7 +335,7 @@ async fn finish(
 ) -> Result<Conclusion> {
     let id = report.operation_id;
     if report.is_open && report.outcome.result == ItemResult::Skipped {
-        let message = format!("nothing was changed: {}", report.outcome.message);
+        let message = format!("nothing was changed: {}", report.outcome.message());
         let mut error = Error::conflict(message).hint(format!(
             "the operation stays open, so you can try again later. To cancel it, run {}",
             command!("operation cancel {id}")

@@ -766,10 +766,10 @@ impl RemedyInputs<'_> {
 
         let frees_others = self.freed_count() != Some(0);
         let purpose = match (is_given_up, frees_others) {
-            (true, true) => "give it up to free the others",
+            (true, true) => "give it up, and let the others run",
             (true, false) => "give it up",
             _ if self.keeps_failing() => "dead-letter it if only this stream fails",
-            (false, true) => "dead-letter it to free the others",
+            (false, true) => "dead-letter it, and let the others run",
             (false, false) => "move it to the dead letters",
         };
 

@@ -225,7 +225,7 @@ impl fmt::Display for SuggestedFlags {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Warning {
     pub about_one: Sentences,
-    pub about_many: String,
+    pub about_many: Sentences,
     pub kind: WarningKind,
 }
 
@@ -247,7 +247,7 @@ pub enum WarningKind {
 }
 
 impl Warning {
-    pub fn new(about_one: impl Into<Sentences>, about_many: impl Into<String>) -> Self {
+    pub fn new(about_one: impl Into<Sentences>, about_many: impl Into<Sentences>) -> Self {
         Self {
             about_one: about_one.into(),
             about_many: about_many.into(),

@@ -200,14 +200,10 @@ fn build_outcome(task: &RepairTask<'_>, key: &RepairKey, attempted: &AttemptResu
     }
 
     ItemOutcome {
-        requested_id: key.saga_id.clone(),
-        target: None,
-        result,
         code,
-        message,
-        objections: Vec::new(),
         warnings: attempted.warnings(),
         after: json!(build_record(task, key, attempted)),
+        ..ItemOutcome::new(&key.saga_id, result, message)
     }
 }
 

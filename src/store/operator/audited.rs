@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use serde_json::Value;
 use uuid::Uuid;
 
 use super::bulk::{self, SavedPlan};
@@ -281,14 +280,8 @@ impl Store {
         operations::start(&mut tx, spec).await?;
 
         let failed_outcome = |requested_id: &String| ItemOutcome {
-            requested_id: requested_id.clone(),
-            target: None,
-            result: ItemResult::Failed,
             code: Some("operation-failed".to_owned()),
-            message: error.to_string(),
-            objections: Vec::new(),
-            warnings: Vec::new(),
-            after: Value::Null,
+            ..ItemOutcome::new(requested_id, ItemResult::Failed, error.to_string())
         };
         let outcomes: Vec<ItemOutcome> = spec.requested_ids.iter().map(failed_outcome).collect();
         operations::settle(

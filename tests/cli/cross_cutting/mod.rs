@@ -39,6 +39,7 @@ mod reconcile_limit;
 mod redaction;
 pub mod rerun;
 mod result_check;
+mod risks;
 mod roles;
 mod round_trips;
 mod scripts;

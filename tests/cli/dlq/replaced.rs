@@ -173,3 +173,20 @@ async fn a_replaced_dead_letter_that_an_operator_holds_again_is_on_hold(db: Test
 
     assert_eq!(list(&db, "on-hold"), [replaced]);
 }
+
+#[suite::test(any_era(S, EPlus))]
+async fn giving_up_a_replaced_dead_letter_warns_only_if_the_newer_one_stays(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [message] = Message::events();
+    let TwoDeaths {
+        replaced,
+        successor,
+    } = die_twice(&db, &mut worker, &message).await;
+
+    let names_successor = |selection: &str| {
+        let preview = run(&db, &["dlq", "give-up", selection, "--dry-run"]).expect_status(0);
+        preview.stderr.contains(&successor.to_string())
+    };
+    assert!(names_successor(&replaced.to_string()));
+    assert!(!names_successor("--all"));
+}

@@ -130,7 +130,7 @@ async fn a_dry_run_without_a_trial_still_checks_the_grants(db: TestDatabase) {
         let park = dry_run(&db, &format!("park {head}")).env("WHIZBANG_DATABASE_URL", &url);
         let output = park.run().expect_status(0);
 
-        let refusal = "The real run would be refused";
+        let refusal = "The real run would fail";
         assert!(output.stderr.contains(refusal), "{privilege}: {output:?}");
     }
 }

@@ -103,7 +103,7 @@ impl Preview {
             .filter(|item| item.result == ItemResult::Done)
             .take(MAX_SAMPLES);
         for item in samples {
-            let text = format!("{}: {}", item.requested_id, item.message);
+            let text = format!("{}: {}", item.requested_id, item.message());
             groups.push(PlanGroup::new("sample", text, 1));
         }
         groups
@@ -120,7 +120,7 @@ impl Preview {
         for (text, count) in self.status_counts.iter().chain(common_warnings) {
             groups.push(PlanGroup::new("warning", text, count.unsigned_abs()));
         }
-        for (count, text) in self.warnings.top_kinds() {
+        for (count, text) in self.summary.top_warnings() {
             groups.push(PlanGroup::new("warning", text, count).with_lower_bound(at_least));
         }
         groups

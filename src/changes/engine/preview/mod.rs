@@ -28,7 +28,7 @@ use super::trial::Trial;
 use crate::changes::ConfiguredGuards;
 use crate::changes::consent::requirements::RunRequirements;
 use crate::changes::engine::any_verb::{AnyVerb, BatchPreview, BatchTerms, PreviewState};
-use crate::changes::report::warnings::ItemWarnings;
+use crate::changes::report::summary::{CountBasis, ItemSummary};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemRow, PlannedItem};
 use crate::domain::judgement::Judge;
 use crate::domain::objection::{Objection, Warning, WarningKind};
@@ -80,7 +80,7 @@ pub struct Preview {
     /// Warnings that are counted over all members, regardless of objections.
     frequent_arrivals: Option<(String, i64)>,
     old_instances: Option<(String, i64)>,
-    warnings: ItemWarnings,
+    summary: ItemSummary,
     /// The items that the operator can include at the prompt.
     pub offer: RiskOffer,
     /// The tables of the items that are ready.
@@ -436,7 +436,7 @@ impl Preview {
             && failure.result != ItemResult::Done
         {
             let code = failure.code.as_deref().unwrap_or_default();
-            let reason = format!("{code}: {}", failure.message);
+            let reason = format!("{code}: {}", failure.message());
             *self.trial_failures.entry(reason).or_default() += 1;
             self.skips.add_outcome(failure);
             return failure.clone();
@@ -453,7 +453,7 @@ impl Preview {
         self.add_changed_item(item, overrides, outcome)
     }
 
-    /// Previews the outcome of an item that would be changed, and counts its warnings.
+    /// Previews the outcome of an item that would be changed, and counts its warnings and effects.
     fn add_changed_item(
         &mut self,
         item: &PlannedItem<()>,
@@ -468,13 +468,19 @@ impl Preview {
             .map(Objection::to_warning)
             .filter(|warning| !item.warnings.iter().any(|it| it.reads_like(warning)))
             .collect();
-        self.warnings
-            .add(item.requested_id, item.warnings.iter().chain(&overridden));
 
         let mut outcome = match known_outcome {
             Some(outcome) => outcome.clone(),
-            None => done(item, item.effect.clone(), serde_json::Value::Null),
+            None => done(item, serde_json::Value::Null),
         };
+
+        // A plan's digest covers its risks, so they must be the same with and without a trial.
+        let risks = item.effects.iter().filter(|effect| effect.is_risk());
+        let news = outcome.effects.iter().filter(|effect| !effect.is_risk());
+        let warnings = item.warnings.iter().chain(&overridden);
+        self.summary
+            .add(&outcome.requested_id, warnings, news.chain(risks));
+
         outcome.warnings.extend(overridden);
         outcome
     }
@@ -501,22 +507,30 @@ impl Preview {
             *self.objections.entry(key).or_default() += 1;
         }
         if !objections.is_empty() {
-            self.skips.add(&without_consequences(objections));
+            self.skips
+                .add(item.requested_id, &without_consequences(objections));
         }
     }
 
     pub fn foremost_warnings(&self) -> Vec<String> {
-        self.warnings.foremost()
+        self.summary.foremost_warnings()
     }
 
-    /// Lists the warnings, the most frequent first.
-    pub fn warning_lines(&self) -> Vec<String> {
-        let of_items = if self.is_estimated() {
-            let scale = self.member_count as f64 / self.checked_count as f64;
-            self.warnings.format_estimates(scale)
+    fn count_basis(&self) -> CountBasis {
+        if self.is_estimated() {
+            CountBasis::Sample(self.member_count as f64 / self.checked_count as f64)
         } else {
-            self.warnings.format_lines(self.ready_if_confirmed())
-        };
+            CountBasis::Total(self.ready_if_confirmed())
+        }
+    }
+
+    /// Lists the effects that are no risks.
+    pub fn news_lines(&self) -> Vec<String> {
+        self.summary.news_lines(self.count_basis())
+    }
+
+    /// Lists the risks and the warnings.
+    pub fn warning_lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         // Each checked item has its own warning about frequent arrivals, but a sample can miss one.
         if !self.covers_all_members()
@@ -527,7 +541,7 @@ impl Preview {
         if let Some((warning, _)) = &self.old_instances {
             lines.push(warning.clone());
         }
-        lines.extend(of_items);
+        lines.extend(self.summary.warning_lines(self.count_basis()));
         lines
     }
 
@@ -537,9 +551,10 @@ impl Preview {
         overridden.any(|(_, flag)| [ALLOW_UNKNOWN_ORDER, ALLOW_OUT_OF_ORDER].contains(flag))
     }
 
-    /// The key of each kind of warning, and how many items it covers. An estimate covers all.
-    pub fn warning_counts(&self) -> impl Iterator<Item = (String, u64)> {
-        let counts = self.warnings.counts();
+    /// The key of each kind of warning or effect, and how many items it covers. An estimate covers
+    /// all.
+    pub fn summary_counts(&self) -> impl Iterator<Item = (String, u64)> {
+        let counts = self.summary.counts();
         counts.map(|(key, count)| (key, if self.is_estimated() { u64::MAX } else { count }))
     }
 

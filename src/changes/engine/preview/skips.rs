@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use crate::base::sentences::Sentences;
+use crate::changes::report::MAX_LISTED_ITEMS;
 use crate::domain::change::ItemOutcome;
 use crate::domain::objection::{Objection, ObjectionCode, SuggestedFlag, with_flag};
 
@@ -19,6 +20,8 @@ pub struct SkipReasons {
 #[derive(Debug)]
 struct SkippedItems {
     count: u64,
+    /// The first ids.
+    ids: Vec<String>,
     /// The reasons of the first item.
     about_one: Sentences,
     /// Whether those say something that the sentences about many items lack.
@@ -31,11 +34,12 @@ struct SkippedItems {
 /// Why some items would be skipped.
 pub struct SkipReason {
     pub count: u64,
+    pub ids: Vec<String>,
     pub sentences: Vec<String>,
 }
 
 impl SkipReasons {
-    pub(super) fn add(&mut self, objections: &[&Objection]) {
+    pub(super) fn add(&mut self, id: impl ToString, objections: &[&Objection]) {
         let mut objections = objections.to_vec();
         objections.dedup_by_key(|objection| objection.about_many);
 
@@ -47,6 +51,7 @@ impl SkipReasons {
             }
             SkippedItems {
                 count: 0,
+                ids: Vec::new(),
                 about_one,
                 needs_details: objections.iter().any(|known| known.code.needs_details()),
                 flags: vec![None; objections.len()],
@@ -57,6 +62,9 @@ impl SkipReasons {
         });
 
         group.count += 1;
+        if group.ids.len() < MAX_LISTED_ITEMS {
+            group.ids.push(id.to_string());
+        }
         for (flag, objection) in group.flags.iter_mut().zip(objections) {
             *flag = objection.suggested_flag.max(*flag);
         }
@@ -64,12 +72,13 @@ impl SkipReasons {
 
     /// Counts an item that was not changed. It may have had no objection.
     pub fn add_outcome(&mut self, outcome: &ItemOutcome) {
+        let id = &outcome.requested_id;
         if outcome.objections.is_empty() {
             let code = outcome.objection_code();
             let code = code.unwrap_or(ObjectionCode::ServerRefused);
-            self.add(&[&Objection::new(code, outcome.message.as_str())]);
+            self.add(id, &[&Objection::new(code, outcome.message())]);
         } else {
-            self.add(&Vec::from_iter(&outcome.objections));
+            self.add(id, &Vec::from_iter(&outcome.objections));
         }
     }
 
@@ -112,6 +121,7 @@ impl SkipReasons {
             .iter()
             .map(|(about_many, items)| SkipReason {
                 count: items.count,
+                ids: items.ids.clone(),
                 sentences: describe(items, about_many),
             })
             .collect();

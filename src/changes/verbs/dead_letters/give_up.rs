@@ -1,11 +1,14 @@
 //! The rules of `dlq give-up`, which marks dead letters as never to be retried.
 
+use std::collections::BTreeSet;
+
 use super::NoteAuthor;
 use super::purge::OwnerGuard;
 use super::rule::DeadLetterRule;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::{handover, other_incarnations};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::postponement::ChangeEffect;
@@ -64,7 +67,7 @@ impl DeadLetterRule for GiveUpVerb {
                 item.objections.extend(objection);
             }
         }
-        other_incarnations::warn(tx, &mut planned).await?;
+        let with_other_letters = other_incarnations::warn(tx, &mut planned).await?;
 
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
@@ -92,18 +95,50 @@ impl DeadLetterRule for GiveUpVerb {
                     .retain(|objection| objection.code != ObjectionCode::InQueue);
             }
 
-            item.effect = match letter.replaced_by {
-                Some(_) => "This doesn't stop its message, which has a newer dead letter.".into(),
-                None if is_detached => {
+            item.effects.push(match letter.replaced_by {
+                // That depends on the other items.
+                Some(_) => continue,
+                None if is_detached => Effect::risk(
                     "This only closes the dead letter. If its message is in a queue, it still \
-                     runs."
-                        .into()
+                     runs.",
+                    "This only closes the dead letters. If their messages are in a queue, they \
+                     still run.",
+                ),
+                None if with_other_letters.contains(&letter.dead_letter_id) => {
+                    Effect::detail("Only this dead letter is closed.")
                 }
-                None => "Its message will never be retried.".into(),
-            };
+                None => never_retried(),
+            });
         }
 
         Ok(planned)
+    }
+
+    fn add_batch_notes(
+        &self,
+        planned: &mut [PlannedItem<ResolvedLetter>],
+        overrides: &[&'static str],
+    ) {
+        let ready = planned.iter().filter(|item| item.is_ready(overrides));
+        let given_up = BTreeSet::from_iter(ready.filter_map(PlannedItem::dead_letter_id));
+
+        for item in planned {
+            let Some(successor) = item.facts.as_ref().and_then(|it| it.letter.replaced_by) else {
+                continue;
+            };
+            item.effects.push(if given_up.contains(&successor) {
+                never_retried()
+            } else {
+                // The newer one may still be in another batch of the same change.
+                Effect::risk(
+                    format!(
+                        "Its message is stopped only if its newer dead letter, {successor}, is \
+                         given up too."
+                    ),
+                    "Their messages are stopped only if their newer dead letters are given up too.",
+                )
+            });
+        }
     }
 
     async fn apply(
@@ -116,4 +151,11 @@ impl DeadLetterRule for GiveUpVerb {
         let note = self.author.to_note(tx);
         dead_letters::apply_decision(tx, items, decision, disposition, &note, |_| None).await
     }
+}
+
+fn never_retried() -> Effect {
+    Effect::risk(
+        "Its message will never be retried.",
+        "Their messages will never be retried.",
+    )
 }

@@ -11,6 +11,7 @@ use crate::changes::verbs::guards::other_incarnations;
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::{ChangeEffect, PostponementKind};
@@ -120,11 +121,22 @@ impl DeadLetterRule for HoldVerb {
         let may_end_at_restart =
             self.options.until_deploy && !stays_held && !is_generation_known(tx).await?;
         let effect = if !self.options.until_deploy {
-            "It stays on hold until an operator decides, even after a deploy."
+            Effect::new(
+                "It stays on hold until an operator decides, even after a deploy.",
+                "They stay on hold until an operator decides, even after a deploy.",
+            )
         } else if stays_held {
-            "The service won't retry it, even after a deploy."
+            Effect::risk(
+                "This service doesn't release held dead letters on deploy, so it stays held until \
+                 an operator or a canary campaign releases it.",
+                "This service doesn't release held dead letters on deploy, so they stay held \
+                 until an operator or a canary campaign releases them.",
+            )
         } else {
-            "It stays on hold until a new version of the service starts, which retries it."
+            Effect::new(
+                "It stays on hold until a new version of the service starts, which releases it.",
+                "They stay on hold until a new version of the service starts, which releases them.",
+            )
         };
 
         for item in &mut planned {
@@ -135,31 +147,18 @@ impl DeadLetterRule for HoldVerb {
             item.objections
                 .extend(dead_letters::object_if_given_up(letter));
             if self.is_held(resolved) {
-                let message = match letter.replaced_by {
-                    Some(successor) => format!("dead letter {successor} has replaced it"),
-                    None => "it is already held".to_owned(),
-                };
-                item.objections.push(
-                    Objection::new(ObjectionCode::Held, message)
-                        .with_plural("They are already on hold, or have been replaced."),
-                );
+                item.objections.push(already_held_objection(resolved));
             }
 
-            item.effect = effect.into();
+            item.effects.push(effect.clone());
             item.warnings.extend(warn_if_handed_over(letter));
-            if self.options.until_deploy && stays_held {
-                item.warnings.push(Warning::new(
-                    "This service doesn't release held dead letters on deploy, so it stays held \
-                     until an operator or a canary campaign releases it.",
-                    "This service doesn't release held dead letters on deploy, so they stay held \
-                     until an operator or a canary campaign releases them.",
-                ));
-            } else if may_end_at_restart {
+            if may_end_at_restart {
                 item.warnings.push(Warning::general(
                     "The service's generation is unknown, so a restart may end the hold before the \
                      deploy. A hold without `--until-deploy` lasts.",
                 ));
-            } else if self.options.until_deploy && letter.shows_default_generation() {
+            } else if self.options.until_deploy && !stays_held && letter.shows_default_generation()
+            {
                 item.warnings.push(Warning::new(
                     "An ordinary deploy won't release it, because this service counts only an \
                      upgrade of Whizbang as a new version.",
@@ -210,6 +209,26 @@ impl DeadLetterRule for HoldVerb {
         }
         Ok(outcomes)
     }
+}
+
+/// Names the holder, because a second hold would not outlast theirs.
+fn already_held_objection(resolved: &ResolvedLetter) -> Objection {
+    const GIVE_UP: &str = "If it must never run, give it up.";
+
+    let holder = resolved.postponement.as_ref();
+    let holder = holder.and_then(|hold| hold.actor.as_ref());
+    if let Some(successor) = resolved.letter.replaced_by {
+        let message = format!("Dead letter {successor} has replaced it.");
+        return Objection::new(ObjectionCode::Held, message)
+            .with_plural("Newer dead letters have replaced them.");
+    }
+
+    let message = match holder {
+        Some(who) => format!("{who} already holds it, and can end that hold. {GIVE_UP}"),
+        None => format!("It is already on hold. {GIVE_UP}"),
+    };
+    Objection::new(ObjectionCode::Held, message)
+        .with_plural("They are already on hold, so give them up if they must never run.")
 }
 
 fn warn_if_handed_over(letter: &DeadLetter) -> Option<Warning> {

@@ -19,7 +19,6 @@ use uuid::Uuid;
 
 use self::release_cohort::CohortOptions;
 use crate::base::instant::Instant;
-use crate::base::sentences::Sentences;
 use crate::changes::{Locks, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
@@ -261,7 +260,7 @@ fn choose_dead_letter(
         }),
         objections: Vec::new(),
         warnings: Vec::new(),
-        effect: Sentences::default(),
+        effects: Vec::new(),
         facts: Some(chosen),
     }
 }
@@ -491,7 +490,7 @@ fn build_outcomes<F: AsRef<ResolvedLetter>>(
             },
         });
 
-        done(item, item.effect.clone(), after)
+        done(item, after)
     };
 
     items.iter().map(|(_, item)| outcome(item)).collect()

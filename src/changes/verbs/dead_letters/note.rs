@@ -8,6 +8,7 @@ use super::rule::DeadLetterRule;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::objection::Warning;
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -46,7 +47,8 @@ impl DeadLetterRule for NoteVerb {
         handover::warn_about_ownership(tx, &mut planned).await?;
 
         for item in &mut planned {
-            item.effect = "Nothing else about it changes.".into();
+            item.effects
+                .push(Effect::detail("Nothing else about it changes."));
             if let Some(resolved) = &item.facts
                 && resolved.letter.recovered_at.is_some()
             {

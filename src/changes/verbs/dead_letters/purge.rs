@@ -8,10 +8,12 @@ use uuid::Uuid;
 
 use super::dead_letter_ids;
 use super::rule::DeadLetterRule;
+use crate::changes::not_done;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
 use crate::changes::{done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::choice::is_unrecovered;
 use crate::domain::status::RecoveryStatus;
@@ -93,7 +95,9 @@ impl DeadLetterRule for PurgeVerb {
                     .push(Objection::new(ObjectionCode::Unfinished, message));
             }
 
-            item.effect = format!("Its status was {}.", letter.recovery_status).into();
+            let status = letter.recovery_status;
+            item.effects
+                .push(Effect::detail(format!("Its status was {status}.")));
         }
 
         Ok(planned)
@@ -120,13 +124,13 @@ impl DeadLetterRule for PurgeVerb {
                 let mut after =
                     json!({"status": "purged", "was": letter.recovery_status.to_string()});
                 progress.record(events.get(&letter.dead_letter_id).copied(), &mut after);
-                return done(item, item.effect.clone(), after);
+                return done(item, after);
             }
 
             // The row is locked and finished, so this is the only remaining reason why it was not
             // deleted.
             let message = "Its envelope is a JSON null, which `dlq restore` can't restore.";
-            done(item, message, Value::Null).unchanged(ItemResult::Skipped, ObjectionCode::OddBody)
+            not_done(item, ItemResult::Skipped, ObjectionCode::OddBody, message)
         };
 
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())

@@ -12,6 +12,7 @@ use crate::base::duration::format_exact;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::recovery_policy::PolicyStep;
 use crate::domain::replay::earlier::RequeueTime;
@@ -62,13 +63,14 @@ impl DeadLetterRule for ReleaseCohortVerb {
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let seconds = u64::try_from(self.options.stagger_seconds).unwrap_or_default();
         let rules = tx.capabilities().recovery_rules();
-        let effect = match seconds {
-            0 => "It becomes due now, with a new retry count.".to_owned(),
-            _ => format!(
-                "It becomes due within {}, with a new retry count.",
-                format_exact(Duration::from_secs(seconds))
-            ),
+        let when = match seconds {
+            0 => "now".to_owned(),
+            _ => format!("within {}", format_exact(Duration::from_secs(seconds))),
         };
+        let effect = Effect::new(
+            format!("It becomes due {when}, with a new retry count."),
+            format!("They become due {when}, with new retry counts."),
+        );
 
         self.author.warn_about_postponed(tx, &mut planned);
         for item in &mut planned {
@@ -99,8 +101,8 @@ impl DeadLetterRule for ReleaseCohortVerb {
                 ));
             }
 
-            item.effect = effect.clone().into();
-            item.effect.push(handover::describe_scan(step));
+            item.effects.push(effect.clone());
+            item.effects.extend(handover::describe_scan(step));
         }
 
         let requeue_time = if self.options.stagger_seconds > 0 {

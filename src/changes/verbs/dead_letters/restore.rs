@@ -8,6 +8,7 @@ use crate::changes::engine::side_effects;
 use crate::changes::verbs::guards::rerun;
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::error::Result;
 use crate::store::operator::retention::{self, PruneSummary};
@@ -89,7 +90,7 @@ impl Verb for RestoreVerb {
         let outcome = |item: &PlannedItem<PurgedLetter>| {
             if restored.contains(&item.requested_id) {
                 let after = json!({"status": "restored", "purge": self.purge});
-                done(item, item.effect.clone(), after)
+                done(item, after)
             } else {
                 moved(item)
             }
@@ -143,7 +144,7 @@ fn plan_item(purged: PurgedLetter, pruned: Option<PruneSummary>) -> PlannedItem<
         }),
         objections,
         warnings,
-        effect: "It is as it was before the purge.".into(),
+        effects: vec![Effect::detail("It is as it was before the purge.")],
         facts: Some(purged),
     }
 }

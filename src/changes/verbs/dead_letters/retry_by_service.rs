@@ -11,6 +11,7 @@ use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::changes::verbs::work_rows::retry::RetryOptions;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::Warning;
 use crate::domain::postponement::ChangeEffect;
@@ -96,24 +97,18 @@ impl DeadLetterRule for RetryByServiceVerb {
                 policy_for(reason).max_attempts > 0 && !matches!(step, PolicyStep::End { .. });
             self.will_retry_any.update(|any| any || has_retry);
 
-            let effect = match at {
-                None if policy_for(reason).max_attempts == 0 => format!(
-                    "The service holds it again, because it never retries messages that failed \
-                     with {reason}."
-                ),
-                _ if matches!(step, PolicyStep::End { .. }) => {
-                    handover::describe_scan(step).to_owned()
+            item.effects.extend(match at {
+                _ if !has_retry => None,
+                Some(at) => {
+                    let time = at.date_and_time();
+                    Some(Effect::new(
+                        format!("The service retries it at its first scan after {time}."),
+                        format!("The service retries them at its first scan after {time}."),
+                    ))
                 }
-                Some(at) => format!(
-                    "The service retries it at its first scan after {}.",
-                    at.date_and_time()
-                ),
-                None if live_instance_count == 0 => {
-                    "It waits until an instance of the service is running.".to_owned()
-                }
-                None => handover::describe_scan(step).to_owned(),
-            };
-            item.effect = effect.into();
+                None if live_instance_count == 0 => Some(Effect::no_instance()),
+                None => handover::describe_scan(step),
+            });
 
             if may_end_at_restart {
                 item.warnings.push(Warning::general(

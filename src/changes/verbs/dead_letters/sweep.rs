@@ -73,7 +73,7 @@ impl DeadLetterRule for SweepVerb {
             }
 
             let step = RecoveryAttempts::Kept.next_step(tx.capabilities().recovery_rules(), letter);
-            item.effect = handover::describe_scan(step).into();
+            item.effects.extend(handover::describe_scan(step));
         }
 
         handover::check(

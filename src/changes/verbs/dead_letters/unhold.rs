@@ -17,6 +17,7 @@ use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttem
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::NextRecovery;
+use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::{ChangeEffect, Operator, Postponement, PostponementKind};
@@ -153,7 +154,7 @@ impl DeadLetterRule for UnholdVerb {
                 item.objections
                     .extend(dead_letters::object_if_given_up(&held.resolved.letter));
                 item.objections.extend(held.object_if_not_held());
-                item.effect = held.describe_effect().into();
+                item.effects.extend(held.describe_effect());
                 let role = &tx.capabilities().session_role;
                 let name = |it| self.author.operator.of_others(it, role);
                 let restored = held.restored.as_ref().and_then(name);
@@ -259,20 +260,30 @@ impl HeldLetter {
         Some(Objection::new(ObjectionCode::NotHeld, message))
     }
 
-    fn describe_effect(&self) -> String {
+    fn describe_effect(&self) -> Option<Effect> {
         if let Some(restored) = &self.restored
             && restored.until == Instant::Infinity
         {
-            return "An earlier hold remains, so the service won't retry it now.".to_owned();
-        }
-        if let Some(time) = self.next_recovery_at {
-            let time = time.date_and_time();
-            return format!("The service retries it after {time}, as scheduled before the hold.");
+            return Some(Effect::risk(
+                "An earlier hold remains, so the service won't retry it now.",
+                "Earlier holds remain, so the service won't retry them now.",
+            ));
         }
 
         let letter = &self.resolved.letter;
-        handover::describe_scan(next_step(letter.failure_reason, letter.recovery_attempts))
-            .to_owned()
+        let step = next_step(letter.failure_reason, letter.recovery_attempts);
+        match self.next_recovery_at {
+            Some(time) if step.is_retry() => Some(Effect::new(
+                format!(
+                    "The service retries it after {}, as scheduled before the hold.",
+                    time.date_and_time()
+                ),
+                "The service retries them later, as scheduled before the hold.",
+            )),
+            // `check_handover` leaves these out.
+            _ if self.restored.is_some() && !step.is_retry() => handover::policy_risk(step),
+            _ => handover::describe_scan(step),
+        }
     }
 }
 

@@ -11,9 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 use super::rerun;
-use crate::base::sentences::Sentences;
 use crate::domain::change::PlannedItem;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step, policy_for};
 use crate::domain::replay::choice::{
@@ -75,8 +75,12 @@ pub async fn check<F: AsRef<ResolvedLetter>>(
             let may_be_reordered = tx.capabilities().sorts_by_id()
                 && with_ids_out_of_order.contains(&resolved.letter.dead_letter_id);
             let risk = describe_recovery_risk(rules, resolved, may_be_reordered);
+            let step = attempts.next_step(rules, &resolved.letter);
             item.warnings
-                .extend(describe_consequences(rules, resolved, attempts, risk));
+                .extend(describe_consequences(rules, resolved, step, risk));
+            item.effects.extend(policy_risk(step));
+            item.effects
+                .extend(describe_way_out(rules, &resolved.letter, step));
         }
     }
     Ok(())
@@ -265,22 +269,37 @@ impl RecoveryAttempts {
     }
 }
 
-/// Says what the service does when its scan reaches a due dead letter.
-pub fn describe_scan(step: PolicyStep) -> &'static str {
-    match step {
-        PolicyStep::Recover { .. } => {
+/// Says when the service retries a dead letter that is due, if it does.
+pub fn describe_scan(step: PolicyStep) -> Option<Effect> {
+    step.is_retry().then(|| {
+        Effect::new(
             "The service retries it when it is next idle. That can take hours if any message is \
-             waiting or blocked."
-        }
-        PolicyStep::End { policy } => match policy.end_state {
-            RecoveryEndState::Held => {
-                "It has no retries left, so the service holds it for review when it is next idle."
-            }
-            RecoveryEndState::GivenUp => {
-                "It has no retries left, so the service gives it up when it is next idle."
-            }
-        },
-    }
+             waiting or blocked.",
+            "The service retries them when it is next idle. That can take hours if any message is \
+             waiting or blocked.",
+        )
+    })
+}
+
+/// The risk that the service's policy ends a message, now or after its last retry. [`check`] adds
+/// it for every verb, so a verb only says when the service acts.
+pub fn policy_risk(step: PolicyStep) -> Option<Effect> {
+    let (PolicyStep::Recover { policy, .. } | PolicyStep::End { policy }) = step;
+    Some(match (step.is_retry(), policy.end_state) {
+        (true, RecoveryEndState::Held) => return None,
+        (true, RecoveryEndState::GivenUp) => Effect::risk(
+            "If its last retry fails, the service gives it up permanently.",
+            "The service permanently gives up any whose last retry fails.",
+        ),
+        (false, RecoveryEndState::Held) => Effect::risk(
+            "It has no retries left, so the service will hold it for review.",
+            "They have no retries left, so the service will hold them for review.",
+        ),
+        (false, RecoveryEndState::GivenUp) => Effect::risk(
+            "It has no retries left, so the service will give it up.",
+            "They have no retries left, so the service will give them up.",
+        ),
+    })
 }
 
 /// Objects to deleting a dead letter that may belong to another service, or that keeps its message
@@ -380,52 +399,39 @@ fn by_dead_letter(candidates: Vec<DeadLetterCandidate>) -> BTreeMap<Uuid, DeadLe
         .collect()
 }
 
+/// Says how to run a message that the service won't retry.
+fn describe_way_out(rules: RecoveryRules, letter: &DeadLetter, step: PolicyStep) -> Option<Effect> {
+    let PolicyStep::End { policy } = step else {
+        return None;
+    };
+
+    let id = letter.dead_letter_id;
+    if !needs_service_to_requeue(rules, letter) {
+        let replay = command!("replay {id}");
+        return Some(Effect::detail(format!("To run it, use {replay}.")));
+    }
+    let retry = command!("dlq retry-by-service {id}");
+    (policy.max_attempts > 0)
+        .then(|| Effect::detail(format!("To reset its retry count, use {retry}.")))
+}
+
 /// Describes the service's next step for a due dead letter, and the data that this step loses.
 fn describe_consequences(
     rules: RecoveryRules,
     resolved: &ResolvedLetter,
-    attempts: RecoveryAttempts,
-    risk: Warning,
+    step: PolicyStep,
+    loss: Warning,
 ) -> Vec<Warning> {
     let letter = &resolved.letter;
-    let id = letter.dead_letter_id;
-    let reason = letter.failure_reason;
-    let is_service_only = needs_service_to_requeue(rules, letter);
-    let step = attempts.next_step(rules, letter);
+    let mut warnings = Vec::from_iter(step.is_retry().then_some(loss));
 
-    let mut about_one = Sentences::from(step.describe(reason));
-    let mut warnings = Vec::new();
-    let about_many = match step {
-        PolicyStep::End { policy } => {
-            if !is_service_only {
-                about_one.push(format!("{} replays it anyway.", command!("replay {id}")));
-            } else if policy.max_attempts > 0 {
-                let retry = command!("dlq retry-by-service {id}");
-                about_one.push(format!("{retry} resets its retry count."));
-            }
-            match policy.end_state {
-                RecoveryEndState::Held => {
-                    "They have no retries left, so the service holds them for review."
-                }
-                RecoveryEndState::GivenUp => {
-                    "They have no retries left, so the service gives them up permanently."
-                }
-            }
-        }
-        PolicyStep::Recover { policy, .. } => {
-            // The risk comes first, because a summary shows only a few warnings.
-            warnings.push(risk);
-            match policy.end_state {
-                RecoveryEndState::Held => {
-                    "The service will requeue them, and hold any that fail their last attempt."
-                }
-                RecoveryEndState::GivenUp => {
-                    "The service will requeue them, and give up any that fail their last attempt."
-                }
-            }
-        }
+    // People read this among the effects.
+    let about_many = if step.is_retry() {
+        "The service will requeue them automatically."
+    } else {
+        "The service won't requeue them."
     };
-    warnings.push(Warning::new(about_one, about_many));
+    warnings.push(Warning::new(step.describe(letter.failure_reason), about_many).minor());
 
     if rules.follows_message && resolved.was_parked {
         let unpark = command!("unpark {}", letter.source_id);

@@ -14,8 +14,11 @@ use crate::store::service::dead_letters::{self, ResolvedLetter};
 const ABOUT_MANY: &str = "The service may requeue their messages from other dead letters.";
 
 /// Warns if the service will requeue a message from another dead letter, regardless of the decision
-/// about this one.
-pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter>]) -> Result<()> {
+/// about this one. Returns the dead letters that it has warned about.
+pub async fn warn(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<ResolvedLetter>],
+) -> Result<BTreeSet<Uuid>> {
     let letters = || {
         planned
             .iter()
@@ -26,6 +29,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter
     let decided_ids: BTreeSet<Uuid> = letters().map(|letter| letter.dead_letter_id).collect();
     let by_message = dead_letters::resolve_ids(tx, &Vec::from_iter(message_ids)).await?;
 
+    let mut warned_about = BTreeSet::new();
     for item in planned {
         let Some(letter) = item.facts.as_ref().map(|resolved| &resolved.letter) else {
             continue;
@@ -44,6 +48,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter
                 && replay_table(other) == replay_table(letter)
                 && other.may_be_requeued();
             if may_be_requeued {
+                warned_about.insert(letter.dead_letter_id);
                 item.warnings.push(Warning::new(
                     format!(
                         "The service {} requeue the message from its other dead letter {}.",
@@ -55,6 +60,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter
             }
         }
         for other in &incarnations.unreadable {
+            warned_about.insert(letter.dead_letter_id);
             item.warnings.push(Warning::new(
                 format!(
                     "The service may requeue the message from its other dead letter {}.",
@@ -65,5 +71,5 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter
         }
     }
 
-    Ok(())
+    Ok(warned_about)
 }

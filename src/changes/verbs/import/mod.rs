@@ -14,8 +14,11 @@ use uuid::Uuid;
 use self::file::ImportFile;
 use super::dead_letters::NoteAuthor;
 use super::guards::rerun::{self, RerunGuard};
-use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
+use crate::changes::not_done;
+use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
+use crate::domain::change::ItemResult;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::tables::{SourceTable, short_table_name};
@@ -145,7 +148,7 @@ impl ImportVerb {
 
         let mut warnings = Vec::new();
         let effect = if !candidate.open {
-            "It stays closed."
+            Effect::new("It stays closed.", "They stay closed.")
         } else if self.as_they_were {
             if candidate.is_due {
                 warnings.push(Warning::new(
@@ -153,9 +156,15 @@ impl ImportVerb {
                     "The service may recover them immediately.",
                 ));
             }
-            "It keeps the status that it had in the file."
+            Effect::new(
+                "It keeps the status that it had in the file.",
+                "They keep the statuses that they had in the file.",
+            )
         } else {
-            "It is added and put on hold."
+            Effect::new(
+                "It is added and put on hold.",
+                "They are added and put on hold.",
+            )
         };
 
         PlannedItem {
@@ -168,7 +177,7 @@ impl ImportVerb {
             }),
             objections,
             warnings,
-            effect: effect.into(),
+            effects: vec![effect],
             facts: Some(candidate),
         }
     }
@@ -263,16 +272,17 @@ impl Verb for ImportVerb {
 
         let outcome = |item: &PlannedItem<ImportCandidate>| {
             if let Some(after) = imported.get(&item.requested_id) {
-                return done(item, item.effect.clone(), after.clone());
+                return done(item, after.clone());
             }
 
             let message =
                 "Another session added it first, or the broker message already has a dead letter.";
-            ItemOutcome {
-                code: Some(ObjectionCode::AlreadyThere.name().to_owned()),
-                message: message.to_owned(),
-                ..moved(item)
-            }
+            not_done(
+                item,
+                ItemResult::Skipped,
+                ObjectionCode::AlreadyThere,
+                message,
+            )
         };
 
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())

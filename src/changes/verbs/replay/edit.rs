@@ -6,12 +6,11 @@ use uuid::Uuid;
 use super::options::ReplayOptions;
 use super::plan::ReplayItem;
 use super::verb::{ReplayVerb, to_requeue_message};
-use crate::base::sentences::Sentences;
-use crate::changes::verbs::work_rows::append_woken;
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::audit_record::{EditRecord, ReplayRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::facts::DeadLetterBody;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -88,12 +87,13 @@ impl Verb for EditVerb {
                 1 => "1 place".to_owned(),
                 count => format!("{count} places"),
             };
-            let mut effect = Sentences::from_iter([
-                "The original is given up.".to_owned(),
-                format!("The copy has a new id, and its body differs in {places}."),
-            ]);
-            effect.extend(item.effect.iter());
-            item.effect = effect;
+            let effects = [
+                Effect::risk("The original is given up.", "The originals are given up."),
+                Effect::detail(format!(
+                    "The copy has a new id, and its body differs in {places}."
+                )),
+            ];
+            item.effects.splice(..0, effects);
         }
 
         Ok(planned)
@@ -193,7 +193,7 @@ impl EditVerb {
             .collect();
         let replaced_by = vec![letter.dead_letter_id; other_ids.len()];
         let superseded = replay::supersede(tx, &other_ids, &replaced_by).await?;
-        let notified = wakeups::wake_for_work(tx, table, &[item.message.stream_id]).await?;
+        wakeups::wake_for_work(tx, table, &[item.message.stream_id]).await?;
 
         let after = json!(EditRecord {
             copy: ReplayRecord {
@@ -207,9 +207,10 @@ impl EditVerb {
             event_data: serde_json::from_str(&self.edit.new_body).unwrap_or_default(),
         });
 
-        let mut message = append_woken(&planned.effect, Some(&notified));
-        message.push(format!("The copy is message {}.", self.edit.message_id));
-        Ok(done(planned, message, after))
+        let mut outcome = done(planned, after);
+        let copy = format!("The copy is message {}.", self.edit.message_id);
+        outcome.effects.push(Effect::detail(copy));
+        Ok(outcome)
     }
 
     /// Gives up the dead letter of the original message, and returns its new state.

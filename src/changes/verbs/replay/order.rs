@@ -34,6 +34,7 @@ pub struct StreamOrder {
     /// The typical column values, by message type, for received messages that are not in the event
     /// store.
     typical_columns: BTreeMap<String, TypicalColumns>,
+    pub(super) has_live_instance: bool,
 }
 
 impl StreamOrder {
@@ -116,6 +117,7 @@ impl StreamOrder {
         Ok(Self {
             queues: DeadLetterQueues::new(stream_letters),
             neighbours: surroundings.neighbours,
+            has_live_instance: surroundings.has_live_instance,
             former_positions: details
                 .iter()
                 .filter_map(|(&id, details)| Some((id, details.before_image?.former_place()?)))

@@ -11,13 +11,13 @@ use super::options::ReplayOptions;
 use super::order::StreamOrder;
 use super::placer::Placer;
 use super::unknown_ids::UnknownIds;
-use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::unreadable_rival_objection;
 use crate::domain::audit_record::ReplayRecord;
 use crate::domain::change::{ItemTarget, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::effect::Effect;
 use crate::domain::judgement::{ErrorCause, Judge};
 use crate::domain::objection::{ObjectionCode, Warning};
 use crate::domain::recovery_policy::policy_for;
@@ -106,7 +106,7 @@ pub(super) async fn locate(
                 .map(|choice| item_target(&choice.chosen.letter)),
             objections: Vec::new(),
             warnings: Vec::new(),
-            effect: Sentences::default(),
+            effects: Vec::new(),
             facts: choice,
         }
     };
@@ -242,7 +242,10 @@ impl<'a> ReplayPlanner<'a> {
         letters: &[&DeadLetter],
         ids: &[Uuid],
     ) -> Result<Self> {
-        let mut queries = vec![replay_facts::details_query(candidates, ids)];
+        let mut queries = vec![
+            replay_facts::details_query(candidates, ids),
+            instances::list_query(tx),
+        ];
         queries.extend(instances::never_ran_query(tx));
         if letters
             .iter()
@@ -264,9 +267,7 @@ impl<'a> ReplayPlanner<'a> {
         let has_inbox_letters = letters
             .iter()
             .any(|letter| replay_table(letter) == Some(WorkTable::Inbox));
-        let service_takes_inbox = follows_message
-            && has_inbox_letters
-            && !instances::fetch_live_ids(tx).await?.is_empty();
+        let service_takes_inbox = follows_message && has_inbox_letters && order.has_live_instance;
 
         let mut lone_events = letters.to_vec();
         lone_events.retain(|letter| {
@@ -438,7 +439,7 @@ impl<'a> ReplayPlanner<'a> {
             target: Some(target),
             objections,
             warnings: Vec::new(),
-            effect: Sentences::default(),
+            effects: Vec::new(),
             facts: Some(ReplayItem {
                 message: facts,
                 restoration,
@@ -526,38 +527,17 @@ impl<'a> ReplayPlanner<'a> {
             }
         }
 
-        item.effect = replay.describe_effect();
+        item.effects = replay.describe_effects();
+        if !self.order.has_live_instance {
+            item.effects.push(Effect::no_instance());
+        }
     }
 }
 
 impl ReplayItem {
-    fn describe_effect(&self) -> Sentences {
+    fn describe_effects(&self) -> Vec<Effect> {
         let facts = &self.message;
-        let is_at_tail = matches!(facts.placement, StreamPlacement::Tail(..));
-        let mut effect = Sentences::from(match facts.table {
-            _ if facts.is_delegated_to_service => "The service requeues it.".to_owned(),
-            Some(WorkTable::Outbox) if facts.may_be_reordered && !is_at_tail => {
-                "It returns to the outbox.".to_owned()
-            }
-            Some(WorkTable::Outbox) if facts.stream_id.is_some() => {
-                format!(
-                    "It returns to the outbox, {}.",
-                    facts.placement.description()
-                )
-            }
-            Some(WorkTable::Outbox) => "It returns to the outbox without a stream.".to_owned(),
-            Some(WorkTable::Inbox) if self.has_followers && !facts.may_be_reordered => {
-                format!(
-                    "It returns to the inbox, {}.",
-                    facts.placement.description()
-                )
-            }
-            Some(WorkTable::Inbox) => "It returns to the inbox.".to_owned(),
-            Some(WorkTable::Perspective) => {
-                "It returns to its projection, at its event's position.".to_owned()
-            }
-            None => return Sentences::default(),
-        });
+        let mut effects = Vec::from_iter(facts.table.map(|table| self.describe_return(table)));
 
         let superseded_count = facts.choice.other_open.len() as u64;
         if superseded_count > 0 && facts.is_open() {
@@ -566,18 +546,49 @@ impl ReplayItem {
                 "other dead letter is",
                 "other dead letters are",
             );
-            effect.push(format!("The message's {others} given up."));
-        }
-
-        let lost: Vec<&str> = self.restoration.lost_without_default().collect();
-        if !lost.is_empty() {
-            effect.push(format!(
-                "These columns can't be restored: {}.",
-                lost.join(", ")
+            effects.push(Effect::new(
+                format!("The message's {others} given up."),
+                "The messages' other dead letters are given up.",
             ));
         }
 
-        effect
+        let lost = Vec::from_iter(self.restoration.lost_without_default()).join(", ");
+        if !lost.is_empty() {
+            effects.push(Effect::risk(
+                format!("It is requeued without its {lost}."),
+                format!("They are requeued without their {lost}."),
+            ));
+        }
+        effects
+    }
+
+    fn describe_return(&self, table: WorkTable) -> Effect {
+        let facts = &self.message;
+        if facts.is_delegated_to_service {
+            return Effect::new("The service requeues it.", "The service requeues them.");
+        }
+
+        let queue = table.name();
+        let has_known_place = match table {
+            // A warning describes any other place in the outbox.
+            WorkTable::Outbox => matches!(facts.placement, StreamPlacement::Between(_)),
+            WorkTable::Inbox => self.has_followers,
+            WorkTable::Perspective => {
+                return Effect::new(
+                    "It returns to its projection, at its event's position.",
+                    "They return to their projections, at their events' positions.",
+                );
+            }
+        };
+        let one = if has_known_place && !facts.may_be_reordered {
+            format!(
+                "It returns to the {queue}, {}.",
+                facts.placement.description()
+            )
+        } else {
+            format!("It returns to the {queue}.")
+        };
+        Effect::new(one, format!("They return to the {queue}."))
     }
 
     /// Builds the `after` value for the audit log. `superseded` holds the before-images of the

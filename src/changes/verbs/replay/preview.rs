@@ -12,6 +12,7 @@ use crate::base::sentences::Sentences;
 use crate::changes::engine::guards;
 use crate::changes::{ConfiguredGuards, ItemBatch, Verb};
 use crate::domain::change::PlannedItem;
+use crate::domain::effect;
 use crate::domain::objection::SuggestedFlags;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, LikelyLoss, MAX_INCARNATIONS};
@@ -65,7 +66,7 @@ impl ReplayPreview {
 
         let reasons = decisive.iter().flat_map(|known| known.about_one.iter());
         let explanation = match decisive[..] {
-            [] => item.effect.clone(),
+            [] => effect::describe_one(&item.effects),
             _ => reasons.collect(),
         };
         let about_many: Sentences = decisive.iter().map(|known| known.about_many).collect();

@@ -1,13 +1,12 @@
 //! Records what a replay has done, and settles its dead letters.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::plan::ReplayItem;
 use super::verb::{dead_letter_id, message_id};
-use crate::changes::verbs::work_rows::append_woken;
 use crate::changes::{HANDED_OVER, done, moved};
 use crate::domain::audit_record::ReplayRecord;
 use crate::domain::change::{ItemOutcome, PlannedItem};
@@ -19,7 +18,6 @@ use crate::store::operator::operations;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::writes::recovery;
 use crate::store::service::writes::replay::{self, ObservationChange};
-use crate::store::service::writes::wakeups::WokenInstances;
 
 /// How many items are recorded at once. Their audit values are large.
 const RECORD_BATCH_SIZE: usize = 1_000;
@@ -64,8 +62,8 @@ pub(super) struct RequeuedItem<'a> {
 /// The side effects of a replay so far, besides the changes to its rows and their dead letters.
 #[derive(Default)]
 pub(super) struct ReplayEffects {
-    /// The instances that were woken for each message that was requeued or handed to the service.
-    pub woken: BTreeMap<(WorkTable, Uuid), WokenInstances>,
+    /// The messages that were requeued or handed to the service.
+    pub requeued: BTreeSet<(WorkTable, Uuid)>,
     /// The earlier state of the dead letters that were given up.
     pub superseded: BTreeMap<Uuid, Value>,
     /// The earlier observation counts, by message.
@@ -84,15 +82,14 @@ impl ReplayEffects {
         for &(ordinal, planned) in items {
             if let Some(item) = &planned.facts
                 && let Some(table) = item.message.table
-                && let Some(woken) = self.woken.get(&(table, message_id(item)))
+                && self.requeued.contains(&(table, message_id(item)))
             {
                 requeued.push(RequeuedItem {
                     ordinal,
                     item,
                     outcome_index: outcomes.len(),
                 });
-                let message = append_woken(&planned.effect, Some(woken));
-                outcomes.push(done(planned, message, Value::Null));
+                outcomes.push(done(planned, Value::Null));
             } else {
                 outcomes.push(moved(planned));
             }

@@ -37,7 +37,7 @@ use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::writes::recovery::{self, LetterToRecover};
 use crate::store::service::writes::replay::{self, MessageToRequeue};
 use crate::store::service::writes::stream_locks;
-use crate::store::service::writes::wakeups::{self, WokenInstances};
+use crate::store::service::writes::wakeups;
 use crate::store::{AuditedTx, ReadTx};
 
 pub struct ReplayVerb {
@@ -357,7 +357,7 @@ impl Verb for ReplayVerb {
 
         let effects = ReplayEffects::default();
         let outcome = |item: &&PlannedItem<ReplayItem>| {
-            let mut outcome = done(item, item.effect.clone(), Value::Null);
+            let mut outcome = done(item, Value::Null);
             match &item.facts {
                 Some(replay) if is_left_to_service => {
                     let image = images.remove(&dead_letter_id(replay));
@@ -475,15 +475,9 @@ impl ReplayVerb {
         self.update_related_rows_and_wake(tx, table, items, effects)
             .await?;
 
-        let instance_count = wakeups::wake_all(tx, wakeups::DEAD_LETTER_PAYLOAD).await?;
-        let woken = if instance_count == 0 {
-            WokenInstances::Nobody
-        } else {
-            WokenInstances::Notified
-        };
-        for item in items {
-            effects.woken.insert((table, message_id(item)), woken);
-        }
+        wakeups::wake_all(tx, wakeups::DEAD_LETTER_PAYLOAD).await?;
+        let ids = items.iter().map(|item| (table, message_id(item)));
+        effects.requeued.extend(ids);
         Ok(())
     }
 
@@ -518,13 +512,10 @@ impl ReplayVerb {
             return Ok(());
         }
 
-        let woken = self
-            .update_related_rows_and_wake(tx, table, &inserted, effects)
-            .await?;
-        for id in inserted_ids {
-            effects.woken.insert((table, id), woken);
-        }
-        Ok(())
+        let ids = inserted_ids.into_iter().map(|id| (table, id));
+        effects.requeued.extend(ids);
+        self.update_related_rows_and_wake(tx, table, &inserted, effects)
+            .await
     }
 
     /// Requeues the messages through the service's own function.
@@ -550,7 +541,7 @@ impl ReplayVerb {
         table: WorkTable,
         items: &[&ReplayItem],
         effects: &mut ReplayEffects,
-    ) -> Result<WokenInstances> {
+    ) -> Result<()> {
         // If the service's own function requeues the messages, it also updates their observation
         // counts.
         let service_updates_counts = tx.capabilities().recovery_rules().follows_message;

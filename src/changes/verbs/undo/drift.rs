@@ -7,10 +7,10 @@ use uuid::Uuid;
 use super::plan::UndoItem;
 use super::{UndoMethod, UndoSettings};
 use crate::base::instant::Instant;
-use crate::base::sentences::Sentences;
 use crate::changes::engine::side_effects;
 use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
 use crate::domain::diagnosis::describe_queue;
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -147,7 +147,13 @@ impl RowDrift {
                 .iter()
                 .filter_map(side_effects::undo_warning)
                 .collect(),
-            effect: describe_effect(&done, table, letter_exists, is_due, settings),
+            effects: vec![describe_effect(
+                &done,
+                table,
+                letter_exists,
+                is_due,
+                settings,
+            )],
             facts: Some(UndoItem {
                 is_due,
                 may_be_recovered: letter.is_some_and(|letter| letter.may_run),
@@ -264,44 +270,69 @@ fn describe_effect(
     letter_exists: bool,
     is_due: bool,
     settings: UndoSettings,
-) -> Sentences {
+) -> Effect {
     let action = settings.action.name();
     let queue = describe_queue(table, None);
-    let effect = match settings.method {
-        UndoMethod::RestoreRow => {
-            let schedule = match done.row_before.as_ref().and_then(|row| row.scheduled_for) {
-                None => "not delayed".to_owned(),
-                Some(Instant::Infinity) => "parked".to_owned(),
-                Some(time) => format!("scheduled for {}", time.date_and_time()),
-            };
-            format!("It is {schedule}, as before the {action}.")
-        }
-        UndoMethod::ReinsertRow => {
-            format!("It returns to {queue}. Its dead letter is removed.")
-        }
-        UndoMethod::RemoveRow if done.handed_over && is_due => {
-            "Its dead letter is restored. It was pending before the replay, so the service may \
-             still retry it unless you hold it."
-                .to_owned()
-        }
-        UndoMethod::RemoveRow if done.handed_over => {
-            "The request to requeue it is cancelled. Its dead letter is restored.".to_owned()
-        }
-        UndoMethod::RemoveRow if letter_exists => {
-            format!("It leaves {queue}. Its dead letter is restored.")
-        }
-        UndoMethod::RemoveEditedRow if letter_exists => {
-            let copy = done.row_id;
-            format!("The edited copy {copy} leaves {queue}. The dead letter is restored.")
-        }
-        UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow => format!(
-            "It leaves {queue}. Its dead letter is recreated, because the service had deleted \
-             it."
+    match settings.method {
+        UndoMethod::RestoreRow => match done.row_before.as_ref().and_then(|it| it.scheduled_for) {
+            None => Effect::new(
+                format!("It is not delayed, as before the {action}."),
+                format!("They are not delayed, as before the {action}."),
+            ),
+            Some(Instant::Infinity) => Effect::new(
+                format!("It is parked, as before the {action}."),
+                format!("They are parked, as before the {action}."),
+            ),
+            Some(time) => Effect::new(
+                format!(
+                    "It is scheduled for {}, as before the {action}.",
+                    time.date_and_time()
+                ),
+                format!("They return to the schedules that they had before the {action}."),
+            ),
+        },
+        UndoMethod::ReinsertRow => Effect::new(
+            format!("It returns to {queue}. Its dead letter is removed."),
+            format!("They return to {queue}. Their dead letters are removed."),
         ),
-        UndoMethod::RestoreDeadLetter => {
-            format!("It returns to the state that it had before the {action}.")
-        }
-        UndoMethod::RemoveDeadLetter => "The dead letter is removed.".to_owned(),
-    };
-    effect.into()
+        UndoMethod::RemoveRow if done.handed_over && is_due => Effect::risk(
+            "Its dead letter is restored. It was pending before the replay, so the service may \
+             still retry it unless you hold it.",
+            "Their dead letters are restored. They were pending before the replay, so the service \
+             may still retry them unless you hold them.",
+        ),
+        UndoMethod::RemoveRow if done.handed_over => Effect::new(
+            "The request to requeue it is cancelled. Its dead letter is restored.",
+            "The requests to requeue them are cancelled. Their dead letters are restored.",
+        ),
+        UndoMethod::RemoveRow if letter_exists => Effect::new(
+            format!("It leaves {queue}. Its dead letter is restored."),
+            format!("They leave {queue}. Their dead letters are restored."),
+        ),
+        UndoMethod::RemoveEditedRow if letter_exists => Effect::new(
+            format!(
+                "The edited copy {} leaves {queue}. The dead letter is restored.",
+                done.row_id
+            ),
+            format!("The edited copies leave {queue}. The dead letters are restored."),
+        ),
+        UndoMethod::RemoveRow | UndoMethod::RemoveEditedRow => Effect::new(
+            format!(
+                "It leaves {queue}. Its dead letter is recreated, because the service had deleted \
+                 it."
+            ),
+            format!(
+                "They leave {queue}. Their dead letters are recreated, because the service had \
+                 deleted them."
+            ),
+        ),
+        UndoMethod::RestoreDeadLetter => Effect::new(
+            format!("It returns to the state that it had before the {action}."),
+            format!("They return to the states that they had before the {action}."),
+        ),
+        UndoMethod::RemoveDeadLetter => Effect::new(
+            "The dead letter is removed.",
+            "The dead letters are removed.",
+        ),
+    }
 }

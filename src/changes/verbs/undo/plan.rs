@@ -12,9 +12,11 @@ use crate::changes::verbs;
 use crate::changes::verbs::guards::handover;
 use crate::changes::verbs::guards::rerun::{self, MessageHistory};
 use crate::changes::verbs::work_rows::followers::StreamQueues;
+use crate::changes::verbs::work_rows::is_due;
 use crate::changes::verbs::work_rows::renew_pauses::warn_about_remaining_pauses;
 use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
 use crate::domain::change::{ChangeAction, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, MessageSource, RerunRoute, stale_arrival};
@@ -64,11 +66,20 @@ pub async fn find(
     if !streams.is_empty() {
         queries.push(undo::requeued_since_query(settings.operation, &streams));
     }
+    let restores_row = matches!(
+        settings.method,
+        UndoMethod::RestoreRow | UndoMethod::ReinsertRow
+    );
+    if restores_row {
+        queries.push(instances::list_query(tx));
+    }
     tx.prefetch("look for later changes", queries).await;
 
     let requeued_since = undo::find_requeued_since(tx, settings.operation, &streams).await?;
     let drift = RowDrift::read(tx, chosen.iter().flatten(), settings).await?;
     let pruned = retained::fetch_prune_summary(tx, settings.operation).await?;
+    let lacks_instance = restores_row && instances::fetch_live_ids(tx).await?.is_empty();
+    let now = tx.now();
 
     let planned = ids.iter().zip(chosen).map(|(&id, done)| {
         let unknown = || PlannedItem::not_found(id, "the operation did not change it");
@@ -84,7 +95,12 @@ pub async fn find(
         let later_operation = done
             .stream_id
             .and_then(|stream| requeued_since.get(&stream));
+        let row = done.row_before.as_ref();
+        let becomes_due = row.is_some_and(|row| is_due(row.scheduled_for, now));
         let mut item = drift.plan_item(id, done, table, settings);
+        if becomes_due && lacks_instance {
+            item.effects.push(Effect::no_instance());
+        }
         if let Some(later_operation) = later_operation
             && item.objections.is_empty()
         {

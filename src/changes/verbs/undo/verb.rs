@@ -1,13 +1,13 @@
 //! Applies an undo: locks the rows, checks them again, and restores them from the before-images.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::plan::{UndoItem, find, plan, revived_message};
 use super::{UndoMethod, UndoSettings};
-use crate::changes::verbs::work_rows::{append_woken, attempt_limit, is_due};
+use crate::changes::verbs::work_rows::{attempt_limit, is_due};
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::audit_record::{RestoredRow, UndoRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
@@ -18,7 +18,7 @@ use crate::error::Result;
 use crate::store::operator::undo::DoneItem;
 use crate::store::operator::{self, images};
 use crate::store::service::writes::undo::{self, PromotedItem};
-use crate::store::service::writes::wakeups::{self, WokenInstances};
+use crate::store::service::writes::wakeups;
 use crate::store::service::writes::{stream_holds, stream_locks};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{AuditedTx, ReadTx};
@@ -27,30 +27,21 @@ pub struct UndoVerb {
     settings: UndoSettings,
 }
 
-#[derive(Default)]
-struct UndoResults {
-    /// Ordinals of the items that were undone.
-    undone_ordinals: BTreeSet<i32>,
-    /// The instances that were woken, for each table.
-    woken: BTreeMap<WorkTable, WokenInstances>,
-}
-
 impl UndoVerb {
     pub fn new(settings: UndoSettings) -> Self {
         Self { settings }
     }
 
-    /// Undoes the items of one table.
+    /// Undoes the items of one table, and returns the original ordinals of those for which that
+    /// succeeded.
     async fn undo_in_table(
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
         items: &[(i32, &UndoItem)],
-        results: &mut UndoResults,
-    ) -> Result<()> {
+    ) -> Result<BTreeSet<i32>> {
         self.save_before_images(tx, table, items).await?;
         let undone = self.restore(tx, table, items).await?;
-        results.undone_ordinals.extend(undone);
 
         let now = tx.now();
         let postponed = items.iter().filter_map(|(_, item)| {
@@ -63,16 +54,15 @@ impl UndoVerb {
 
         let claimable_streams: Vec<Option<Uuid>> = items
             .iter()
-            .filter(|(_, item)| results.undone_ordinals.contains(&item.recorded.ordinal))
+            .filter(|(_, item)| undone.contains(&item.recorded.ordinal))
             .filter_map(|(_, item)| item.recorded.row_before.as_ref())
             .filter(|row| is_due(row.scheduled_for, tx.now()))
             .map(|row| row.stream_id)
             .collect();
         if !claimable_streams.is_empty() {
-            let woken = wakeups::wake_for_work(tx, table, &claimable_streams).await?;
-            results.woken.insert(table, woken);
+            wakeups::wake_for_work(tx, table, &claimable_streams).await?;
         }
-        Ok(())
+        Ok(BTreeSet::from_iter(undone))
     }
 
     /// Restores the earlier state of the items, and returns the original ordinals of those for
@@ -184,11 +174,11 @@ impl UndoVerb {
         images::save_dead_letters(tx, &letters).await
     }
 
-    fn build_outcome(&self, item: &PlannedItem<UndoItem>, results: &UndoResults) -> ItemOutcome {
+    fn build_outcome(&self, item: &PlannedItem<UndoItem>, undone: &BTreeSet<i32>) -> ItemOutcome {
         let Some(facts) = &item.facts else {
             return moved(item);
         };
-        if !results.undone_ordinals.contains(&facts.recorded.ordinal) {
+        if !undone.contains(&facts.recorded.ordinal) {
             return moved(item);
         }
 
@@ -217,12 +207,7 @@ impl UndoVerb {
                 .then_some(dead_letter),
         });
 
-        let woken = if row.is_some() {
-            results.woken.get(&facts.table)
-        } else {
-            None
-        };
-        done(item, append_woken(&item.effect, woken), after)
+        done(item, after)
     }
 
     /// Locks the rows that the audit log names, without checking that they still exist.
@@ -410,7 +395,7 @@ impl Verb for UndoVerb {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<UndoItem>)],
     ) -> Result<Vec<ItemOutcome>> {
-        let mut results = UndoResults::default();
+        let mut undone = BTreeSet::new();
         for table in WorkTable::ALL {
             let in_table: Vec<(i32, &UndoItem)> = items
                 .iter()
@@ -418,8 +403,7 @@ impl Verb for UndoVerb {
                 .filter(|(_, item)| item.table == table)
                 .collect();
             if !in_table.is_empty() {
-                self.undo_in_table(tx, table, &in_table, &mut results)
-                    .await?;
+                undone.extend(self.undo_in_table(tx, table, &in_table).await?);
             }
         }
 
@@ -438,7 +422,7 @@ impl Verb for UndoVerb {
 
         Ok(items
             .iter()
-            .map(|(_, item)| self.build_outcome(item, &results))
+            .map(|(_, item)| self.build_outcome(item, &undone))
             .collect())
     }
 }

@@ -6,13 +6,13 @@ use uuid::Uuid;
 
 use super::rule::PlannedRow;
 use crate::base::instant::Instant;
-use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::domain::change::PlannedItem;
 use crate::domain::claim_window::{
-    ANNOUNCEMENT, MANY_WAITING_EVENTS, crowded_from, describe_narrowed_window,
+    MANY_WAITING_EVENTS, crowded_from, describe_narrowed_window, set_aside_forecast,
 };
-use crate::domain::followers::{self, BlockingImpact, OtherBlockers, QueuedRow};
+use crate::domain::effect::Effect;
+use crate::domain::followers::{self, BlockingImpact, NextBlocker, QueuedRow};
 use crate::domain::objection::Warning;
 use crate::domain::overtaking;
 use crate::domain::tables::WorkTable;
@@ -126,13 +126,13 @@ impl StreamQueues {
 
     /// Says what postponing a row does to other messages.
     ///
-    /// The sentence announces that its followers are set aside, and is `None` if that depends on
+    /// The effect announces that its followers are set aside, and is `None` if that depends on
     /// the rest of the queue.
     pub fn describe_postponing(
         &self,
         row: &WorkRow,
         capabilities: &Capabilities,
-    ) -> (Option<&'static str>, Vec<Warning>) {
+    ) -> (Option<Effect>, Vec<Warning>) {
         let sets_aside = capabilities.has_claim_window(row.table)
             && self.follower_count(row) >= Some(crowded_from(row.table).unsigned_abs());
         let price =
@@ -146,7 +146,7 @@ impl StreamQueues {
             price,
         ];
         (
-            sets_aside.then_some(ANNOUNCEMENT),
+            sets_aside.then(set_aside_forecast),
             warnings.into_iter().flatten().collect(),
         )
     }
@@ -261,43 +261,31 @@ impl StreamQueues {
     }
 
     /// Describes the effect on the followers of removing this row and those in `removed`.
-    pub fn describe_unblocked(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Sentences {
-        const NO_FOLLOWERS: &str = "Nothing is waiting behind it.";
-
+    pub fn describe_unblocked(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Vec<Effect> {
+        let no_followers = || vec![Effect::detail("Nothing is waiting behind it.")];
         if !self.can_block(row) {
-            return NO_FOLLOWERS.into();
+            return no_followers();
         }
         let Some(behind) = self.rows_behind(row, removed) else {
-            return "Any messages that only it was blocking can run. They were not counted.".into();
+            return vec![Effect::risk(
+                "Any messages behind it will run without it. They were not counted.",
+                "Any messages behind them will run without them. They were not counted.",
+            )];
         };
 
-        let followers = match behind.follower_count {
-            1 => "message".to_owned(),
-            count => format_message_count(count),
+        // Followers that are leased or wait for another row run without this one too, only at
+        // another time.
+        let overtaken = match behind.follower_count {
+            0 => return no_followers(),
+            1 => "The message behind it will run without it.".to_owned(),
+            count => format!("The {count} messages behind it will run without it."),
         };
-        let freed = behind.freed_count;
-        let remaining = behind.follower_count - freed;
-        let still_waiting = describe_remaining(remaining, behind.other_blockers);
-
-        if behind.follower_count == 0 {
-            NO_FOLLOWERS.into()
-        } else if !behind.is_blocking {
-            "It isn't blocking the messages behind it.".into()
-        } else if remaining == 0 {
-            format!("The {followers} behind it will run without it.").into()
-        } else if freed == 0 {
-            format!("The {followers} behind it {still_waiting}.").into()
-        } else {
-            let others = if remaining == 1 {
-                "other one"
-            } else {
-                "others"
-            };
-            Sentences::from_iter([
-                format!("Only {freed} of the {followers} behind it will run without it."),
-                format!("The {others} {still_waiting}."),
-            ])
-        }
+        let mut effects = vec![Effect::risk(
+            overtaken,
+            "The messages behind them will run without them.",
+        )];
+        effects.extend(behind.next_blocker.map(describe_next_blocker));
+        effects
     }
 
     /// Whether the row can block its stream.
@@ -311,14 +299,14 @@ impl StreamQueues {
     /// Warns if a row's followers won't run with it, because some of them are parked too.
     fn parked_followers_warning(&self, row: &WorkRow) -> Option<Warning> {
         let impact = self.impact_of(row)?;
-        let blockers = impact.other_blockers?;
-        let is_parked_behind = impact.earlier_blocker_count == 0
-            && blockers.first_blocks_until == Some(Instant::Infinity);
+        let blocker = impact.next_blocker?;
+        let is_parked_behind =
+            impact.earlier_blocker_count == 0 && blocker.blocks_until == Some(Instant::Infinity);
 
         is_parked_behind.then(|| {
             Warning::general(format!(
                 "Its stream stays blocked, because message {} behind it is parked too.",
-                blockers.first_id
+                blocker.message_id
             ))
         })
     }
@@ -389,39 +377,18 @@ pub fn ready_rows<'a>(
         .filter_map(|item| item.facts.as_ref())
 }
 
-/// Describes why the remaining followers still wait. If nothing blocks them, they are leased.
-fn describe_remaining(remaining_count: u64, rest: Option<OtherBlockers>) -> String {
-    let Some(OtherBlockers {
-        count: rows,
-        first_id: first,
-        first_blocks_until: until,
-    }) = rest
-    else {
-        let state = if remaining_count == 1 {
-            "is leased"
-        } else {
-            "are leased"
-        };
-        return state.to_owned();
+/// Describes the row for which some followers of a removed row still wait.
+fn describe_next_blocker(blocker: NextBlocker) -> Effect {
+    let id = blocker.message_id;
+    let one = match blocker.blocks_until {
+        Some(Instant::Infinity) => format!("Its stream still waits for {id}, which is parked."),
+        Some(time) => format!(
+            "Its stream still waits for {id} until {}.",
+            time.date_and_time()
+        ),
+        None => format!("Its stream still waits for {id}."),
     };
-
-    let wait = if remaining_count == 1 {
-        "still waits for"
-    } else {
-        "still wait for"
-    };
-    let until = match until {
-        Some(Instant::Infinity) => ", which is parked".to_owned(),
-        Some(time) => format!(" until {}", time.date_and_time()),
-        None => String::new(),
-    };
-    let count_prefix = if rows == 1 {
-        String::new()
-    } else {
-        format!("{rows} messages, starting with ")
-    };
-
-    format!("{wait} {count_prefix}{first}{until}")
+    Effect::new(one, "Their streams still wait for other messages.")
 }
 
 fn format_message_count(count: u64) -> String {

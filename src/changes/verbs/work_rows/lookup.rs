@@ -6,7 +6,6 @@ use uuid::Uuid;
 
 use super::followers::StreamQueues;
 use crate::base::instant::Instant;
-use crate::base::sentences::Sentences;
 use crate::changes::Locks;
 use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
@@ -66,12 +65,14 @@ pub(super) async fn locate(
 
 /// Finds the work rows with these ids, and adds the objections that all verbs share: the row is
 /// processed, or leased by a live instance. An id that is in two tables needs `--table`.
+///
+/// Also returns whether any instance is alive.
 pub(super) async fn find(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     table: Option<WorkTable>,
     action: ChangeAction,
-) -> Result<Vec<PlannedItem<WorkRow>>> {
+) -> Result<(Vec<PlannedItem<WorkRow>>, bool)> {
     tx.prefetch(
         "read the rows",
         vec![work_rows::by_id_query(ids), instances::list_query(tx)],
@@ -116,7 +117,7 @@ pub(super) async fn find(
         };
         planned.push(PlannedItem::not_found(id, message));
     }
-    Ok(planned)
+    Ok((planned, !live_instances.is_empty()))
 }
 
 /// Explains why an id matches no work row. For a dead letter, it suggests the right command.
@@ -233,7 +234,7 @@ fn plan_row(
         target: Some(target(row.stream_id)),
         objections,
         warnings,
-        effect: Sentences::default(),
+        effects: Vec::new(),
         facts: Some(row),
     }
 }

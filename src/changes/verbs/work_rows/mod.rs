@@ -25,10 +25,10 @@ use uuid::Uuid;
 
 use self::rule::PlannedRow;
 use crate::base::instant::Instant;
-use crate::base::sentences::Sentences;
 use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::domain::backoff::MAX_RETRY_WAIT;
 use crate::domain::change::PlannedItem;
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::overtaking;
 use crate::domain::postponement::Postponement;
@@ -45,7 +45,6 @@ use crate::store::service::messages::rejections;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::streams::fetch_rows_with_context;
 use crate::store::service::work_rows::parks::{RecordedSchedule, ScheduleHistory};
-use crate::store::service::writes::wakeups::WokenInstances;
 
 /// The hint for a time in the past.
 pub const RETRY_NOW_HINT: &str = "to run a message now, use `retry` without a time";
@@ -271,13 +270,18 @@ pub fn is_due(schedule: Option<Instant>, now: Instant) -> bool {
     schedule.is_none_or(|time| time <= now)
 }
 
-/// Adds to an effect that the work has to wait, if no instance could be woken.
-pub fn append_woken(effect: &Sentences, woken: Option<&WokenInstances>) -> Sentences {
-    let mut effect = effect.clone();
-    if matches!(woken, Some(WokenInstances::Nobody)) {
-        effect.push("No instance of the service is running, so work waits until one starts.");
+/// The effect of postponing a row that no worker holds.
+fn wait_until(end: Instant) -> Effect {
+    match end {
+        Instant::Infinity => Effect::new(
+            "It won't run until you unpark it.",
+            "They won't run until you unpark them.",
+        ),
+        time => Effect::new(
+            format!("It won't run until {}.", time.date_and_time()),
+            format!("They won't run until {}.", time.date_and_time()),
+        ),
     }
-    effect
 }
 
 /// Warns if a row may not be claimed although it is due and nothing blocks it (facts §4).

@@ -11,6 +11,7 @@ use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVer
 use crate::changes::verbs::work_rows::{self, attempt_limit};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::ChangeEffect;
@@ -19,7 +20,9 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::flags::time::FutureTime;
+use crate::invocation::suggest::command;
 use crate::store::operator::bulk::MemberSelection;
+use crate::store::service::work_rows::parks::ScheduleHistory;
 use crate::store::{AuditedTx, ReadTx};
 
 /// The recorded end of a park without `--until`.
@@ -119,6 +122,11 @@ impl WorkRowRule for ParkRule {
         let until = self.until.at().unwrap_or(Instant::Infinity);
         let retention = retention::fetch_inbox_retention(tx, planned).await?;
 
+        let is_already_parked = |row: &WorkRow| row.is_parked() && until == Instant::Infinity;
+        let parked = work_rows::rows(planned).filter(|row| is_already_parked(row));
+        let parked = Vec::from_iter(parked.map(|row| row.message_id));
+        let history = ScheduleHistory::fetch(tx, &parked).await?;
+
         for item in &mut *planned {
             let Some(facts) = &mut item.facts else {
                 continue;
@@ -130,20 +138,18 @@ impl WorkRowRule for ParkRule {
                 .objections
                 .iter()
                 .any(|objection| objection.code == ObjectionCode::Leased);
-            item.effect = describe_wait(row, until, is_stolen).into();
+            item.effects.push(describe_wait(row, until, is_stolen));
             if is_stolen {
                 item.warnings.push(Warning::general(CANT_STOP_WORKER));
             }
 
-            let (announcement, warnings) = batch.queues.describe_postponing(row, tx.capabilities());
-            item.effect.extend(announcement);
+            let (forecast, warnings) = batch.queues.describe_postponing(row, tx.capabilities());
+            item.effects.extend(forecast);
             item.warnings.extend(warnings);
 
-            if row.is_parked() && until == Instant::Infinity {
-                item.objections.push(Objection::new(
-                    ObjectionCode::Parked,
-                    "it is already parked",
-                ));
+            if is_already_parked(row) {
+                item.objections
+                    .push(already_parked_objection(facts, &history));
             }
 
             // Parking until a time can make a row run sooner: it may be scheduled for later, or be
@@ -209,16 +215,40 @@ impl WorkRowRule for ParkRule {
 }
 
 /// Says what a park achieves. It stops neither a projection nor a worker that holds the row.
-fn describe_wait(row: &WorkRow, until: Instant, is_stolen: bool) -> String {
-    let end = match until {
-        Instant::Infinity => "you unpark it".to_owned(),
-        time => time.date_and_time(),
+fn describe_wait(row: &WorkRow, until: Instant, is_stolen: bool) -> Effect {
+    let (end_of_one, end_of_many) = match until {
+        Instant::Infinity => ("you unpark it".to_owned(), "you unpark them".to_owned()),
+        time => (time.date_and_time(), time.date_and_time()),
     };
     if row.table == WorkTable::Perspective {
-        format!("Its retry is postponed until {end}.")
+        Effect::new(
+            format!("Its retry is postponed until {end_of_one}."),
+            format!("Their retries are postponed until {end_of_many}."),
+        )
     } else if is_stolen {
-        format!("It won't be claimed again until {end}.")
+        Effect::new(
+            format!("It won't be claimed again until {end_of_one}."),
+            format!("They won't be claimed again until {end_of_many}."),
+        )
     } else {
-        format!("It won't run until {end}.")
+        work_rows::wait_until(until)
     }
+}
+
+/// Names whoever has parked the row, because a second park would not outlast theirs.
+fn already_parked_objection(facts: &PlannedRow, history: &ScheduleHistory) -> Objection {
+    let PlannedRow { row, batch, .. } = facts;
+    let mut message = match history.in_effect(row) {
+        Some(park) => format!(
+            "{} has already parked it, and can end that park.",
+            park.actor
+        ),
+        None => "It is already parked.".to_owned(),
+    };
+    if batch.has_dead_letters {
+        let table = work_rows::table_flag(batch.table);
+        let give_up = command!("promote {}{table} --give-up", row.message_id);
+        message += &format!(" If it must never run, use {give_up}.");
+    }
+    Objection::new(ObjectionCode::Parked, message)
 }

@@ -9,21 +9,22 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::base::sentences::Sentences;
 use crate::changes::verbs::dead_letters::NoteAuthor;
+use crate::changes::verbs::guards::handover;
 use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{followers, tails};
-use crate::changes::{self, done};
+use crate::changes::{self, done, not_done};
 use crate::domain::audit_record::PromoteRecord;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::{PLACEHOLDER_GENERATION, RecoveryRules};
+use crate::domain::effect::Effect;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::Judge;
 use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
 use crate::domain::postponement::{ChangeEffect, Postponement, PostponementKind};
-use crate::domain::recovery_policy::{PolicyStep, next_step};
+use crate::domain::recovery_policy::next_step;
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::Disposition;
 use crate::domain::tables::{SourceTable, WorkTable};
@@ -39,7 +40,7 @@ use crate::store::service::writes::dispositions::{self, LetterState, OperatorDec
 use crate::store::service::writes::linked;
 use crate::store::service::writes::progress::{self, CollectiveProgress};
 use crate::store::service::writes::promotion::{self, RowToMove};
-use crate::store::service::writes::wakeups::{self, WokenInstances};
+use crate::store::service::writes::wakeups;
 use crate::store::{AuditedTx, ReadTx};
 
 /// What happens to the new dead letters.
@@ -128,25 +129,21 @@ impl PromoteRule {
         self.generation.get().map_or("", String::as_str)
     }
 
-    /// Describes the effect on a row and its followers, given that the rows in `removed` are
-    /// promoted too.
-    fn describe_effect(&self, facts: &PlannedRow, removed: &BTreeSet<Uuid>) -> Sentences {
-        let PlannedRow { row, batch, .. } = facts;
-        let mut effect = batch.queues.describe_unblocked(row, removed);
+    /// Says what becomes of a row's dead letter. `state` is that of the dead letter, once it exists.
+    fn describe_fate(&self, row: &WorkRow, state: Option<&Value>) -> Vec<Effect> {
         match self.options.fate {
-            PromotedFate::Hold => {
-                effect.push(
-                    "The promoted message waits for a replay, and a job's replay by filter can \
-                     include it. If it must never run, use `--give-up` or `dlq give-up`.",
-                );
-            }
-            PromotedFate::GiveUp => effect.push("It is given up, and will never be retried."),
-            PromotedFate::Service => effect.push(format!(
-                "It is left to the service, with the failure reason {}.",
-                self.failure_reason(row)
-            )),
+            PromotedFate::Hold => vec![Effect::new(
+                "It waits until you or a job replays it. If it must never run, use `--give-up` or \
+                 `dlq give-up`.",
+                "They wait until you or a job replays them. If they must never run, use \
+                 `--give-up` or `dlq give-up`.",
+            )],
+            PromotedFate::GiveUp => vec![Effect::risk(
+                "The promoted message is given up, so its dead letter will never be retried.",
+                "The promoted messages are given up, so their dead letters will never be retried.",
+            )],
+            PromotedFate::Service => describe_recovery(self.failure_reason(row), state),
         }
-        effect
     }
 
     /// Adds the objections and warnings that depend only on the row and the options.
@@ -167,10 +164,11 @@ impl PromoteRule {
         }
 
         if self.generation() == PLACEHOLDER_GENERATION {
-            item.warnings.push(Warning::general(format!(
+            let text = format!(
                 "The service's version isn't known yet, so the generation is recorded as \
                  '{PLACEHOLDER_GENERATION}'."
-            )));
+            );
+            item.warnings.push(Warning::general(text).minor());
         }
 
         if item.has_objection(ObjectionCode::Leased) {
@@ -190,7 +188,7 @@ impl PromoteRule {
         if left_to_service {
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
-            if row.stream_id.is_some() {
+            if row.stream_id.is_some() && next_step(self.failure_reason(row), 0).is_retry() {
                 item.warnings.push(Warning::new(
                     "The service may requeue it out of order with the other messages of its \
                      stream.",
@@ -208,9 +206,8 @@ impl PromoteRule {
                 ));
             }
         } else {
-            let is_given_up = self.options.fate == PromotedFate::GiveUp;
             item.warnings
-                .extend(lost_delay_warning(row, is_given_up, batch.now));
+                .extend(lost_delay_warning(row, self.options.fate, batch.now));
         }
     }
 
@@ -290,8 +287,7 @@ impl PromoteRule {
         moved.refused.extend(refused);
 
         if !freed_streams.is_empty() {
-            let woken = wakeups::wake_for_work(tx, table, &freed_streams).await?;
-            moved.woken.insert(table, woken);
+            wakeups::wake_for_work(tx, table, &freed_streams).await?;
         }
         Ok(())
     }
@@ -337,28 +333,32 @@ fn earlier_dead_letter_warnings(row: &WorkRow, earlier: &LetterMatches) -> Vec<W
 /// Warns if the row is delayed in a way that a replay would not restore.
 ///
 /// A back-off does not count, because it is short and meant to end.
-fn lost_delay_warning(row: &WorkRow, is_given_up: bool, now: Instant) -> Option<Warning> {
+fn lost_delay_warning(row: &WorkRow, fate: PromotedFate, now: Instant) -> Option<Warning> {
     let is_postponed = Postponement::of_row(row, None, now)
         .is_some_and(|postponement| postponement.kind != PostponementKind::BackingOff);
     if !is_postponed && row.coalesce_group.is_none() {
         return None;
     }
 
-    Some(match row.at_most_once_schedule {
-        Some(_) => Warning::new(
+    if row.at_most_once_schedule.is_some() {
+        return Some(Warning::new(
             "It must run at most once, and may have taken effect. If the next run could do the \
              same work again, don't move it.",
             "They must run at most once, and may have taken effect. If the next runs could do \
              the same work again, don't move them.",
-        ),
-        None if is_given_up => return None,
-        None => Warning::new(
-            "A replay by filter could include it. If it must never run, add --give-up, or give \
-             up its dead letter afterwards.",
-            "A replay by filter could include them, although they are parked or delayed. If they \
-             must never run, add --give-up, or give up their dead letters afterwards.",
-        ),
-    })
+        ));
+    }
+
+    let warning = Warning::new(
+        "It loses its delay, so it could run too early.",
+        "They lose their delays, so they could run too early.",
+    );
+    match fate {
+        PromotedFate::Service => Some(warning),
+        // The effect already says that a job can replay it.
+        PromotedFate::Hold => Some(warning.minor()),
+        PromotedFate::GiveUp => None,
+    }
 }
 
 /// Explains why a projection row could never be replayed: it needs a stream and an event.
@@ -388,8 +388,6 @@ struct MoveResults {
     with_stored_error: Vec<Uuid>,
     /// The reason for each message that was not moved.
     refused: BTreeMap<Uuid, String>,
-    /// The workers that were woken.
-    woken: BTreeMap<WorkTable, WokenInstances>,
     /// Message ids and before-images of other dead letters, which the service settles when their
     /// message is moved.
     other_images: Vec<(Uuid, Value)>,
@@ -531,12 +529,17 @@ impl WorkRowRule for PromoteRule {
             .collect();
 
         for item in planned {
-            if let Some(facts) = &item.facts {
-                item.effect = self.describe_effect(facts, &removed);
-                if !self.options.with_followers {
-                    item.warnings
-                        .extend(facts.batch.queues.id_order_warning(&facts.row, &removed));
-                }
+            let Some(PlannedRow { row, batch, .. }) = &item.facts else {
+                continue;
+            };
+            item.effects = self.describe_fate(row, None);
+
+            // The followers may be in another batch of the preview, so `removed` can lack them.
+            if !self.options.with_followers {
+                item.effects
+                    .extend(batch.queues.describe_unblocked(row, &removed));
+                item.warnings
+                    .extend(batch.queues.id_order_warning(row, &removed));
             }
         }
     }
@@ -644,7 +647,7 @@ impl PromoteRule {
         states: &BTreeMap<Uuid, LetterState>,
         show_id: bool,
     ) -> ItemOutcome {
-        let Some(facts @ PlannedRow { row, batch, .. }) = &item.facts else {
+        let Some(PlannedRow { row, batch, .. }) = &item.facts else {
             return changes::moved(item);
         };
         let Some(&dead_letter_id) = moved.dead_letter_ids.get(&row.message_id) else {
@@ -652,21 +655,14 @@ impl PromoteRule {
                 .refused
                 .get(&row.message_id)
                 .map_or("", String::as_str);
-            return done(item, reason, Value::Null)
-                .unchanged(ItemResult::Failed, ObjectionCode::NotMoved);
+            return not_done(item, ItemResult::Failed, ObjectionCode::NotMoved, reason);
         };
         let state = states.get(&dead_letter_id).map(|written| &written.state);
         let shown_id = show_id.then_some(dead_letter_id);
-        let reason = self.failure_reason(row);
 
-        let mut effect = self.describe_effect(facts, removed);
-        if self.options.fate == PromotedFate::Service {
-            effect.extend(describe_next_recovery(reason, state));
-        }
-        if let Some(shown_id) = shown_id {
-            effect.push(format!("Its dead letter is {shown_id}."));
-        }
-        let message = work_rows::append_woken(&effect, moved.woken.get(&row.table));
+        let mut effects = self.describe_fate(row, state);
+        effects.extend(batch.queues.describe_unblocked(row, removed));
+        effects.extend(shown_id.map(|id| Effect::detail(format!("Its dead letter is {id}."))));
 
         let other_images = moved.other_images.iter();
         let other_images = other_images.filter(|(message_id, _)| *message_id == row.message_id);
@@ -681,7 +677,10 @@ impl PromoteRule {
             .progress
             .record(progress::collective_event(row), &mut after);
 
-        let mut outcome = done(item, message, after);
+        let mut outcome = ItemOutcome {
+            effects,
+            ..done(item, after)
+        };
         if let Some(target) = &mut outcome.target {
             target.dead_letter_id = shown_id;
         }
@@ -689,17 +688,20 @@ impl PromoteRule {
     }
 }
 
-/// Describes the service's next recovery step for a new dead letter in this state, and its timing.
-fn describe_next_recovery(reason: FailureReason, state: Option<&Value>) -> [String; 2] {
-    let recovery_attempts = state
-        .and_then(|state| state["recovery_attempts"].as_i64())
-        .unwrap_or_default();
-    let step = next_step(reason, i32::try_from(recovery_attempts).unwrap_or(i32::MAX));
-    let timing = match step {
-        PolicyStep::Recover { .. } => {
-            "It is due immediately, but the service waits until it is idle."
-        }
-        PolicyStep::End { .. } => "That happens when the service is next idle.",
-    };
-    [step.describe(reason), timing.to_owned()]
+/// Describes what the service does with a new dead letter. Only its `state` shows the retries that
+/// the message has already had.
+fn describe_recovery(reason: FailureReason, state: Option<&Value>) -> Vec<Effect> {
+    let used_count = state.and_then(|state| state["recovery_attempts"].as_i64());
+    let step = next_step(
+        reason,
+        used_count.map_or(0, |it| it.try_into().unwrap_or(i32::MAX)),
+    );
+
+    let mut effects = vec![Effect::new(
+        format!("It is left to the service, with the failure reason {reason}."),
+        "They are left to the service.",
+    )];
+    effects.extend(handover::describe_scan(step));
+    effects.extend(handover::policy_risk(step));
+    effects
 }

@@ -1,18 +1,18 @@
 //! The rules of `release`, which clears the leases of work rows.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::base::sentences::Sentences;
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, attempt_limit, followers};
 use crate::changes::{done, moved};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::tables::WorkTable;
@@ -69,16 +69,19 @@ impl WorkRowRule for ReleaseLeaseRule {
 
             let is_holder_alive = item.has_objection(ObjectionCode::Leased);
             let lease_state = match row.lease_expiry {
-                _ if is_holder_alive => "The instance is still running.".to_owned(),
+                _ if is_holder_alive => Effect::new(
+                    "The instance is still running.",
+                    "Their instances are still running.",
+                ),
                 Some(expiry) if expiry < now => {
-                    format!("The lease expired {}.", expiry.relative_to(now))
+                    Effect::detail(format!("The lease expired {}.", expiry.relative_to(now)))
                 }
-                _ => "The instance is gone.".to_owned(),
+                _ => Effect::detail("The instance is gone."),
             };
-            item.effect = Sentences::from_iter([
-                format!("Instance {holder} no longer holds it."),
+            item.effects = vec![
+                Effect::detail(format!("Instance {holder} no longer holds it.")),
                 lease_state,
-            ]);
+            ];
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             item.warnings.extend(work_rows::coalescing_note(row));
@@ -122,7 +125,6 @@ impl WorkRowRule for ReleaseLeaseRule {
         items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
         let mut changed_ids = BTreeSet::new();
-        let mut woken = BTreeMap::new();
         for table in WorkTable::ALL {
             let mut rows = work_rows::rows_in_table(items, table);
             rows.retain(|(_, facts)| facts.row.instance_id.is_some());
@@ -133,13 +135,12 @@ impl WorkRowRule for ReleaseLeaseRule {
             changed_ids.extend(release(tx, table, &rows).await?);
             let streams: Vec<Option<Uuid>> =
                 rows.iter().map(|(_, facts)| facts.row.stream_id).collect();
-            woken.insert(table, wakeups::wake_for_work(tx, table, &streams).await?);
+            wakeups::wake_for_work(tx, table, &streams).await?;
         }
 
         let outcome = |item: &PlannedItem<PlannedRow>| match item.facts.as_ref() {
             Some(facts) if changed_ids.contains(&facts.row.message_id) => {
-                let message = work_rows::append_woken(&item.effect, woken.get(&facts.row.table));
-                done(item, message, assigned_values(facts))
+                done(item, assigned_values(facts))
             }
             _ => moved(item),
         };

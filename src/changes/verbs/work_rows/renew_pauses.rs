@@ -10,6 +10,7 @@ use crate::base::message_type::MessageType;
 use crate::base::text::counted;
 use crate::domain::change::{ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::circuit_breaker::renewal::{self, ParkEvent, PausedMessage, TRIAL_TIME};
+use crate::domain::effect::Effect;
 use crate::domain::objection::Warning;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -46,12 +47,13 @@ pub(super) async fn renew_pauses(
     if let Some(outcome) = outcomes.iter_mut().find(|it| it.result == ItemResult::Done)
         && renewed_count > 0
     {
-        outcome.message += &format!(
-            " The pause of {} is renewed until {}. One message of each type runs earlier, as a \
-             trial.",
-            counted(renewed_count, "message", "messages"),
-            until.saturating_add(TRIAL_TIME).rfc3339_seconds()
-        );
+        const TRIAL: &str = "One message of each type runs earlier, as a trial.";
+        let messages = counted(renewed_count, "message", "messages");
+        let end = until.saturating_add(TRIAL_TIME).rfc3339_seconds();
+        outcome.effects.push(Effect::new(
+            format!("The pause of {messages} is renewed until {end}. {TRIAL}"),
+            format!("The pause of other messages is renewed until {end}. {TRIAL}"),
+        ));
     }
     Ok(())
 }

@@ -1,12 +1,12 @@
 //! Changes the schedules of work rows, for `park`, `unpark` and `retry`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::rule::PlannedRow;
-use super::{append_woken, is_due, retention, rows_in_table};
+use super::{is_due, retention, rows_in_table};
 use crate::base::instant::Instant;
 use crate::changes::{done, moved};
 use crate::domain::audit_record::{ResetCounts, ScheduleColumns, ScheduleRecord};
@@ -30,7 +30,6 @@ pub async fn reschedule(
     let change = ScheduleChange { reset_attempts };
 
     let mut changed_ids = BTreeSet::new();
-    let mut woken = BTreeMap::new();
     for table in WorkTable::ALL {
         let rows = rows_in_table(items, table);
         if rows.is_empty() {
@@ -50,22 +49,13 @@ pub async fn reschedule(
             .map(|(_, facts)| facts.row.stream_id)
             .collect();
         if !claimable_streams.is_empty() {
-            woken.insert(
-                table,
-                wakeups::wake_for_work(tx, table, &claimable_streams).await?,
-            );
+            wakeups::wake_for_work(tx, table, &claimable_streams).await?;
         }
     }
 
     let outcome = |item: &PlannedItem<PlannedRow>| match &item.facts {
         Some(facts) if changed_ids.contains(&facts.row.message_id) => {
-            let woken = if facts.will_be_due() {
-                woken.get(&facts.row.table)
-            } else {
-                None
-            };
-            let message = append_woken(&item.effect, woken);
-            done(item, message, change.audit_after(facts))
+            done(item, change.audit_after(facts))
         }
         _ => moved(item),
     };

@@ -10,6 +10,7 @@ use super::rows;
 use super::rule::PlannedRow;
 use crate::base::instant::Instant;
 use crate::domain::change::PlannedItem;
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::rerun::stale_arrival;
 use crate::domain::tables::WorkTable;
@@ -84,8 +85,10 @@ pub fn renew_or_check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     }
 
     facts.is_renewed = true;
-    item.effect
-        .push("Its arrival time is reset, so that the service doesn't delete it first.");
+    item.effects.push(Effect::new(
+        "Its arrival time is reset, so that the service doesn't delete it first.",
+        "Their arrival times are reset, so that the service doesn't delete them first.",
+    ));
 }
 
 /// Sets the new `received_at` on the renewed rows whose ids are in `changed`.

@@ -9,6 +9,7 @@ use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, followers};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::postponement::ChangeEffect;
 use crate::error::Result;
 use crate::flags::recorded;
@@ -98,22 +99,21 @@ impl WorkRowRule for RetryRule {
             facts.new_schedule = at;
             let PlannedRow { row, batch, .. } = &*facts;
 
-            item.effect = match at {
-                Some(time) => format!("It won't run until {}.", time.date_and_time()).into(),
-                None => "It is due now.".into(),
-            };
+            item.effects
+                .push(at.map_or_else(Effect::due_now, work_rows::wait_until));
             if row.is_state_missing {
-                item.effect
-                    .push("Its missing row in wh_inbox_state is created.");
+                item.effects.push(Effect::new(
+                    "Its missing row in wh_inbox_state is created.",
+                    "Their missing rows in wh_inbox_state are created.",
+                ));
             }
 
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             item.objections.extend(work_rows::object_if_coalescing(row));
             if at.is_some() {
-                let (announcement, warnings) =
-                    batch.queues.describe_postponing(row, tx.capabilities());
-                item.effect.extend(announcement);
+                let (forecast, warnings) = batch.queues.describe_postponing(row, tx.capabilities());
+                item.effects.extend(forecast);
                 item.warnings.extend(warnings);
             }
 

@@ -10,6 +10,7 @@ use crate::base::instant::Instant;
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::diagnosis::UNSUPPORTED_SERVICE;
+use crate::domain::effect::Effect;
 use crate::domain::objection::Warning;
 use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::saga::closed::MessageStop;
@@ -202,7 +203,7 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
     ) -> Result<Vec<PlannedItem<PlannedRow>>> {
         self.rule.check_options(tx)?;
         let table = batch.table.or(self.guards.table);
-        let found = lookup::find(tx, batch.ids, table, R::ACTION).await?;
+        let (found, has_live_instance) = lookup::find(tx, batch.ids, table, R::ACTION).await?;
         self.resolve_options(tx, &found).await?;
 
         let queues = match batch.prefetched {
@@ -229,6 +230,13 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             .collect();
         self.rule.plan(tx, &mut planned).await?;
 
+        if R::ACTION.runs_messages() && !has_live_instance {
+            for item in &mut planned {
+                if item.facts.as_ref().is_some_and(PlannedRow::will_be_due) {
+                    item.effects.push(Effect::no_instance());
+                }
+            }
+        }
         outage::warn_about_unsent(tx, &mut planned).await?;
         if !batch.has_dead_letters {
             for item in &mut planned {
@@ -258,7 +266,7 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
     ) -> Result<Vec<ItemOutcome>> {
         let outcome = |item: &&PlannedItem<PlannedRow>| {
             let after = item.facts.as_ref().map(|row| self.rule.preview_after(row));
-            done(item, item.effect.clone(), after.unwrap_or_default())
+            done(item, after.unwrap_or_default())
         };
         Ok(items.iter().map(outcome).collect())
     }

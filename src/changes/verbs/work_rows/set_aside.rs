@@ -8,7 +8,8 @@ use super::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::base::text::counted;
 use crate::changes::done;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
-use crate::domain::claim_window::ANNOUNCEMENT;
+use crate::domain::claim_window::set_aside_forecast;
+use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::overtaking;
 use crate::domain::tables::WorkTable;
@@ -39,7 +40,10 @@ impl WorkRowRule for SetAsideRule {
         for item in planned {
             let Some(facts) = &item.facts else { continue };
             if facts.was_set_aside {
-                item.effect = "It was left behind, and returns with its followers.".into();
+                item.effects.push(Effect::new(
+                    "It was left behind, and returns with its followers.",
+                    "They were left behind, and return with their followers.",
+                ));
                 continue;
             }
             if facts.will_be_due() {
@@ -50,15 +54,18 @@ impl WorkRowRule for SetAsideRule {
 
             if let Some(count) = facts.batch.queues.follower_count(&facts.row) {
                 let messages = counted(count, "message", "messages");
-                item.effect.push(format!("It still blocks {messages}."));
+                item.effects
+                    .push(Effect::detail(format!("It still blocks {messages}.")));
             }
             if facts.row.table == WorkTable::Perspective {
                 item.warnings.push(overtaking::set_aside_warning());
             } else {
-                item.effect
-                    .push("The stream continues in order once this message is released.");
+                item.effects.push(Effect::new(
+                    "The stream continues in order once this message is released.",
+                    "The streams continue in order once these messages are released.",
+                ));
             }
-            item.effect.push(ANNOUNCEMENT);
+            item.effects.push(set_aside_forecast());
         }
         Ok(())
     }
@@ -72,8 +79,7 @@ impl WorkRowRule for SetAsideRule {
         _: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
-        let outcome =
-            |(_, item): &(i32, &PlannedItem<_>)| done(item, item.effect.clone(), json!({}));
+        let outcome = |(_, item): &(i32, &PlannedItem<_>)| done(item, json!({}));
         Ok(items.iter().map(outcome).collect())
     }
 }

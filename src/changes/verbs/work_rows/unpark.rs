@@ -6,13 +6,13 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::base::sentences::Sentences;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
 use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_values};
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, followers};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::postponement::{ChangeEffect, Operator};
@@ -34,7 +34,7 @@ pub struct UnparkRule {
 /// The schedule that a parked row returns to.
 struct RestoredSchedule {
     scheduled_for: Option<Instant>,
-    effect: Sentences,
+    effect: Effect,
 }
 
 /// Finds the schedules that parked rows return to. Rows that are not parked are left out.
@@ -67,20 +67,22 @@ fn restored_schedule(
     let scheduled_for = park.and_then(|park| history.schedule_before(row, park, operator));
 
     match park {
-        Some(park) if scheduled_for != Some(Instant::Infinity) => {
-            let schedule = match scheduled_for {
-                Some(time) if time > now => format!("It is scheduled for {}", time.date_and_time()),
-                _ => "It is due now".to_owned(),
-            };
-
-            Some(RestoredSchedule {
-                scheduled_for,
-                effect: format!("{schedule}, as it was before {} parked it.", park.actor).into(),
-            })
-        }
+        Some(_) if scheduled_for != Some(Instant::Infinity) => Some(RestoredSchedule {
+            scheduled_for,
+            effect: match scheduled_for {
+                Some(time) if time > now => Effect::risk(
+                    format!(
+                        "It isn't due until {}, as before the park.",
+                        time.date_and_time()
+                    ),
+                    "They aren't due yet, because they keep their schedules from before the park.",
+                ),
+                _ => Effect::due_now(),
+            },
+        }),
         _ if park.is_some() || row.is_parked() => Some(RestoredSchedule {
             scheduled_for: Some(now),
-            effect: "It is due now.".into(),
+            effect: Effect::due_now(),
         }),
         _ => None,
     }
@@ -142,7 +144,7 @@ impl WorkRowRule for UnparkRule {
                 .extend(work_rows::object_if_state_missing(row, batch.table));
             let restored = schedules.get(&row.message_id);
             match restored {
-                Some(restored) => item.effect.clone_from(&restored.effect),
+                Some(restored) => item.effects.push(restored.effect.clone()),
                 None if facts.was_set_aside => item.objections.push(Objection::new(
                     ObjectionCode::NotParked,
                     format!(

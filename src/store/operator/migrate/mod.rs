@@ -8,7 +8,6 @@ mod stand_alone;
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
 use sqlx::migrate::{MigrateError, Migrator};
 use sqlx::postgres::PgConnection;
 use sqlx::{Connection, FromRow, Postgres, Transaction};
@@ -552,16 +551,7 @@ pub fn item_name(migration: &Migration) -> String {
 }
 
 fn applied_outcome(migration: &Migration) -> ItemOutcome {
-    ItemOutcome {
-        requested_id: item_name(migration),
-        target: None,
-        result: ItemResult::Done,
-        code: None,
-        message: "applied".to_owned(),
-        objections: Vec::new(),
-        warnings: Vec::new(),
-        after: Value::Null,
-    }
+    ItemOutcome::new(item_name(migration), ItemResult::Done, "applied")
 }
 
 /// The outcome of a pending migration if the stand-alone schema is refused.
@@ -569,7 +559,7 @@ pub fn skipped_outcome(migration: &Migration) -> ItemOutcome {
     ItemOutcome {
         result: ItemResult::Skipped,
         code: Some("stand-alone-refused".to_owned()),
-        message: "not applied, because --stand-alone was refused".to_owned(),
+        explanation: "not applied, because --stand-alone was refused".to_owned(),
         ..applied_outcome(migration)
     }
 }

@@ -1,8 +1,6 @@
 //! Plans `--stand-alone`, which creates an empty Whizbang schema, or upgrades one that an earlier
 //! version of this program created.
 
-use serde_json::Value;
-
 use super::MigrationStatus;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::objection::Warning;
@@ -155,15 +153,11 @@ impl StandAlonePlan {
             }
         };
 
+        let name = format!("whizbang schema {}", self.schema);
         Some(ItemOutcome {
-            requested_id: format!("whizbang schema {}", self.schema),
-            target: None,
-            result,
             code,
-            message,
-            objections: Vec::new(),
             warnings: self.warnings(),
-            after: Value::Null,
+            ..ItemOutcome::new(name, result, message)
         })
     }
 }

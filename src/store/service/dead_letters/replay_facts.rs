@@ -317,6 +317,7 @@ pub struct StreamNeighbours {
     pub neighbours: BTreeMap<Uuid, WaitingNeighbours>,
     /// Later messages, by dead letter.
     pub later: BTreeMap<Uuid, LaterMessages>,
+    pub has_live_instance: bool,
 }
 
 impl StreamNeighbours {
@@ -341,7 +342,10 @@ pub async fn fetch_neighbours(
     let error_context = "read the streams";
     let live_instances: Vec<Uuid> = instances::fetch_live_ids(tx).await?.into_iter().collect();
     let requested: BTreeSet<Uuid> = ids.iter().copied().collect();
-    let mut neighbours = StreamNeighbours::default();
+    let mut neighbours = StreamNeighbours {
+        has_live_instance: !live_instances.is_empty(),
+        ..StreamNeighbours::default()
+    };
 
     let outbox = letters_from(candidates, "wh_outbox", &requested);
     if !outbox.is_empty() {

@@ -40,22 +40,13 @@ queries! {
 /// The notification payload that makes instances look for due dead letters.
 pub const DEAD_LETTER_PAYLOAD: &str = "deadletter";
 
-/// Whether a change could notify any instance.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WokenInstances {
-    /// The owners of the streams, or all live instances if an owner is unknown.
-    Notified,
-    /// No instance is alive, so the rows wait until one starts and polls.
-    Nobody,
-}
-
 /// Wakes the owners of these streams. Wakes every live instance if a row has no stream (`None`), a
 /// stream has no live owner, or the service assigns partitions instead of streams.
 pub async fn wake_for_work(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     streams: &[Option<Uuid>],
-) -> Result<WokenInstances> {
+) -> Result<()> {
     let stream_ids: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
     let stream_ids: Vec<Uuid> = stream_ids.into_iter().collect();
     let error_context = "notify the stream owners";
@@ -72,25 +63,23 @@ pub async fn wake_for_work(
     let live: Vec<Uuid> =
         instances::live_ids(read(instances::ERROR_CONTEXT, &instances)?).collect();
     if live.is_empty() {
-        return Ok(WokenInstances::Nobody);
+        return Ok(());
     }
 
     let owners: Vec<Uuid> = decode_ids(error_context, &owners)?;
     let all_owned =
         owners.len() == stream_ids.len() && owners.iter().all(|owner| live.contains(owner));
     if streams.iter().all(Option::is_some) && all_owned && by_map.is_empty() {
-        return Ok(WokenInstances::Notified);
+        return Ok(());
     }
 
-    notify(tx, table.name(), &live).await?;
-    Ok(WokenInstances::Notified)
+    notify(tx, table.name(), &live).await
 }
 
-/// Wakes every live instance and returns how many there are.
-pub async fn wake_all(tx: &mut AuditedTx<'_>, payload: &'static str) -> Result<usize> {
+/// Wakes every live instance.
+pub async fn wake_all(tx: &mut AuditedTx<'_>, payload: &'static str) -> Result<()> {
     let live: Vec<Uuid> = instances::fetch_live_ids(tx).await?.into_iter().collect();
-    notify(tx, payload, &live).await?;
-    Ok(live.len())
+    notify(tx, payload, &live).await
 }
 
 /// Sends the notifications that the service's functions queued in a committed transaction. Errors

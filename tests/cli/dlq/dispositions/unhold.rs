@@ -4,6 +4,7 @@ use super::{fetch_status_and_disposition, is_due, run};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 
@@ -107,6 +108,26 @@ async fn without_retries_the_effect_is_the_end_that_the_policy_has(db: TestDatab
             .column("recovery_attempts", 3);
         let id = db.insert(exhausted).await.to_string();
         screens.add(&run(&db, &["unhold", &id, "--dry-run"]).expect_status(0));
+    }
+}
+
+#[suite::test(any_era(B, C))]
+async fn no_verb_promises_a_retry_if_none_is_left(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let exhausted = DeadLetter::outbox_without_stream()
+        .reason(2)
+        .column("recovery_attempts", 3)
+        .column("next_recovery_at", "2126-01-01T00:00:00Z");
+    let id = db.insert(exhausted).await.to_string();
+
+    for verb in [
+        &["hold", "--until-deploy"][..],
+        &["unhold"],
+        &["retry-by-service"],
+    ] {
+        let output = run(&db, &[verb, &[&id]].concat()).expect_status(0);
+        assert!(!output.stdout.contains("retries it"), "{output:?}");
+        output.assert_stderr_contains("will give it up");
     }
 }
 

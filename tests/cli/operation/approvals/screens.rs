@@ -1,8 +1,11 @@
 //! What planners and approvers see on a terminal.
 
+use uuid::Uuid;
+
 use super::GuardedDatabase;
 use crate::migrate::{migrate, psql};
 use crate::support::command::{Output, Whizbang};
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 #[suite::test]
@@ -82,6 +85,38 @@ async fn an_approver_sees_the_items_as_they_are_now_before_giving_a_reason() {
     let approved = approve_at_prompt(&guarded, &id, None).await;
 
     screens.add_part(&approved, "plan", before_reason_prompt(&approved));
+}
+
+#[suite::test]
+async fn an_approver_sees_the_risks_of_a_plan_that_a_script_has_made() {
+    let guarded = GuardedDatabase::new(0).await;
+    let db = &guarded.db;
+    db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('promote', 0)")
+        .await;
+    for follower_count in 0..3 {
+        let stream = Uuid::now_v7();
+        let head = Row::outbox().stream(stream).at("-1h").failed("boom");
+        db.insert(head.attempts(10).scheduled_in("4m")).await;
+        for _ in 0..follower_count {
+            db.insert(Row::outbox().stream(stream)).await;
+        }
+    }
+
+    let promote = ["promote", "--min-attempts", "10", "--yes"];
+    let plan = || {
+        let planned = guarded.run(&guarded.maria, &promote).expect_status(5);
+        let id = &planned.json()["summary"]["operation_id"];
+        id.as_str().unwrap().to_owned()
+    };
+
+    let at_prompt = approve_at_prompt(&guarded, &plan(), None).await;
+    let without_prompt = guarded.approve(&plan()).expect_status(0);
+    for shown in [before_reason_prompt(&at_prompt), &without_prompt.stderr] {
+        assert!(
+            shown.contains("(2 of 3) The messages behind them"),
+            "{shown}"
+        );
+    }
 }
 
 #[suite::test]

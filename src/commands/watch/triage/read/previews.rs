@@ -220,7 +220,7 @@ fn describe(preview: &Preview, action: ChangeAction, total: u64) -> Option<KeyPr
         }
         _ if total == 1 => {
             let item = preview.items.first()?;
-            sentences.push(&item.message);
+            sentences.push(item.message());
             sentences.extend(
                 item.warnings
                     .iter()
