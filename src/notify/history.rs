@@ -6,7 +6,7 @@
 
 use std::fs::{File, TryLockError};
 use std::io::{self, Seek, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use sha2::{Digest, Sha256};
@@ -29,6 +29,14 @@ pub(super) struct HistoryCopies {
     file: Option<File>,
 }
 
+/// Where a job's history is kept.
+struct HistoryLocation {
+    database_key: String,
+    path: Option<PathBuf>,
+    /// The file of versions before 0.10.0, whose name depends on the login.
+    former_path: Option<PathBuf>,
+}
+
 impl Notifier<'_> {
     /// Loads the newer copy. Fails if there is no place to keep one.
     pub(super) fn load_history(
@@ -36,7 +44,11 @@ impl Notifier<'_> {
         job: &str,
         is_database_down: bool,
     ) -> Result<(AlertHistory, HistoryCopies)> {
-        let (key, path) = self.locate_history(job)?;
+        let HistoryLocation {
+            database_key: key,
+            path,
+            former_path,
+        } = self.locate_history(job)?;
         let from_file = open_locked(path);
         let from_database = if is_database_down {
             Err(Error::new(
@@ -58,9 +70,8 @@ impl Notifier<'_> {
             file: from_file.ok(),
         };
         // The file is empty at first, and may be damaged after a crash.
-        let local = copies.file.as_ref().and_then(|file| {
-            serde_json::from_reader::<_, AlertHistory>(io::BufReader::new(file)).ok()
-        });
+        let local = copies.file.as_ref().and_then(parse);
+        let local = local.or_else(|| parse(&File::open(former_path?).ok()?));
         let histories = local.into_iter().chain(from_database.ok());
         let newest = histories.max_by_key(|history| history.revision);
         Ok((newest.unwrap_or_default(), copies))
@@ -83,8 +94,8 @@ impl Notifier<'_> {
         results.reduce(Result::or).unwrap_or(Ok(()))
     }
 
-    /// Returns the history's key in the database, and the path of its file. This doesn't connect.
-    fn locate_history(&self, job: &str) -> Result<(String, Option<PathBuf>)> {
+    /// This doesn't connect.
+    fn locate_history(&self, job: &str) -> Result<HistoryLocation> {
         let flags = &self.launch.globals.connection;
         let fleet = flags.fleet.as_deref().unwrap_or_default();
 
@@ -93,16 +104,27 @@ impl Notifier<'_> {
             let key = format!("{} {job} {fleet} {schemas}", self.webhook);
 
             let target = &context.settings.target;
-            let identity = [
-                &target.hosts_and_ports(),
-                &target.database.value,
-                &target.user.value,
-                &key,
-            ];
-            let digest = Sha256::digest(identity.map(String::as_str).join("\n"));
-            let name = String::from_iter(digest[..16].iter().map(|byte| format!("{byte:02x}")));
             let dir = context.env.state_dir().map(|dir| dir.join("alerts"));
-            Ok((key, dir.map(|dir| dir.join(name).with_extension("json"))))
+            let path_for = |user: &str| {
+                let identity = [
+                    &target.hosts_and_ports(),
+                    &target.database.value,
+                    user,
+                    &key,
+                ];
+                Some(hashed_path(dir.as_ref()?, &identity.join("\n")))
+            };
+
+            // A login may be generated for each run. A pooler may choose the database by it, so
+            // something has to take its place.
+            let login = &target.user.value;
+            let profile = context.settings.profile.as_ref();
+            let user = profile.map_or_else(|| login.clone(), |it| format!("profile {}", it.value));
+            Ok(HistoryLocation {
+                path: path_for(&user),
+                former_path: path_for(login),
+                database_key: key,
+            })
         })
     }
 
@@ -115,6 +137,16 @@ impl Notifier<'_> {
         wait_for_other_runs(claim)?
             .ok_or_else(|| Error::new(ExitStatus::Failed, "other runs of the job keep using it"))
     }
+}
+
+fn hashed_path(dir: &Path, identity: &str) -> PathBuf {
+    let digest = Sha256::digest(identity);
+    let name = String::from_iter(digest[..16].iter().map(|byte| format!("{byte:02x}")));
+    dir.join(name).with_extension("json")
+}
+
+fn parse(file: &File) -> Option<AlertHistory> {
+    serde_json::from_reader(io::BufReader::new(file)).ok()
 }
 
 fn open_locked(path: Option<PathBuf>) -> io::Result<File> {

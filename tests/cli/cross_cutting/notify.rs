@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex};
 use chrono::{TimeDelta, Utc};
 use serde_json::{Value, json};
 
+use crate::migrate::{migrate, psql};
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -350,6 +351,45 @@ async fn a_local_file_keeps_the_history_if_the_database_cannot() {
     db.execute("DELETE FROM wh_dead_letters").await;
     webhook.pass_minutes(30);
     assert_eq!(check(&db), ["resolved"]);
+}
+
+#[suite::test]
+async fn the_history_of_a_profile_survives_a_new_login() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    add_dead_letters(&db, 1).await;
+    let webhook = Webhook::start();
+    let state = tempfile::tempdir().unwrap();
+    let new_login = async || {
+        let (role, url) = db.create_role().await;
+        let grants = migrate(&db, &["grants", "--role", &role, "--read-only"]).expect_status(0);
+        psql(&db, &grants.stdout).expect_status(0);
+        url
+    };
+    let program = || Whizbang::new(&db).env("XDG_STATE_HOME", state.path());
+    let check_as = |profile: &str, url: &str| {
+        let program = program()
+            .without_env("WHIZBANG_DATABASE_URL")
+            .config(&format!(
+                "[profile.{profile}]\nurl_command = \"echo '{url}'\""
+            ))
+            .env("WHIZBANG_PROFILE", profile);
+        webhook.check(program).1
+    };
+
+    // Without a profile, the file has the name that it had in earlier versions.
+    let first = new_login().await;
+    let without_profile = program().env("WHIZBANG_DATABASE_URL", &first);
+    assert_eq!(webhook.check(without_profile).1, ["problem"]);
+    db.execute("DELETE FROM whizbang_operator.notifications")
+        .await;
+
+    assert_eq!(check_as("monitor", &first), [""; 0]);
+    assert_eq!(check_as("monitor", &new_login().await), [""; 0]);
+    assert_eq!(check_as("other", &new_login().await), ["problem"]);
+
+    db.execute("DELETE FROM wh_dead_letters").await;
+    webhook.pass_minutes(30);
+    assert_eq!(check_as("monitor", &new_login().await), ["resolved"]);
 }
 
 #[suite::test]
