@@ -240,6 +240,12 @@ impl Error {
         text
     }
 
+    /// The innermost cause, for an error that replaces this one.
+    pub fn root_cause(&self) -> anyhow::Error {
+        let chain = std::iter::successors(self.source(), |&cause| cause.source());
+        anyhow::Error::msg(chain.last().unwrap_or(self).to_string())
+    }
+
     /// Rewrites the message, its causes and the hints.
     #[must_use]
     pub fn map_text(mut self, rewrite: impl Fn(&str) -> String) -> Self {

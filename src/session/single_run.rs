@@ -23,18 +23,33 @@ impl SingleRunArgs {
         context: &mut Context<'_>,
         names: &[String],
     ) -> Result<Option<NamedLock>> {
-        match context.store.try_lock(names).await? {
-            LockAttempt::Held(lock) => Ok(Some(lock)),
-            LockAttempt::Taken(name) if self.skip_if_running => {
-                context.console.note(&format!(
-                    "skipped because another run is in progress ({name})"
-                ));
-                Ok(None)
-            }
-            LockAttempt::Taken(name) => Err(Error::conflict(format!(
-                "another run is in progress: {name}"
-            ))
-            .hint("wait for it to finish, or pass `--skip-if-running` to skip this run")),
+        let (name, holder) = match context.store.try_lock(names).await? {
+            LockAttempt::Held(lock) => return Ok(Some(lock)),
+            LockAttempt::Taken { name, holder } => (name, holder),
+        };
+
+        // Behind a tunnel or a pooler, the server keeps the lock of a run whose host has vanished.
+        let held_by = holder
+            .as_ref()
+            .map(|session| format!("{session} holds its lock"));
+        if self.skip_if_running {
+            let skipped = format!("skipped because another run is in progress ({name})");
+            context.console.note(&match held_by {
+                Some(held_by) => format!("{skipped}; {held_by}"),
+                None => skipped,
+            });
+            return Ok(None);
         }
+
+        let mut error = Error::conflict(format!("another run is in progress: {name}"))
+            .hint("wait for it to finish, or pass `--skip-if-running` to skip this run");
+        if let Some((held_by, session)) = held_by.zip(holder) {
+            error = error.hint(held_by).hint(format!(
+                "if that run is gone, its role or a member of pg_signal_backend can run \
+                 `SELECT pg_terminate_backend({})`",
+                session.pid
+            ));
+        }
+        Err(error)
     }
 }

@@ -135,7 +135,11 @@ impl TestDatabase {
     }
 
     pub fn operator_tcp_url(&self) -> String {
-        url_with_role(&self.tcp_url(), OPERATOR)
+        self.tcp_url_of(OPERATOR)
+    }
+
+    pub fn tcp_url_of(&self, role: &str) -> String {
+        url_with_role(&self.tcp_url(), role)
     }
 
     /// The owner's URL, which uses the Unix socket if the server is local. The owner is a

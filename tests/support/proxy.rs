@@ -1,5 +1,5 @@
-//! A loopback TCP proxy in front of the server. It counts round trips, and can freeze or cut the
-//! connections.
+//! A loopback TCP proxy in front of the server. It counts round trips, and can freeze, stall or cut
+//! the connections.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream, ToSocketAddrs};
@@ -26,11 +26,44 @@ struct State {
     is_cut: bool,
     cut_after: Option<usize>,
     freeze_after: Option<usize>,
+    /// The connections up to this number pass nothing on, not even a close.
+    stalled_count: usize,
+    stall_trigger: Option<StallTrigger>,
     drop_commit_response: bool,
     delay_ready_for_query: bool,
 }
 
+/// Whether the request that stalls the connections still reaches the server.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Stall {
+    Before,
+    After,
+}
+
+struct StallTrigger {
+    text: &'static str,
+    remaining_count: usize,
+    when: Stall,
+}
+
 impl State {
+    /// Stalls the open connections if this is the awaited request. Returns whether to forward it.
+    fn stall_if_triggered(&mut self, request: &[u8]) -> bool {
+        let Some(trigger) = &mut self.stall_trigger else {
+            return true;
+        };
+        let mut windows = request.windows(trigger.text.len());
+        if windows.any(|window| window == trigger.text.as_bytes()) {
+            trigger.remaining_count -= 1;
+        }
+
+        let Some(trigger) = self.stall_trigger.take_if(|it| it.remaining_count == 0) else {
+            return true;
+        };
+        self.stalled_count = self.connections;
+        trigger.when == Stall::After
+    }
+
     fn cut(&mut self) {
         self.is_cut = true;
         for stream in self.open_streams.drain(..) {
@@ -97,6 +130,21 @@ impl Proxy {
     /// Freezes the proxy at the first request after this many round trips.
     pub fn freeze_after(&self, round_trips: usize) {
         self.state().freeze_after = Some(round_trips);
+    }
+
+    /// Makes the open connections silent for good. New ones work, as after a failover.
+    pub fn stall(&self) {
+        let mut state = self.state();
+        state.stalled_count = state.connections;
+    }
+
+    /// Stalls at the `count`th request that contains `text`.
+    pub fn stall_at(&self, text: &'static str, count: usize, when: Stall) {
+        self.state().stall_trigger = Some(StallTrigger {
+            text,
+            remaining_count: count,
+            when,
+        });
     }
 
     /// Closes all connections, including future ones, as if the server were gone.
@@ -177,6 +225,7 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
     client.set_nodelay(true).unwrap();
     server.set_nodelay(true).unwrap();
     locked.connections += 1;
+    let number = locked.connections;
     locked
         .open_streams
         .extend([client.try_clone().unwrap(), server.try_clone().unwrap()]);
@@ -188,7 +237,7 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
     let request_state = Arc::clone(state);
     let request_connection = Arc::clone(&connection);
     thread::spawn(move || {
-        forward(client, server, &request_state, |state, bytes| {
+        forward(client, server, number, &request_state, |state, bytes| {
             let mut connection = request_connection.lock().unwrap();
             if state.drop_commit_response && bytes.windows(7).any(|window| window == b"COMMIT\0") {
                 state.drop_commit_response = false;
@@ -206,20 +255,26 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
                 }
             }
 
-            true
+            state.stall_if_triggered(bytes)
         });
     });
 
     let state = Arc::clone(state);
     thread::spawn(move || {
-        forward(server_reader, client_writer, &state, |state, bytes| {
-            let mut connection = connection.lock().unwrap();
-            connection.startup.read_from_server(bytes);
-            if std::mem::take(&mut connection.awaits_response) {
-                state.round_trips += 1;
-            }
-            !connection.drops_response
-        });
+        forward(
+            server_reader,
+            client_writer,
+            number,
+            &state,
+            |state, bytes| {
+                let mut connection = connection.lock().unwrap();
+                connection.startup.read_from_server(bytes);
+                if std::mem::take(&mut connection.awaits_response) {
+                    state.round_trips += 1;
+                }
+                !connection.drops_response
+            },
+        );
     });
 }
 
@@ -227,13 +282,19 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
 fn forward(
     mut from: TcpStream,
     mut to: TcpStream,
+    connection_number: usize,
     state: &Mutex<State>,
     mut inspect: impl FnMut(&mut State, &[u8]) -> bool,
 ) {
+    let is_stalled = || connection_number <= state.lock().unwrap().stalled_count;
     let mut buffer = [0; 65_536];
     while let Ok(length @ 1..) = from.read(&mut buffer) {
         while state.lock().unwrap().is_frozen {
             thread::sleep(Duration::from_millis(2));
+        }
+
+        if is_stalled() {
+            break;
         }
 
         let should_forward = inspect(&mut state.lock().unwrap(), &buffer[..length]);
@@ -258,8 +319,11 @@ fn forward(
         }
     }
 
-    let _ = to.shutdown(Shutdown::Both);
-    let _ = from.shutdown(Shutdown::Both);
+    // `open_streams` keeps a stalled connection open.
+    if !is_stalled() {
+        let _ = to.shutdown(Shutdown::Both);
+        let _ = from.shutdown(Shutdown::Both);
+    }
 }
 
 #[test]

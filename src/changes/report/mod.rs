@@ -10,6 +10,7 @@ pub mod preview_screen;
 pub mod remarks;
 mod result_screen;
 pub mod summary;
+pub mod totals;
 pub mod wording;
 
 use std::collections::BTreeMap;

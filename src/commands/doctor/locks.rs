@@ -58,5 +58,8 @@ fn holder_finding(holder: &LockHolder) -> DoctorFinding {
             "ask its user to end the transaction, or end the session as that role or a member of \
              pg_signal_backend:",
         )
-        .with_code([format!("SELECT pg_terminate_backend({});", holder.pid)])
+        .with_code([format!(
+            "SELECT pg_terminate_backend({});",
+            holder.session.pid
+        )])
 }

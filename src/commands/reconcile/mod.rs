@@ -17,9 +17,8 @@ use clap::Args;
 use self::cases::{Reconciliation, SagaCase};
 use self::ledger::LedgerFlags;
 use self::report::ReconcileRun;
-use crate::base::sentences::as_sentence;
-use crate::base::text::counted;
-use crate::base::text::escape_terminal;
+use crate::base::sentences::{as_clause, as_sentence};
+use crate::base::text::{counted, escape_terminal};
 use crate::changes::engine::bulk::pace::parse_percent;
 use crate::changes::{self, check_expected, request, warn_about_unused_flags};
 use crate::commands::runbook::report_news;
@@ -234,7 +233,9 @@ impl ReconcileArgs {
         let preview = repairs::preview(context, definition, result, limits).await?;
         if !preview.due.is_empty() {
             let reason = preview.confirm(context, service, &self.change)?;
-            repairs::apply(context, definition, result, &reason, prober, limits, lock).await?;
+            repairs::apply(context, definition, result, &reason, prober, limits, lock)
+                .await
+                .map_err(|error| with_progress_hints(error, definition, result))?;
         }
 
         findings::record_failed_compensations(context, definition, service).await?;
@@ -279,6 +280,18 @@ impl ReconcileArgs {
             max_cases: usize::try_from(self.limit).unwrap_or(usize::MAX),
         }
     }
+}
+
+/// An error speaks only of the repair that it has ended, and not of those before and after it.
+fn with_progress_hints(
+    mut error: Error,
+    definition: &SagaDefinition,
+    result: &Reconciliation,
+) -> Error {
+    if let Some(payments) = news::describe_payments(&definition.name, &result.cases) {
+        error = error.hint(format!("this run has already {}", as_clause(&payments)));
+    }
+    error.hint("run `reconcile` again for the remaining sagas; it repeats no repair")
 }
 
 fn report_outage(

@@ -75,6 +75,7 @@ impl WatchArgs {
         let started_at = Instant::now();
         let options = self.check_options(context);
         let sample = Sample::fetch(&mut context.store, &options).await?;
+        let started_at = context.store.discount_silence(started_at);
         Ok((sample, SamplePace::new(self.every, started_at)))
     }
 

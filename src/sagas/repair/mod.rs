@@ -38,7 +38,7 @@ use super::probe::Prober;
 use crate::changes::consent::approver;
 use crate::domain::change::ItemOutcome;
 use crate::domain::saga::repair::{RepairKey, RepairState};
-use crate::error::Result;
+use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::bulk;
@@ -90,8 +90,10 @@ pub async fn run(
     let key = task.key(service);
     let refuse = |refusal| AttemptResult::refused(refusal).to_report(task, &key, id);
 
-    let LockAttempt::Held(_lock) = lock_saga(context, &key).await? else {
-        let mut report = refuse(RepairRefusal::locked());
+    // The lock lasts as long as this value.
+    let lock = lock_saga(context, &key).await?;
+    if let LockAttempt::Taken { holder, .. } = &lock {
+        let mut report = refuse(RepairRefusal::locked_by(holder.clone()));
         report.is_open = is_stored;
         if !is_stored {
             let outcome = async |_: &mut AuditedTx<'_>| Ok(vec![report.outcome.clone()]);
@@ -101,7 +103,7 @@ pub async fn run(
                 .await?;
         }
         return Ok(report);
-    };
+    }
 
     if !is_stored {
         context.store.propose(spec).await?;
@@ -140,7 +142,15 @@ pub async fn run(
     let report = session.run(context, history, prober).await;
     progress.set_unfinished(None);
 
-    let report = report?;
+    let report = report.map_err(|error| match error.status() {
+        ExitStatus::Unavailable => error.hint(format!(
+            "the repair of saga {} may or may not have taken effect; {} continues it, and won't \
+             repeat any work",
+            key.saga_id,
+            command!("operation resume {id}")
+        )),
+        _ => error,
+    })?;
     if report.state == Some(RepairState::Done) {
         for plan in &rivals {
             cancel_obsolete_plan(context, plan, spec).await;

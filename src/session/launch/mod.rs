@@ -174,8 +174,7 @@ async fn run_and_disconnect<T>(
             _ => context.store.close().await,
         }
     };
-    // The outcome is known, so do not wait long. An unresponsive server will notice the disconnect
-    // itself.
+    // Only cancelling a statement can take this long, because it needs a new connection.
     let _ = tokio::time::timeout(time_limits.disconnect, disconnect).await;
 
     result.unwrap_or_else(|interruption| Err(interruption.error))

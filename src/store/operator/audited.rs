@@ -1,16 +1,14 @@
 //! Runs changes in transactions that cannot commit without their audit record.
 
-use std::time::Duration;
-
 use uuid::Uuid;
 
 use super::bulk::{self, SavedPlan};
 use super::lock_holders::LockWaiter;
+use super::lost_commit::CommitScope;
 use super::operations;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::domain::operation::OperationState;
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::suggest::command;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::failure::{convert_error, needs_approver};
 use crate::store::postgres::session::{Store, TxAccess};
@@ -18,10 +16,6 @@ use crate::store::service::read::require_service;
 use crate::store::service::schema::privileges;
 use crate::store::service::writes::stream_holds::{self, PostponedRows};
 use crate::store::service::writes::wakeups;
-
-/// How many times to ask the server about a lost commit.
-const COMMIT_STATUS_ATTEMPTS: u32 = 10;
-const COMMIT_STATUS_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The outcomes of a finished operation.
 #[derive(Clone, Debug)]
@@ -150,12 +144,13 @@ impl Store {
             Ok(TxEnd::Finished(value)) => Ok(value),
             Ok(TxEnd::InDoubt {
                 error,
+                scope,
                 xid: Some(xid),
             }) => {
-                let error = self.explain_lost_commit(spec, error, &xid).await;
+                let error = self.explain_lost_commit(spec, scope, &error, &xid).await;
                 Err(TxFailure::Commit(error))
             }
-            Ok(TxEnd::InDoubt { error, xid: None }) => Err(TxFailure::Work(error)),
+            Ok(TxEnd::InDoubt { error, .. }) => Err(TxFailure::Work(error)),
             Err(error) => {
                 // The rollback may fail too, if the connection is gone. The first error is the one
                 // to report.
@@ -216,8 +211,9 @@ impl Store {
         tx.flush("finish the change").await?;
 
         if tx.mode == CommitMode::DryRun {
-            sqlx::raw_sql("SET CONSTRAINTS ALL IMMEDIATE")
-                .execute(&mut *tx.read.connection)
+            tx.read
+                .channel
+                .execute("SET CONSTRAINTS ALL IMMEDIATE")
                 .await
                 .map_err(|error| convert_error("check the constraints", error))?;
             self.rollback().await?;
@@ -228,14 +224,17 @@ impl Store {
 
         progress.mark_committing();
         tx.read.wait.set_task("commit the change");
-        let committed = sqlx::raw_sql("COMMIT")
-            .execute(&mut *tx.read.connection)
-            .await;
+        let committed = tx.read.channel.execute("COMMIT").await;
         let xid = tx.xid.take();
         if let Err(error) = committed {
             let CommitFailure { error, in_doubt } = CommitFailure::new(error);
+            let scope = match progress.unfinished() {
+                Some(_) => CommitScope::Step,
+                None if tx.saves_plan => CommitScope::Plan,
+                None => CommitScope::Change,
+            };
             return if in_doubt {
-                Ok(TxEnd::InDoubt { error, xid })
+                Ok(TxEnd::InDoubt { error, scope, xid })
             } else {
                 Err(error)
             };
@@ -265,10 +264,10 @@ impl Store {
         let mut tx = AuditedTx::new(read, spec, CommitMode::Apply);
         stream_holds::resume(&mut tx, postponed).await?;
 
-        sqlx::raw_sql("COMMIT")
-            .execute(&mut *tx.read.connection)
+        tx.read
+            .channel
+            .execute("COMMIT")
             .await
-            .map(drop)
             .map_err(|error| convert_error("release the streams", error))
     }
 
@@ -293,72 +292,10 @@ impl Store {
         .await?;
         operations::append_audit(&mut tx).await?;
 
-        let committed = sqlx::raw_sql("COMMIT")
-            .execute(&mut *tx.read.connection)
-            .await;
+        let committed = tx.read.channel.execute("COMMIT").await;
         self.progress().mark_closed();
 
-        committed
-            .map(drop)
-            .map_err(|error| convert_error("record the failure", error))
-    }
-
-    /// Reconnects after a failed COMMIT and asks the server whether the transaction committed.
-    pub(super) async fn explain_lost_commit(
-        &mut self,
-        spec: &OperationSpec,
-        error: Error,
-        xid: &str,
-    ) -> Error {
-        self.forget_connection();
-        let operation_id = spec.operation_id;
-
-        // In a bulk operation the commit covered only one chunk, so the message names that chunk.
-        let (subject, not_applied) = match self.progress().unfinished() {
-            Some(_) => ("the current chunk", "the current chunk was not applied"),
-            None => ("the change", "nothing was changed"),
-        };
-
-        for _ in 0..COMMIT_STATUS_ATTEMPTS {
-            let status = self
-                .read_without_service(async |tx| {
-                    operations::fetch_transaction_status(tx, xid).await
-                })
-                .await;
-
-            match status.as_ref().map(|status| status.as_deref()) {
-                Ok(Some("committed")) => {
-                    return Error::new(
-                        ExitStatus::Unavailable,
-                        format!("the connection was lost, but {subject} was committed"),
-                    )
-                    .hint(format!(
-                        "run {} to see what was done",
-                        command!("audit show {operation_id}")
-                    ))
-                    .because(error);
-                }
-                Ok(Some("aborted")) => {
-                    let message = format!("the connection was lost and {not_applied}");
-                    let lost = Error::new(ExitStatus::Unavailable, message).because(error);
-                    return match self.progress().unfinished() {
-                        Some(_) => lost,
-                        None => lost.hint("run the same command again"),
-                    };
-                }
-                _ => tokio::time::sleep(COMMIT_STATUS_INTERVAL).await,
-            }
-        }
-
-        Error::new(
-            ExitStatus::Unavailable,
-            "the connection was lost during commit; the change may or may not have been applied",
-        )
-        .hint(format!(
-            "run {} when the server is back; if the audit record exists, the change was applied",
-            command!("audit show {operation_id}")
-        ))
-        .because(error)
+        committed.map_err(|error| convert_error("record the failure", error))
     }
 }
 
@@ -401,7 +338,11 @@ enum TxEnd<T> {
     /// It was committed, or rolled back as a dry run. Holds the value of the work.
     Finished(T),
     /// COMMIT may or may not have taken effect.
-    InDoubt { error: Error, xid: Option<String> },
+    InDoubt {
+        error: Error,
+        scope: CommitScope,
+        xid: Option<String>,
+    },
 }
 
 /// The error of a COMMIT.
@@ -414,7 +355,12 @@ pub(super) struct CommitFailure {
 impl CommitFailure {
     pub fn new(error: sqlx::Error) -> Self {
         let server_answered = matches!(error, sqlx::Error::Database(_));
-        let error = convert_error("commit the change", error);
+        let task = if server_answered {
+            "commit the change"
+        } else {
+            "confirm the commit"
+        };
+        let error = convert_error(task, error);
         let in_doubt = !server_answered || error.status() == ExitStatus::Unavailable;
         Self { error, in_doubt }
     }

@@ -132,7 +132,7 @@ impl Store {
             }
         };
 
-        let committed = sqlx::raw_sql("COMMIT").execute(&mut *tx.connection).await;
+        let committed = tx.channel.execute("COMMIT").await;
         self.progress().mark_closed();
         committed.map(|_| written).map_err(|error| {
             self.forget_connection();

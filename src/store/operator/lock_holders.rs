@@ -8,10 +8,10 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::base::duration::format_coarse;
 use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::failure::is_lock_timeout;
+use crate::store::postgres::other_session::OtherSession;
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
 
@@ -50,14 +50,11 @@ enum HeldLock {
 /// A session that holds a lock in our schema.
 #[derive(Clone, Debug, FromRow)]
 pub struct LockHolder {
-    pub pid: i32,
+    #[sqlx(flatten)]
+    pub session: OtherSession,
     kind: HeldLock,
     table_name: Option<String>,
     transaction_id: Option<String>,
-    role: Option<String>,
-    application: Option<String>,
-    /// The age of its transaction, if it has one and this role may see it.
-    open_millis: Option<i64>,
 }
 
 impl LockHolder {
@@ -65,13 +62,8 @@ impl LockHolder {
         self.kind == HeldLock::Chain
     }
 
-    fn open_for(&self) -> Option<Duration> {
-        let millis = u64::try_from(self.open_millis?).ok()?;
-        Some(Duration::from_millis(millis))
-    }
-
     fn has_same_lock(&self, other: &Self) -> bool {
-        self.pid == other.pid
+        self.session.pid == other.session.pid
             && self.kind == other.kind
             && self.transaction_id == other.transaction_id
     }
@@ -79,21 +71,7 @@ impl LockHolder {
 
 impl fmt::Display for LockHolder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut details = Vec::new();
-        if let Some(role) = &self.role {
-            details.push(format!("role {role}"));
-        }
-        if let Some(application) = &self.application {
-            details.push(format!("application {application}"));
-        }
-        if let Some(age) = self.open_for() {
-            details.push(format!("in a transaction for {}", format_coarse(age)));
-        }
-
-        write!(f, "session {}", self.pid)?;
-        if !details.is_empty() {
-            write!(f, " ({})", details.join(", "))?;
-        }
+        self.session.fmt(f)?;
 
         let table = self.table_name.as_deref().unwrap_or_default();
         match self.kind {
@@ -155,7 +133,7 @@ impl Store {
         let mut calls = Vec::new();
         for holder in holders.iter().take(MAX_NAMED_HOLDERS) {
             error = error.hint(holder.to_string());
-            calls.push(format!("pg_terminate_backend({})", holder.pid));
+            calls.push(format!("pg_terminate_backend({})", holder.session.pid));
         }
         if holders.len() > MAX_NAMED_HOLDERS {
             error = error.hint(format!(

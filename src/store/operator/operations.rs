@@ -41,8 +41,12 @@ queries! {
     // The id of the current transaction.
     TRANSACTION_ID = ["SELECT pg_current_xact_id()::text AS xid"];
 
-    // Whether a transaction committed, aborted or is still running.
-    TRANSACTION_STATUS = ["SELECT pg_xact_status($transaction::xid8) AS status"];
+    // Whether a transaction committed, aborted or is still running, and the session that is working
+    // on it. A session that never received the COMMIT is idle.
+    TRANSACTION_STATUS = ["
+        SELECT pg_xact_status($transaction::xid8) AS status,
+               (SELECT min(a.pid) FROM pg_stat_activity AS a
+                WHERE a.backend_xid = $transaction::xid8::xid AND a.state = 'active') AS active_pid"];
 }
 
 // The contexts for error messages.
@@ -363,19 +367,30 @@ pub(super) async fn fetch_transaction_id(tx: &mut AuditedTx<'_>) -> Result<Strin
 #[derive(FromRow)]
 struct TransactionStatus {
     status: Option<String>,
+    active_pid: Option<i32>,
 }
 
-/// Returns `committed`, `aborted` or `in progress`, or `None` if the server no longer knows the
-/// transaction.
-pub(super) async fn fetch_transaction_status(
-    tx: &mut ReadTx<'_>,
-    xid: &str,
-) -> Result<Option<String>> {
+/// What became of a transaction whose COMMIT was not answered.
+#[derive(Clone, Copy)]
+pub(super) enum CommitStatus {
+    Committed,
+    Aborted,
+    /// The session with this pid has received the COMMIT, and is still working on it.
+    Committing(i32),
+    Unknown,
+}
+
+pub(super) async fn fetch_commit_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<CommitStatus> {
     let status = statement(TRANSACTION_STATUS).param("transaction", xid.to_owned());
     let row: TransactionStatus = tx
         .fetch_one("determine the outcome of the change", status)
         .await?;
-    Ok(row.status)
+    Ok(match (row.status.as_deref(), row.active_pid) {
+        (Some("committed"), _) => CommitStatus::Committed,
+        (Some("aborted"), _) => CommitStatus::Aborted,
+        (_, Some(pid)) => CommitStatus::Committing(pid),
+        (_, None) => CommitStatus::Unknown,
+    })
 }
 
 /// Turns a generic failure into an audit failure. Errors with a specific exit code keep it.

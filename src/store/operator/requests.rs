@@ -11,7 +11,8 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::request::{RequestState, RunnerReply, RunnerSubmission};
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{Store, TxAccess};
@@ -250,12 +251,32 @@ impl Store {
         service: &str,
         submission: RunnerSubmission,
     ) -> Result<Option<Uuid>> {
+        const SUBMITTING: &str = "submit the request";
+
         let submit = statement(SUBMIT)
             .param("service", service.to_owned())
             .param("command", Json(submission));
-        let mut rows: Vec<(Option<Uuid>,)> =
-            self.write_unaudited("submit the request", submit).await?;
-        Ok(rows.pop().and_then(|(id,)| id))
+        let mut id = None;
+        let write = async |tx: &mut ReadTx<'_>| {
+            (id,) = tx.fetch_one(SUBMITTING, submit).await?;
+            Ok(())
+        };
+
+        match (self.transact_unaudited(SUBMITTING, write).await, id) {
+            (Ok(()), id) => Ok(id),
+            // Only the COMMIT is left to fail once there is an id.
+            (Err(error), Some(id)) if error.status() == ExitStatus::Unavailable => {
+                let message =
+                    "the connection was lost, and a runner may or may not have the request";
+                let show = command!("operation show {id}");
+                Err(Error::new(ExitStatus::Unavailable, message)
+                    .hint(format!(
+                        "before you run the command again, check with {show}"
+                    ))
+                    .because(error.root_cause()))
+            }
+            (Err(error), _) => Err(error),
+        }
     }
 
     /// Cancels a request. Returns true if it has changed nothing, and now never will.
@@ -374,16 +395,16 @@ impl Store {
     async fn transact_unaudited<T>(
         &mut self,
         error_context: &str,
-        work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<Vec<T>>,
-    ) -> Result<Vec<T>> {
+        work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
+    ) -> Result<T> {
         let write = async {
             let mut tx = self.begin(None, TxAccess::Write).await?;
             tx.capabilities().require_operator_schema()?;
-            let rows = work(&mut tx).await?;
+            let value = work(&mut tx).await?;
             tx.run_control(error_context, "COMMIT").await?;
-            Ok(rows)
+            Ok(value)
         };
-        let result: Result<Vec<T>> = write.await;
+        let result: Result<T> = write.await;
 
         if result.is_ok() {
             self.progress().mark_closed();

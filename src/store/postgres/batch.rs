@@ -2,13 +2,12 @@
 
 use std::time::Instant;
 
-use futures_util::TryStreamExt;
-use futures_util::stream::BoxStream;
-use sqlx::postgres::{PgQueryResult, PgRow};
-use sqlx::{AssertSqlSafe, Either, Executor};
+use sqlx::postgres::PgRow;
+use sqlx::{AssertSqlSafe, Either, Execute, Postgres};
 use tracing::debug;
 
 use super::read::ReadTx;
+use super::silence::Channel;
 use super::statement::{ALLOW_SORTING, AVOID_SORTING, BoundStatement, Statement, WireStatement};
 use crate::error::Result;
 
@@ -88,7 +87,7 @@ impl ReadTx<'_> {
         let avoids_sorting = statements.iter().any(|statement| statement.avoids_sorting);
         let mut wires: Vec<_> = statements
             .into_iter()
-            .map(|statement| self.to_wire(statement))
+            .map(|statement| self.prepare_to_send(statement))
             .collect();
         if avoids_sorting {
             self.queue.push(AVOID_SORTING.to_owned());
@@ -114,7 +113,7 @@ impl ReadTx<'_> {
         error_context: &str,
         statement: Statement,
     ) -> Result<()> {
-        match self.to_wire(statement.clone()) {
+        match self.prepare_to_send(statement.clone()) {
             WireStatement::Text(text) => self.queue.push(text),
             WireStatement::Bound(_) => {
                 self.run(error_context, vec![statement]).await?;
@@ -123,7 +122,10 @@ impl ReadTx<'_> {
         Ok(())
     }
 
-    pub(super) fn to_wire(&self, statement: Statement) -> WireStatement {
+    pub(super) fn prepare_to_send(&mut self, statement: Statement) -> WireStatement {
+        if let Some(timeout) = statement.new_timeout {
+            self.channel.allow_statement_timeout(timeout);
+        }
         statement.into_wire(self.rewrite, &self.capabilities)
     }
 
@@ -185,10 +187,8 @@ impl ReadTx<'_> {
                 .collect::<Vec<_>>()
                 .join(";\n");
 
-            let results = self
-                .connection
-                .fetch_many(sqlx::raw_sql(AssertSqlSafe(message)));
-            outcome = collect_replies(results, &mut received).await;
+            let query = sqlx::raw_sql(AssertSqlSafe(message));
+            outcome = collect_replies(&mut self.channel, query, &mut received).await;
             // The replies to the queued commands come first and are not needed.
             received.drain(..queued.len().min(received.len()));
         }
@@ -208,8 +208,7 @@ impl ReadTx<'_> {
 
     async fn send_bound(&mut self, bound: BoundStatement) -> sqlx::Result<StatementReply> {
         let mut received = Vec::new();
-        let results = self.connection.fetch_many(bound.into_query()?);
-        collect_replies(results, &mut received).await?;
+        collect_replies(&mut self.channel, bound.into_query()?, &mut received).await?;
         Ok(received.pop().unwrap_or_default())
     }
 
@@ -246,24 +245,23 @@ impl ReadTx<'_> {
     }
 }
 
-type ResultStream<'c> = BoxStream<'c, sqlx::Result<Either<PgQueryResult, PgRow>>>;
-
-/// Groups a stream of rows and completion messages into one reply for each statement.
-async fn collect_replies(
-    mut results: ResultStream<'_>,
+/// Sends a query, and groups its rows and completion messages into one reply for each statement.
+async fn collect_replies<'q>(
+    channel: &mut Channel<'_>,
+    query: impl Execute<'q, Postgres> + 'q,
     replies: &mut Vec<StatementReply>,
 ) -> sqlx::Result<()> {
     let mut rows = Vec::new();
-    while let Some(result) = results.try_next().await? {
-        match result {
-            Either::Right(row) => rows.push(row),
-            Either::Left(completion) => {
-                replies.push(StatementReply {
+    channel
+        .for_each_reply(query, |reply| {
+            match reply {
+                Either::Right(row) => rows.push(row),
+                Either::Left(completion) => replies.push(StatementReply {
                     rows: std::mem::take(&mut rows),
                     rows_affected: completion.rows_affected(),
-                });
+                }),
             }
-        }
-    }
-    Ok(())
+            Ok(())
+        })
+        .await
 }

@@ -2,11 +2,9 @@
 
 use std::time::Duration;
 
-use sqlx::Connection;
-
-use super::connect;
 use super::progress::{Backend, ConnectionProgress};
 use super::statement::unrewritten_query;
+use super::{connect, silence};
 use crate::base::instant::Instant;
 
 queries! {
@@ -43,8 +41,8 @@ pub async fn cancel(
         let cancel = unrewritten_query(CANCEL)
             .bind(backend.pid)
             .bind(Instant::from_pg_micros(backend.started_at_micros));
-        let _ = cancel.execute(&mut connection).await;
+        let _ = tokio::time::timeout(connect_timeout, cancel.execute(&mut connection)).await;
     }
 
-    let _ = connection.close().await;
+    silence::close(connection).await;
 }

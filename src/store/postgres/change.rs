@@ -69,6 +69,8 @@ pub struct AuditedTx<'c> {
     /// The server's transaction id, used to look up the result of a lost commit. Set once there is
     /// something to commit.
     pub(in crate::store) xid: Option<String>,
+    /// Whether this transaction stores a plan.
+    pub(in crate::store) saves_plan: bool,
     pub(in crate::store) trust: SchemaTrust,
     /// The rows that are locked only to keep their streams in order.
     pub(in crate::store) held_rows: BTreeMap<WorkTable, BTreeSet<Uuid>>,
@@ -114,6 +116,7 @@ impl<'c> AuditedTx<'c> {
             chunk: None,
             recorded_ordinals: BTreeSet::new(),
             xid: None,
+            saves_plan: false,
             trust: SchemaTrust::default(),
             held_rows: BTreeMap::new(),
             failed_holds: BTreeMap::new(),

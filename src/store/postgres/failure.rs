@@ -2,6 +2,7 @@
 
 use sqlx::postgres::PgDatabaseError;
 
+use super::silence::ServerSilent;
 use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::command;
 
@@ -203,20 +204,27 @@ pub(in crate::store) fn is_invalid_text(error: &Error) -> bool {
     })
 }
 
+fn connection_lost(error_context: &str, cause: sqlx::Error) -> Error {
+    let message = format!("could not {error_context}: the connection to the server was lost");
+    let error = Error::new(ExitStatus::Unavailable, message).hint(format!(
+        "try again when the server is back; {} shows whether a change was recorded",
+        command!("audit list")
+    ));
+
+    match cause {
+        sqlx::Error::Io(cause) if ServerSilent::is_cause_of(&cause) => error
+            .hint("if the server is only slow, raise `--statement-timeout`")
+            .because(cause),
+        cause => error.because(cause),
+    }
+}
+
 fn convert_driver_error(error_context: &str, error: sqlx::Error) -> Error {
     match error {
         sqlx::Error::Io(_)
         | sqlx::Error::Tls(_)
         | sqlx::Error::WorkerCrashed
-        | sqlx::Error::PoolClosed => Error::new(
-            ExitStatus::Unavailable,
-            format!("could not {error_context}: the connection to the server was lost"),
-        )
-        .hint(format!(
-            "try again when the server is back; {} shows whether a change was recorded",
-            command!("audit list")
-        ))
-        .because(error),
+        | sqlx::Error::PoolClosed => connection_lost(error_context, error),
         sqlx::Error::ColumnDecode { ref source, .. }
             if source.is::<std::str::Utf8Error>() || source.is::<serde_json::Error>() =>
         {

@@ -6,6 +6,7 @@ use sqlx::{Connection, Row};
 use super::connect;
 use super::failure::convert_error;
 use super::session::Store;
+use super::silence::{self, WatchedConnection};
 use super::statement::unrewritten_query;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::SslMode;
@@ -28,7 +29,7 @@ impl Store {
 
         let options = connect::options(&target).options([("whizbang.direct", "yes")]);
         let attempt = tokio::time::timeout(timeout, PgConnection::connect_with(&options)).await;
-        let mut connection = match attempt {
+        let connection = match attempt {
             Ok(Ok(connection)) => connection,
             Ok(Err(error)) if is_setting_refused(&error) => return Ok(false),
             // Reconnect without the setting, so that any other failure gets its usual explanation.
@@ -36,16 +37,17 @@ impl Store {
         };
 
         let error_context = "detect a connection pooler";
-        let row = unrewritten_query(DIRECT)
-            .fetch_one(&mut connection)
+        let mut connection = WatchedConnection::new(connection, self.timeouts());
+        let row = connection
+            .channel()
+            .fetch_one(unrewritten_query(DIRECT))
             .await
             .map_err(|error| convert_error(error_context, error))?;
         let is_direct: Option<bool> = row
             .try_get("direct")
             .map_err(|error| convert_error(error_context, error))?;
 
-        // A failure to close the connection is harmless.
-        let _ = connection.close().await;
+        connection.close().await;
         Ok(is_direct.unwrap_or(false))
     }
 
@@ -64,7 +66,7 @@ impl Store {
         let connecting = PgConnection::connect_with(&options);
         match tokio::time::timeout(self.timeouts().connect, connecting).await {
             Ok(Ok(connection)) => {
-                let _ = connection.close().await;
+                silence::close(connection).await;
                 Ok(true)
             }
             Ok(Err(sqlx::Error::Tls(_))) => Ok(false),

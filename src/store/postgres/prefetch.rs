@@ -177,7 +177,7 @@ impl ReadTx<'_> {
 
             let mut message = vec![WireStatement::Text(savepoint_command.to_owned())];
             if let Some(timeout) = timeout {
-                message.push(self.to_wire(Statement::set_timeout(timeout)));
+                message.push(self.prepare_to_send(Statement::set_timeout(timeout)));
             }
             if pending.iter().any(|statement| statement.avoids_sorting) {
                 message.push(WireStatement::Text(AVOID_SORTING.to_owned()));
@@ -187,14 +187,14 @@ impl ReadTx<'_> {
                 .iter()
                 .filter(|statement| statement.changes_setting())
             {
-                message.push(self.to_wire(setting.clone()));
+                message.push(self.prepare_to_send(setting.clone()));
             }
 
             let first_pending = message.len();
             message.extend(
                 pending
                     .iter()
-                    .map(|statement| self.to_wire(statement.clone())),
+                    .map(|statement| self.prepare_to_send(statement.clone())),
             );
             message.push(WireStatement::Text(ROLL_BACK_SAVEPOINT.to_owned()));
 

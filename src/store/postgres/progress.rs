@@ -119,18 +119,15 @@ impl ConnectionProgress {
         another
     }
 
-    /// The backends to cancel: this connection's, and those of other open transactions that are not
-    /// committing.
+    /// The backends to cancel: those of this connection and of the others, unless they are
+    /// committing. Cancelling a COMMIT that waits for a standby would finish it without the standby.
     pub fn backends(&self) -> Vec<Backend> {
-        let (backend, others) =
-            self.with_state(|state| (state.backend.clone(), state.others.clone()));
-        let mut backends = Vec::from_iter(backend);
-        for other in others {
-            if other.phase() == TxPhase::Open {
-                backends.extend(other.backends());
-            }
-        }
-        backends
+        let (phase, backend, others) =
+            self.with_state(|state| (state.phase, state.backend.clone(), state.others.clone()));
+        let own = backend.filter(|_| phase == TxPhase::Open);
+        own.into_iter()
+            .chain(others.iter().flat_map(Self::backends))
+            .collect()
     }
 
     pub(in crate::store) fn mark_opened(&self, backend: Backend) {

@@ -3,9 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use futures_util::TryStreamExt;
-use sqlx::postgres::{PgConnection, PgRow};
-use sqlx::{FromRow, Row};
+use sqlx::postgres::PgRow;
+use sqlx::{Either, FromRow, Row};
 use uuid::Uuid;
 
 use super::argument::ServiceName;
@@ -17,6 +16,7 @@ use super::notes::SharedNotes;
 use super::prefetch::PrefetchedResults;
 use super::remembered::RememberedReads;
 use super::session::{SqlRewriter, StoreTimeouts, queue_settings};
+use super::silence::Channel;
 use super::statement::Statement;
 use super::waits::ServerWait;
 use crate::base::instant::Instant;
@@ -28,7 +28,7 @@ use crate::error::{Error, Result};
 ///
 /// ```compile_fail
 /// # async fn leak(tx: &mut whizbang::testing::ReadTx<'_>) {
-/// let connection = &mut tx.connection;
+/// let channel = &mut tx.channel;
 /// # }
 /// ```
 ///
@@ -41,7 +41,7 @@ use crate::error::{Error, Result};
 /// # }
 /// ```
 pub struct ReadTx<'c> {
-    pub(in crate::store) connection: &'c mut PgConnection,
+    pub(in crate::store) channel: Channel<'c>,
     pub(in crate::store) capabilities: Capabilities,
     pub(in crate::store) rewrite: SqlRewriter,
     pub(in crate::store) now: Instant,
@@ -288,15 +288,14 @@ impl ReadTx<'_> {
             .into_query()
             .map_err(|error| convert_error(error_context, error))?;
 
-        let mut rows = query.fetch(&mut *self.connection);
-        // This is `abort_with`, which can't be called while the stream borrows the connection.
-        let mut abort = |error| {
-            self.is_aborted = true;
-            self.queue = CommandQueue::default();
-            convert_error(error_context, error)
+        let decode = |reply: Either<_, PgRow>| {
+            if let Some(row) = reply.right() {
+                on_row(T::from_row(&row)?);
+            }
+            Ok(())
         };
-        while let Some(row) = rows.try_next().await.map_err(&mut abort)? {
-            on_row(T::from_row(&row).map_err(|error| convert_error(error_context, error))?);
+        if let Err(error) = self.channel.for_each_reply(query, decode).await {
+            return Err(self.abort_with(error_context, error));
         }
 
         tracing::debug!(elapsed = ?started_at.elapsed(), "{error_context}");

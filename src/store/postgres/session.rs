@@ -5,9 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use futures_util::FutureExt;
-use sqlx::postgres::{PgConnection, PgRow};
-use sqlx::{AssertSqlSafe, Connection, FromRow};
+use sqlx::postgres::PgRow;
+use sqlx::{AssertSqlSafe, FromRow};
 
 use super::argument::quote_string;
 use super::batch::CommandQueue;
@@ -22,6 +21,7 @@ use super::query::Query;
 use super::quoting::quote_identifier;
 use super::read::ReadTx;
 use super::remembered::RememberedReads;
+use super::silence::{Channel, WatchedConnection};
 use super::sql_text::{replace_parameters, strip_comments};
 use super::waits::{ServerWait, WaitEvent, WaitListener};
 use crate::base::instant::Instant;
@@ -91,7 +91,9 @@ pub struct Store {
     probe: SchemaProbe,
     progress: ConnectionProgress,
     wait_listener: Option<WaitListener>,
-    connection: Option<PgConnection>,
+    connection: Option<WatchedConnection>,
+    /// When a connection was last given up as silent.
+    silence_ended_at: Option<std::time::Instant>,
     server_now: Option<Instant>,
     trust: SchemaTrust,
     bounds: ScanBounds,
@@ -138,6 +140,7 @@ impl Store {
             progress: ConnectionProgress::default(),
             wait_listener: None,
             connection: None,
+            silence_ended_at: None,
             server_now: None,
             trust: SchemaTrust::default(),
             bounds: ScanBounds::default(),
@@ -327,34 +330,26 @@ impl Store {
     }
 
     /// Rolls back a read transaction and passes `result` through. After a success, it doesn't wait
-    /// for the server's response.
+    /// for the server's response, which cannot affect what was read.
     pub(in crate::store) async fn end_read<T>(&mut self, result: Result<T>) -> Result<T> {
         if result.is_err() {
             let _ = self.rollback().await;
         } else if let Some(connection) = &mut self.connection {
             self.progress.mark_closed();
-
-            // A statement whose error was handled may still have responses pending, which would
-            // hold back the rollback.
-            let _ = connection.flush().await;
-            // One poll sends the rollback, and `unconstrained` keeps tokio from deferring it. The
-            // response cannot affect what was read, so the next user of the connection waits for it
-            // instead.
-            let rollback = sqlx::raw_sql("ROLLBACK").execute(connection);
-            let _ = tokio::task::unconstrained(rollback).now_or_never();
+            connection.start_rollback().await;
         }
         result
     }
 
     /// Returns the connection, opening it if necessary.
-    pub(in crate::store) async fn connection(&mut self) -> Result<&mut PgConnection> {
+    pub(in crate::store) async fn connection(&mut self) -> Result<&mut WatchedConnection> {
         let connection = match self.connection.take() {
             Some(connection) => connection,
             None => {
                 let opened = self.connect_to(&self.target).await?;
                 self.progress.mark_connected(opened.target.clone());
                 self.server = Some(opened.target);
-                opened.connection
+                WatchedConnection::new(opened.connection, self.timeouts)
             }
         };
 
@@ -419,7 +414,7 @@ impl Store {
         let queue = queue_settings(&capabilities, timeouts);
         let mut tx = ReadTx {
             queue,
-            connection,
+            channel: connection.channel(),
             capabilities,
             rewrite: probe.rewrite,
             now,
@@ -447,8 +442,8 @@ impl Store {
         Ok(capabilities.is_requester)
     }
 
-    /// Like [`probe_schema`], but replaces a connection that was closed while it was idle, as by
-    /// `idle_session_timeout`.
+    /// Like [`probe_schema`], but replaces a connection that was lost while it was idle, as to
+    /// `idle_session_timeout` or a gateway that has forgotten it.
     ///
     /// That is safe because our sessions hold nothing between transactions. Only the same server is
     /// tried, since the user may have approved a preview from it.
@@ -462,9 +457,9 @@ impl Store {
         match self.send_probe(begin, schema).await {
             Err(error) if was_idle && error.status() == ExitStatus::Unavailable => {
                 tracing::debug!("reconnect: {}", error.message_with_causes());
-                self.connection = None;
+                self.drop_connection();
                 let opened = self.connect_to(self.target()).await?;
-                self.connection = Some(opened.connection);
+                self.connection = Some(WatchedConnection::new(opened.connection, self.timeouts));
                 self.send_probe(begin, schema).await
             }
             result => result,
@@ -485,9 +480,10 @@ impl Store {
 
         // Connecting is a wait of its own. A pooler makes us wait here instead, until it has a free
         // session.
-        self.connection().await?;
+        let timeout = self.timeouts.statement;
+        self.connection().await?.set_statement_timeout(timeout);
         let _wait = self.begin_wait(BEGIN_TRANSACTION);
-        probe_schema(self.connection().await?, begin, probe, wanted).await
+        probe_schema(self.connection().await?.channel(), begin, probe, wanted).await
     }
 
     /// Rolls back, and drops the connection if that fails.
@@ -497,8 +493,8 @@ impl Store {
             return Ok(());
         };
 
-        if let Err(error) = sqlx::raw_sql("ROLLBACK").execute(connection).await {
-            self.connection = None;
+        if let Err(error) = connection.channel().execute("ROLLBACK").await {
+            self.drop_connection();
             return Err(convert_error("end the transaction", error));
         }
         Ok(())
@@ -513,16 +509,25 @@ impl Store {
     /// Drops the connection, for example after it was lost.
     pub fn forget_connection(&mut self) {
         self.progress.mark_closed();
-        self.connection = None;
+        self.drop_connection();
         self.server = None;
     }
 
+    fn drop_connection(&mut self) {
+        let given_up_at = self.connection.take().and_then(|it| it.given_up_at());
+        self.silence_ended_at = self.silence_ended_at.max(given_up_at);
+    }
+
+    /// When work that began at `started_at` could reach the server. Waiting on a silent connection
+    /// is no load that a caller would have to make up for.
+    pub fn discount_silence(&self, started_at: std::time::Instant) -> std::time::Instant {
+        self.silence_ended_at
+            .map_or(started_at, |ended_at| ended_at.max(started_at))
+    }
+
     pub async fn close(mut self) {
-        if let Some(mut connection) = self.connection.take() {
-            // The session holds nothing, so errors are harmless. Flush first, because a pooler
-            // discards its server session if we leave before the last response.
-            let _ = connection.flush().await;
-            let _ = connection.close().await;
+        if let Some(connection) = self.connection.take() {
+            connection.close().await;
         }
     }
 }
@@ -531,15 +536,15 @@ impl Store {
 ///
 /// Returns the transaction's start time, its backend and the chosen service's capabilities.
 pub(in crate::store) async fn probe_schema(
-    connection: &mut PgConnection,
+    mut channel: Channel<'_>,
     begin: &str,
     probe: SchemaProbe,
     wanted: WantedService<'_>,
 ) -> Result<(Instant, Backend, Capabilities)> {
     let error_context = BEGIN_TRANSACTION;
     let sql = format!("{begin}{}", strip_comments(&probe.query.text()));
-    let rows = sqlx::raw_sql(AssertSqlSafe(sql))
-        .fetch_all(connection)
+    let rows = channel
+        .fetch_all(sqlx::raw_sql(AssertSqlSafe(sql)))
         .await
         .map_err(|error| convert_error(error_context, error))?;
     let Some((first, relations)) = rows.split_first() else {

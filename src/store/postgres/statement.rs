@@ -42,6 +42,8 @@ pub struct Statement {
     scan_cutoff: Option<ScanCutoff>,
     /// See [`in_index_order`](Self::in_index_order).
     pub(super) avoids_sorting: bool,
+    /// The timeout that it sets for later statements, if it sets one.
+    pub(super) new_timeout: Option<Duration>,
     /// Overrides the error context of the batch that the statement is sent in.
     pub(super) error_context: Option<&'static str>,
 }
@@ -66,6 +68,7 @@ pub(in crate::store) fn statement(query: Query) -> Statement {
         literals: Some(Vec::new()),
         scan_cutoff: None,
         avoids_sorting: false,
+        new_timeout: None,
         error_context: None,
     }
 }
@@ -98,7 +101,10 @@ impl Statement {
     pub(in crate::store) fn set_timeout(timeout: Duration) -> Self {
         // The server rejects anything larger, which would be more than 24 days.
         let milliseconds = i32::try_from(timeout.as_millis().max(1)).unwrap_or(i32::MAX);
-        statement(SET_TIMEOUT).param("milliseconds", milliseconds)
+        Self {
+            new_timeout: Some(timeout),
+            ..statement(SET_TIMEOUT).param("milliseconds", milliseconds)
+        }
     }
 
     /// Gives a value to the parameter `$name`. If it cannot be encoded, sending the statement

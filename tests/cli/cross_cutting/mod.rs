@@ -46,6 +46,7 @@ mod scripts;
 mod service_health;
 mod short_ids;
 mod side_effects;
+mod silence;
 mod staging_recipe;
 mod stopped_instance;
 mod suggested_commands;

@@ -7,6 +7,7 @@ use crate::saga;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
+use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::triage::TriageScreen;
@@ -379,4 +380,25 @@ async fn requesters_who_share_a_login_are_told_apart_by_their_roles() {
     let sql = "SELECT operator_notes FROM wh_dead_letters WHERE recovery_status = 2";
     assert!(team.db.scalar::<String>(sql).await.ends_with("legal"));
     assert_eq!(team.db.scalar::<i64>(super::HELD_COUNT_SQL).await, 1);
+}
+
+#[suite::test]
+async fn a_request_whose_commit_is_lost_is_named_because_it_may_run() {
+    let team = Team::new().await;
+    let ids = team.insert_dead_letters(1).await;
+    let _runner = team.start_runner().await;
+    let proxy = Proxy::for_url(&team.db.tcp_url_of(&team.requester.name));
+    proxy.drop_next_commit_response();
+
+    let hold = team.change_command(&["dlq", "hold", &ids[0], "--yes"]);
+    let output = hold.env("WHIZBANG_DATABASE_URL", proxy.url()).run();
+
+    let request: Uuid = team
+        .db
+        .scalar("SELECT request_id FROM whizbang_operator.requests")
+        .await;
+    let output = output.expect_status(8);
+    output.assert_stderr_contains(&format!("operation show {request}"));
+    let is_held = format!("SELECT ({}) = 1", super::HELD_COUNT_SQL);
+    team.db.wait_until(&is_held).await;
 }

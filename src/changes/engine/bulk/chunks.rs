@@ -12,6 +12,7 @@ use crate::changes::ConfiguredGuards;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::report::remarks::RunRemarks;
+use crate::changes::report::totals::{groups_from_totals, warn_about_missing_details};
 use crate::changes::report::{RunResults, report_run};
 use crate::domain::change::{ItemOutcome, ItemTally};
 use crate::domain::conclusion::Conclusion;
@@ -58,14 +59,21 @@ pub async fn apply(
         .store
         .progress()
         .set_unfinished(Some(UnfinishedWork::Items(operation)));
-    let summary = apply_on_all_connections(context, &chunks, pace).await?;
+    let summary = apply_on_all_connections(context, &chunks, pace)
+        .await
+        .map_err(|error| with_resume_hints(error, operation))?;
     context.store.progress().set_unfinished(None);
     context.update_layout();
 
     let result_groups = context
         .store
         .read_without_service(async |tx| fetch_results(tx, operation).await)
-        .await?;
+        .await;
+    // The change is made, so it must be reported even if the connection has been lost since.
+    let result_groups = result_groups.unwrap_or_else(|error| {
+        warn_about_missing_details(context.console, operation, &error);
+        groups_from_totals(summary.tally, summary.remarks.handed_over_count)
+    });
     let mut run = RunResults {
         action: spec.action,
         operation: Some(operation),
@@ -271,7 +279,7 @@ async fn apply_chunks(
                 // next try reads it again.
                 ExitStatus::Schema if scan.retries == 0 => scan.retries += 1,
                 ExitStatus::Conflict => scan.back_off(context, second, error).await?,
-                _ => return Err(with_resume_hints(error, spec.operation_id)),
+                _ => return Err(error),
             },
         }
 
@@ -355,7 +363,7 @@ impl ChunkScan {
         self.tally = tally;
 
         if self.retries > MAX_RETRIES {
-            return Err(with_resume_hints(self.give_up(conflict), self.operation));
+            return Err(self.give_up(conflict));
         }
         // The last attempt skips the locked rows, so that the operation can finish.
         if self.retries == MAX_RETRIES {

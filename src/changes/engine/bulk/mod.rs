@@ -15,12 +15,14 @@ mod second_connection;
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use uuid::Uuid;
 
 pub use self::chunks::apply;
 use self::chunks::with_resume_hints;
 pub use self::flags::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use crate::base::text::counted;
-use crate::error::Result;
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
 use crate::store::operator::bulk::Attribution;
@@ -39,16 +41,32 @@ pub struct PlanOptions {
 /// Holds the dead letters of a planned operation until their chunk is applied.
 pub async fn reserve(context: &mut Context<'_>, spec: &OperationSpec) -> Result<()> {
     let operation = spec.operation_id;
-    let held_count = context
-        .store
-        .reserve(spec, &attribution(spec))
-        .await
-        .map_err(|error| with_resume_hints(error, operation))?;
+    let reserved = context.store.reserve(spec, &attribution(spec)).await;
+    let is_being_applied = context.store.progress().unfinished().is_some();
+    let held_count = reserved.map_err(|error| {
+        if is_being_applied {
+            with_resume_hints(error, operation)
+        } else {
+            explain_incomplete_reservation(error, operation)
+        }
+    })?;
+
     context.console.note(&format!(
         "{} held for this operation, even across deploys.",
         counted(held_count, "dead letter is", "dead letters are")
     ));
     Ok(())
+}
+
+/// Doesn't suggest resuming, which would apply a plan that was only meant to be stored.
+fn explain_incomplete_reservation(mut error: Error, operation: Uuid) -> Error {
+    if error.status() == ExitStatus::Unavailable {
+        error = Error::new(error.status(), "the connection was lost").because(error.root_cause());
+    }
+    error.hint(format!(
+        "the plan may not hold all of its dead letters; cancel it with {}, and plan again",
+        command!("operation cancel {operation}")
+    ))
 }
 
 /// The current actor, to be recorded with each chunk.

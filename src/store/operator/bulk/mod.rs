@@ -273,6 +273,7 @@ pub async fn fetch_unchanged_messages(
 
 /// Finishes planning the transaction's operation.
 pub(in crate::store) async fn save_plan(tx: &mut AuditedTx<'_>) -> Result<SavedPlan> {
+    tx.saves_plan = true;
     let update = statement(SAVE_PLAN)
         .param("operation", tx.operation_id())
         .param("parameters", Json(tx.parameters().clone()));

@@ -13,6 +13,7 @@ use sqlx::postgres::PgConnection;
 use sqlx::{Connection, FromRow, Postgres, Transaction};
 
 use super::audited::{CommitFailure, OperationResult};
+use super::lost_commit::CommitScope;
 use super::operations;
 use crate::base::instant::Instant;
 use crate::domain::change::{ItemOutcome, ItemResult};
@@ -27,6 +28,7 @@ use crate::store::postgres::prefetch::PrefetchedResults;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{self, Store, StoreTimeouts};
+use crate::store::postgres::silence::Channel;
 use crate::store::postgres::statement::{statement, unrewritten_query};
 use crate::store::postgres::waits::ServerWait;
 use crate::store::service::read::PROBE;
@@ -400,7 +402,7 @@ impl Store {
             search_path,
         };
         let (now, backend, capabilities) =
-            session::probe_schema(&mut transaction, "", PROBE, wanted).await?;
+            session::probe_schema(Channel::unwatched(&mut transaction), "", PROBE, wanted).await?;
         progress.mark_opened(backend);
         progress.mark_changing(spec.operation_id);
         lock_migrations(&mut transaction).await?;
@@ -443,7 +445,8 @@ impl Store {
         if let Err(error) = transaction.commit().await {
             let CommitFailure { error, in_doubt } = CommitFailure::new(error);
             if in_doubt {
-                return Err(self.explain_lost_commit(spec, error, &xid).await);
+                let scope = CommitScope::Change;
+                return Err(self.explain_lost_commit(spec, scope, &error, &xid).await);
             }
             return Err(error);
         }
@@ -455,6 +458,7 @@ impl Store {
     async fn begin_migration(&mut self) -> Result<Transaction<'_, Postgres>> {
         self.connection()
             .await?
+            .unwatched()
             .begin_with("BEGIN ISOLATION LEVEL READ COMMITTED")
             .await
             .map_err(|error| convert_error("begin a transaction", error))
@@ -473,7 +477,7 @@ async fn to_read_tx(
         denied_objects: Default::default(),
         remembered: None,
         queue: session::queue_settings(&capabilities, timeouts),
-        connection,
+        channel: Channel::unwatched(connection),
         capabilities,
         rewrite: PROBE.rewrite,
         now,
@@ -495,7 +499,8 @@ async fn record_migration(
     result: &OperationResult,
 ) -> Result<String> {
     // The migrations have changed the schemas, so their capabilities must be read again.
-    let (now, _, capabilities) = session::probe_schema(connection, "", PROBE, wanted).await?;
+    let (now, _, capabilities) =
+        session::probe_schema(Channel::unwatched(connection), "", PROBE, wanted).await?;
     let read = to_read_tx(connection, now, capabilities, timeouts).await?;
     let mut tx = AuditedTx::new(read, spec, CommitMode::Apply);
 

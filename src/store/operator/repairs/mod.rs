@@ -20,6 +20,7 @@ use crate::domain::saga::repair::{
     self, RecordedRepair, RepairRejection, RepairState, SagaPosition,
 };
 use crate::error::{Error, Result};
+use crate::store::postgres::other_session::OtherSession;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, columns};
 use crate::store::postgres::statement::{Statement, statement};
@@ -340,6 +341,15 @@ impl RepairRefusal {
 
     pub fn locked() -> Self {
         Self::new(Self::LOCKED, "another session is repairing it")
+    }
+
+    pub fn locked_by(holder: Option<OtherSession>) -> Self {
+        holder.map_or_else(Self::locked, |session| {
+            Self::new(
+                Self::LOCKED,
+                format!("another session is repairing it: {session}"),
+            )
+        })
     }
 
     pub fn cancelled() -> Self {

@@ -14,8 +14,9 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use sqlx::postgres::{PgConnectOptions, PgConnection, PgSslMode};
-use sqlx::{ConnectOptions, Connection, FromRow};
+use sqlx::{ConnectOptions, FromRow};
 
+use super::silence;
 use crate::error::{Error, Result};
 use crate::settings::{ConnectTarget, Host, HostNameCheck, SslMode, WantedServer};
 
@@ -155,8 +156,7 @@ pub async fn open_with_known_password(
                     role.description(),
                     wanted,
                 ));
-                // A failure to close the connection is harmless.
-                let _ = opened.connection.close().await;
+                silence::close(opened.connection).await;
             }
             Err(error) => failures.push(error),
         }

@@ -8,7 +8,6 @@ SELECT pg_catalog.set_config('search_path', $search_path, true),
        -- SQL_ASCII stores any bytes. If we asked for UTF-8, one invalid byte would fail the whole statement.
        CASE WHEN pg_catalog.getdatabaseencoding() = 'SQL_ASCII'
             THEN pg_catalog.set_config('client_encoding', 'SQL_ASCII', true) END,
-       pg_catalog.set_config('idle_in_transaction_session_timeout', '15s', true),
        -- The format of times in text results.
        pg_catalog.set_config('datestyle', 'ISO', true),
        pg_catalog.set_config('timezone', 'UTC', true),

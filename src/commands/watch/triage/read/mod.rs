@@ -89,7 +89,7 @@ impl<'c> BackgroundReader<'c> {
         self.busy = Some(Box::pin(async move {
             let started_at = Instant::now();
             let result = reader.execute(task).await;
-            let elapsed = started_at.elapsed();
+            let elapsed = reader.context.store.discount_silence(started_at).elapsed();
             (reader, CompletedRead { result, elapsed })
         }));
     }
