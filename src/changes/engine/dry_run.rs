@@ -104,7 +104,7 @@ impl ChangeRun<'_> {
             if plan.awaits {
                 context.console.note(RESERVED_LATER_NOTE);
             } else {
-                bulk::reserve(context, &self.spec).await?;
+                bulk::reserve(context, &self.spec, bulk::AfterReserving::Wait).await?;
             }
         }
 

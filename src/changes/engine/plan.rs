@@ -220,7 +220,7 @@ impl ChangeRun<'_> {
             context.store.break_glass(spec, &attribution).await?;
         }
         if self.bulk.reserve {
-            bulk::reserve(context, spec).await?;
+            bulk::reserve(context, spec, bulk::AfterReserving::Apply).await?;
         }
 
         bulk::apply(

@@ -189,7 +189,7 @@ impl OperationApplyArgs {
 
         // The dead letters could not be reserved until the plan was approved.
         if run.options.reserve && run.operation.decision.is_some() {
-            bulk::reserve(context, spec).await?;
+            bulk::reserve(context, spec, bulk::AfterReserving::Apply).await?;
         }
 
         let conclusion = bulk::apply(

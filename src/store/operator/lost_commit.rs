@@ -55,7 +55,7 @@ impl Store {
             }
             (CommitStatus::Committed, CommitScope::Plan) => {
                 lost("the connection was lost and only the plan was stored").hint(format!(
-                    "the plan has changed and reserved nothing yet; apply it with {}",
+                    "no message is changed or held yet; apply the plan with {}",
                     command!("operation apply {id}")
                 ))
             }

@@ -38,17 +38,24 @@ pub struct PlanOptions {
     pub warnings: Vec<String>,
 }
 
+/// What the command does with a plan once its dead letters are reserved.
+#[derive(Clone, Copy)]
+pub enum AfterReserving {
+    Apply,
+    Wait,
+}
+
 /// Holds the dead letters of a planned operation until their chunk is applied.
-pub async fn reserve(context: &mut Context<'_>, spec: &OperationSpec) -> Result<()> {
+pub async fn reserve(
+    context: &mut Context<'_>,
+    spec: &OperationSpec,
+    next: AfterReserving,
+) -> Result<()> {
     let operation = spec.operation_id;
     let reserved = context.store.reserve(spec, &attribution(spec)).await;
-    let is_being_applied = context.store.progress().unfinished().is_some();
-    let held_count = reserved.map_err(|error| {
-        if is_being_applied {
-            with_resume_hints(error, operation)
-        } else {
-            explain_incomplete_reservation(error, operation)
-        }
+    let held_count = reserved.map_err(|error| match next {
+        AfterReserving::Apply => with_resume_hints(error, operation),
+        AfterReserving::Wait => explain_incomplete_reservation(error, operation),
     })?;
 
     context.console.note(&format!(
