@@ -267,6 +267,39 @@ mod tests {
     }
 
     #[test]
+    fn a_record_with_one_field_to_a_line_gives_only_its_id_field() {
+        let leading = String::from_iter((0..9).map(|number| format!("field{number} : text\n")));
+        for text in [
+            format!("dead_letter_id : {A}\nerror          : waiting for {B} took too long\n"),
+            format!("\r\nerror : waiting for\r\n        {B}\r\nId    : {A}\r\n\r\n"),
+            format!("error        : see {B}\n\n               {B}\nDeadLetterId : {A}\n"),
+            format!("message_id     : {B}\ndead_letter_id : {A}\n"),
+            format!("dead_letter_id :\nmessage_id     : {A}\nstream_id      : {B}\n"),
+            format!("To give up:\n\ntable : outbox\nid    : {A}\nerror : {B}\n"),
+            format!("{leading}id : {A}\nerror : {B}\n\n{leading}id : {A}\nerror : {B}\n"),
+            format!("\r\nmessage_id     : \r\nerror : for {B}\r\ndead_letter_id : {A}\r\n"),
+            format!("\x1b[32;1mid    : \x1b[0m{A}\n\x1b[32;1merror : \x1b[0mfor {B}\n"),
+            format!("  id    : {A}\n  error : it has\n          id : {B}\n"),
+            format!("Error text : see {B}\nx-trace    : {B}\nid         : {A}\n"),
+            format!("#id        : {B}\nmessage_id : {B}\n\nid         : {A}\nmessage_id : {B}\n"),
+            format!("last error (short) : see {B}\ndead_letter_id : {A}\n"),
+            format!("Dead letter id :\n  {A}\n"),
+            format!("Message id :\n{A}\n"),
+            format!("Remarque : urgent\n{A}\n"),
+        ] {
+            let expected = (vec![A.parse().unwrap()], vec![]);
+            assert_eq!(read(text.as_bytes()).unwrap(), expected, "{text}");
+        }
+
+        for second in ["id", "message_id"] {
+            let two = format!("id : {A}\nn  : 1\n\n{second} : {B}\n");
+            assert_eq!(read(two.as_bytes()).unwrap().0.len(), 2, "{two}");
+        }
+        let without_id = format!("stream_id : {A}\nerror     : see {B}\n");
+        assert_eq!(read(without_id.as_bytes()).unwrap(), (vec![], vec![1]));
+    }
+
+    #[test]
     fn too_many_malformed_entries_are_refused() {
         let (_, malformed_lines) = read("x\n".repeat(MAX_MALFORMED_IDS).as_bytes()).unwrap();
         assert_eq!(malformed_lines.len(), MAX_MALFORMED_IDS);

@@ -1,4 +1,4 @@
-//! Reads the entries of an id list from plain lines, JSON or a table.
+//! Reads the entries of an id list from plain lines, JSON, a table or records of fields.
 //!
 //! Every line with content yields an entry, so nothing is dropped silently.
 
@@ -13,6 +13,7 @@ use super::blocking::interruptible;
 use super::comments::{
     block_comment_error, find_block_opener, is_comment, starts_with_number_sign,
 };
+use super::field_records::{Field, read_field_records};
 use super::limits::{MAX_MESSAGE_BYTES, describe_exceeded_limit};
 use super::pasted::PastedText;
 use super::records::{RecordReader, error_at, read_error};
@@ -76,7 +77,16 @@ fn read_any_format(
             possible_titles.emit(is_phrase, on_entry);
             return read_json(records, id_fields, on_entry);
         }
-        // This comes first, because a header may start with `#` too.
+        // An id field without a value would pass for a header.
+        let field = Field::parse(line);
+        if field
+            .as_ref()
+            .is_some_and(|it| it.id_rank(id_fields).is_some())
+        {
+            possible_titles.emit_above_fields(on_entry);
+            return read_field_records(records, id_fields, on_entry);
+        }
+        // This comes before comments, because a header may start with `#` too.
         if let Some((header, id_column)) = TableHeader::parse_with_any_of(line, id_fields) {
             possible_titles.emit(|_| true, on_entry);
             return read_table(records, &header, id_column, on_entry);
@@ -87,7 +97,15 @@ fn read_any_format(
         }
         if is_comment(line) {
             on_entry(records.line(), IdEntry::Comment(line));
-        } else if !possible_titles.add(records.line(), line) {
+            continue;
+        }
+
+        if !possible_titles.add(records.line(), line) {
+            if field.is_some() || possible_titles.has_aligned_field(line) {
+                possible_titles.emit_above_fields(on_entry);
+                return read_field_records(records, id_fields, on_entry);
+            }
+
             // A single word, such as `null`, stands for an id that is missing.
             let is_above_ids = mentions_id(line);
             possible_titles.emit(|title| is_above_ids && is_phrase(title), on_entry);
@@ -115,6 +133,19 @@ impl PossibleTitles {
             self.0.push((number, line.to_owned()));
         }
         may_be_title
+    }
+
+    /// Whether `line` is indented as far as the value of a field above it.
+    fn has_aligned_field(&self, line: &str) -> bool {
+        let indent = line.len() - line.trim_start().len();
+        let is_aligned = |title: &str| title.find(" : ").is_some_and(|at| at + 3 == indent);
+        self.0.iter().any(|(_, title)| is_aligned(title))
+    }
+
+    /// Those that are fields belong to the first record, and have no id.
+    fn emit_above_fields(mut self, on_entry: &mut dyn FnMut(u64, IdEntry<'_>)) {
+        self.0.retain(|(_, title)| Field::parse(title).is_none());
+        self.emit(|_| true, on_entry);
     }
 
     fn emit(self, is_title: impl Fn(&str) -> bool, on_entry: &mut dyn FnMut(u64, IdEntry<'_>)) {

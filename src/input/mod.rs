@@ -7,6 +7,7 @@ pub mod amounts;
 pub mod audit_text;
 pub mod blocking;
 pub mod comments;
+mod field_records;
 pub mod id_list;
 pub mod ids;
 pub mod limits;
