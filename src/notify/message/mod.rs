@@ -152,12 +152,15 @@ fn describe_news(alert: &Alert, event: AlertEvent) -> String {
     } else {
         ""
     };
-    let others = match alert.problems.len() - 1 {
-        0 => String::new(),
-        count => format!(" (and {})", counted(count, "more problem", "more problems")),
+    let other_count = alert.problems.len() - 1;
+    let others = counted(other_count, "more problem", "more problems");
+    let others = match alert.state() {
+        _ if other_count == 0 => String::new(),
+        overall if overall == problem.state => format!(" (and {others})"),
+        overall => format!(" (and {others}; overall still {})", overall.name()),
     };
 
-    let state = alert.state().name();
+    let state = problem.state.name();
     let headline = problem.headline();
     format!("{state} in {}{change}: {headline}{others}", alert.subject)
 }
@@ -309,6 +312,31 @@ mod tests {
     use super::*;
     use crate::domain::check::CheckState;
     use crate::domain::signature::ErrorGroupKey;
+
+    #[test]
+    fn a_title_takes_its_state_and_its_headline_from_the_same_problem() {
+        let problem = |state, text: &str, is_news| AlertProblem {
+            is_news,
+            ..AlertProblem::new(state, text.to_owned(), None)
+        };
+        let alert = Alert {
+            problems: vec![
+                problem(CheckState::Critical, "A refund failed.", false),
+                problem(CheckState::Warning, "1 open dead letter.", true),
+            ],
+            ..Alert::new("check", "orders".to_owned())
+        };
+        let render = |format| -> Value {
+            serde_json::from_str(&render_body(format, &alert, AlertEvent::Worse)).unwrap()
+        };
+
+        assert_eq!(
+            render(WebhookFormat::Slack)["text"],
+            "WARNING in orders, getting worse: 1 open dead letter (and 1 more problem; overall \
+             still CRITICAL)"
+        );
+        assert_eq!(render(WebhookFormat::Json)["state"], "critical");
+    }
 
     #[test]
     fn a_huge_alert_fits_every_service_and_says_what_it_omits() {
