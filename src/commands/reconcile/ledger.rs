@@ -146,7 +146,8 @@ impl LedgerFlags {
             if key.is_empty() {
                 return Err(records.error(
                     Some(&self.key),
-                    "the saga id is missing; remove the line if it is a total",
+                    "the saga id is missing; keep only captures and refunds, without fees, payouts \
+                     or totals",
                 ));
             }
 
