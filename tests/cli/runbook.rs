@@ -296,6 +296,7 @@ async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: 
         steps(&paged.json()),
         [
             step("replay", "done", Some(6)),
+            step("replay the other tables", "done", Some(0)),
             step("page if messages stay", "failed", Some(12))
         ]
     );

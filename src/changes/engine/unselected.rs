@@ -4,6 +4,7 @@ use super::ChangeRun;
 use super::any_verb::{BatchTerms, PreviewState};
 use super::bulk::DEFAULT_CHUNK_SIZE;
 use super::selected::SelectedItems;
+use crate::domain::change::ChangeAction;
 use crate::domain::filter::MessageFilter;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::ObjectionCode;
@@ -15,14 +16,14 @@ use crate::store::operator::bulk::{MemberSelection, find_handed_over};
 use crate::store::service::dead_letters;
 
 impl ChangeRun<'_> {
-    /// Adds the matches that wait for the service, but that the change would not just hand over
+    /// Adds the matches that wait for the service, but that a replay would not just hand over
     /// again, for example because no instance is alive. Only a plan can tell which those are.
     /// Returns `None` if there are none.
     pub(super) async fn take_back_from_service(
         &self,
         context: &mut Context<'_>,
     ) -> Result<Option<SelectedItems>> {
-        if self.no_ops.count(NoOp::HandedOver) == 0 {
+        if self.action() != ChangeAction::Replay || self.no_ops.count(NoOp::HandedOver) == 0 {
             return Ok(None);
         }
         let mut selected = self.selected.clone();

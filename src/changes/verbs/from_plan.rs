@@ -5,7 +5,7 @@ use std::cell::Cell;
 use super::work_rows::set_aside::SetAsideVerb;
 use serde_json::Value;
 
-use super::dead_letters::give_up::GiveUpVerb;
+use super::dead_letters::give_up::{GiveUpVerb, excludes_handed_over};
 use super::dead_letters::hold::HoldVerb;
 use super::dead_letters::note::{NoteOptions, NoteVerb};
 use super::dead_letters::purge::{OwnerGuard, PurgeVerb};
@@ -36,6 +36,7 @@ use crate::store::OperationSpec;
 pub async fn from_plan(
     context: &mut Context<'_>,
     spec: &OperationSpec,
+    selection: &Value,
 ) -> Result<Box<dyn AnyVerb>> {
     let parameters = &spec.parameters;
     // The notes on the dead letters name the current actor and reason, not the planner's.
@@ -47,6 +48,11 @@ pub async fn from_plan(
         ChangeAction::Erase => Box::new(EraseStreamVerb),
         ChangeAction::Import => Box::new(import::from_plan(parameters, author, context).await?),
         ChangeAction::Resolve => Box::new(parse_options::<ResolveFindingVerb>(parameters)?),
+        ChangeAction::GiveUp => Box::new(GiveUpVerb {
+            guard: OwnerGuard::from_recorded(parameters),
+            author,
+            skips_handed_over: excludes_handed_over(selection),
+        }),
         ChangeAction::Undo => Box::new(undo::from_plan(parameters)?),
         ChangeAction::Promote
         | ChangeAction::Park
@@ -122,10 +128,6 @@ fn dead_letter_verb(
             options: parse_options(parameters)?,
             guard,
             handover,
-            author,
-        }),
-        ChangeAction::GiveUp => Box::new(GiveUpVerb {
-            guard: OwnerGuard::from_recorded(parameters),
             author,
         }),
         ChangeAction::RetryByService => Box::new(retry_by_service::RetryByServiceVerb {

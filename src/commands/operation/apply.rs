@@ -168,7 +168,7 @@ impl OperationApplyArgs {
         spec: &OperationSpec,
         run: PlanRun<'_>,
     ) -> Result<Conclusion> {
-        let planned_verb = verbs::from_plan(context, spec).await?;
+        let planned_verb = verbs::from_plan(context, spec, &run.operation.selection).await?;
         let plan = StoredPlan::new(self.id, spec.action, run.operation)?;
         let verb = GuardedVerb {
             verb: planned_verb.as_ref(),

@@ -109,7 +109,7 @@ async fn read_preview(
         ..new_operation_spec(context, action, &ActionReason::default())?
     };
 
-    let planned_verb = verbs::from_plan(context, &spec).await?;
+    let planned_verb = verbs::from_plan(context, &spec, &operation.selection).await?;
     let plan = StoredPlan::new(id, action, operation)?;
     let verb = GuardedVerb {
         verb: planned_verb.as_ref(),

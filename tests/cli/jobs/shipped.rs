@@ -126,5 +126,5 @@ fn the_steps_that_are_commented_out_are_valid() {
     fs::write(&file, &*enabled.replace_all(&read("transient.toml"), "$1")).unwrap();
 
     let check = Whizbang::without_database().args(["runbook", "--check"]);
-    check.args([file]).run().assert_stderr_contains("2 steps");
+    check.args([file]).run().assert_stderr_contains("3 steps");
 }

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::change;
+use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::housekeeping::run_maintenance;
@@ -40,6 +41,70 @@ async fn a_hold_warns_that_it_cancels_a_handover(db: TestDatabase) {
         let hold = change(&db, &format!("dlq hold {letter} --dry-run")).run();
         screens.add_field(&hold.expect_status(0), "/data/0/warnings");
     }
+}
+
+#[suite::test(any_era(S, EPlus))]
+async fn giving_up_the_rest_leaves_a_handover_unless_its_status_is_named(db: TestDatabase) {
+    let _worker = Worker::start(&db).await;
+    let replayed = db.insert(DeadLetter::inbox().status(2)).await;
+    first_item(&db, &format!("replay {replayed}"), 0);
+    let rest = db.insert(DeadLetter::inbox().status(2)).await;
+    let given_up =
+        "SELECT array_agg(dead_letter_id) FROM wh_dead_letters WHERE recovery_status = 4";
+
+    for filter in ["--status undecided", "--all"] {
+        let give_up = change(&db, &format!("dlq give-up {filter}")).run();
+        let give_up = give_up.expect_status(0);
+        give_up.assert_stderr_contains("1 match that is already handed to the service");
+        assert_eq!(db.scalar::<Vec<uuid::Uuid>>(given_up).await, [rest]);
+    }
+
+    let by_status = "--status will-be-retried";
+    let replay = change(&db, &format!("replay {by_status}"));
+    replay.run().expect_status(0);
+    let give_up = change(&db, &format!("dlq give-up {by_status}")).run();
+    let report = give_up.expect_status(0).stdout;
+    assert!(report.contains("cancels that request"), "{report}");
+    assert_eq!(db.scalar::<Vec<uuid::Uuid>>(given_up).await.len(), 2);
+}
+
+#[suite::test(any_era(S, EPlus))]
+async fn a_planned_give_up_by_filter_skips_a_later_handover(db: TestDatabase) {
+    let _worker = Worker::start(&db).await;
+    let letter = db.insert(DeadLetter::inbox().status(2)).await;
+    let plan = |selection: &str| {
+        let line = format!("dlq give-up {selection} --plan-only --reason r -o ids");
+        let plan = Whizbang::new(&db).args(line.split(' ')).run();
+        format!("operation apply {}", plan.expect_status(0).stdout.trim())
+    };
+    let by_filter = ["--all", "--status needs-decision"].map(plan);
+    let by_id = plan(&letter.to_string());
+    first_item(&db, &format!("replay {letter}"), 0);
+
+    for apply in by_filter {
+        assert_eq!(first_item(&db, &apply, 6)["code"], "already-handed-over");
+    }
+    assert_eq!(first_item(&db, &by_id, 0)["result"], "done");
+}
+
+#[suite::test(any_era(S, EPlus))]
+async fn the_healing_job_sends_the_outbox_before_it_waits_for_the_inbox(db: TestDatabase) {
+    let _worker = Worker::start(&db).await;
+    for letter in [
+        DeadLetter::inbox,
+        DeadLetter::outbox_without_stream,
+        DeadLetter::broker,
+    ] {
+        db.insert(letter().at("-1h").error("TimeoutException: no answer"))
+            .await;
+    }
+
+    let job = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/jobs/transient.toml");
+    let preview = Whizbang::new(&db).args(["runbook", job, "--dry-run", "-o", "json"]);
+
+    let steps = preview.run().json()["data"].clone();
+    let matched = [0, 1].map(|step| steps[step]["summary"]["matched"].as_i64());
+    assert_eq!(matched, [Some(1), Some(2)]);
 }
 
 #[suite::test(any_era(S, EPlus))]

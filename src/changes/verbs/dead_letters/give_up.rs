@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use serde_json::Value;
+
 use super::NoteAuthor;
 use super::purge::OwnerGuard;
 use super::rule::DeadLetterRule;
@@ -14,6 +16,7 @@ use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::postponement::ChangeEffect;
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::status_filter::StatusFilter;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -23,6 +26,16 @@ use crate::store::{AuditedTx, ReadTx};
 pub struct GiveUpVerb {
     pub guard: OwnerGuard,
     pub author: NoteAuthor,
+    /// Set for a stored plan whose filter has left out what was handed over at the time.
+    pub skips_handed_over: bool,
+}
+
+/// Whether this recorded selection has left out what a replay had handed to the service.
+pub fn excludes_handed_over(selection: &Value) -> bool {
+    let filter = &selection["filter"];
+    let mut statuses = filter["status"].as_array().into_iter().flatten();
+    let parse = |status: &Value| status.as_str()?.parse::<StatusFilter>().ok();
+    filter.is_object() && statuses.all(|it| parse(it).is_some_and(StatusFilter::means_undecided))
 }
 
 impl DeadLetterRule for GiveUpVerb {
@@ -43,7 +56,10 @@ impl DeadLetterRule for GiveUpVerb {
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
+        // A replay has decided about these, although they count as undecided until the service acts.
+        let handed_over = (!selected.names_state()).then_some(NoOp::HandedOver);
         selected
+            .without_no_ops(handed_over)
             .without_no_ops([
                 NoOp::Recovered,
                 NoOp::GivenUpByOperator,
@@ -74,6 +90,16 @@ impl DeadLetterRule for GiveUpVerb {
                 continue;
             };
             let letter = &resolved.letter;
+
+            if self.skips_handed_over && letter.is_handed_over() {
+                item.objections.push(Objection::new(
+                    ObjectionCode::AlreadyHandedOver,
+                    "it was handed to the service after the plan was stored",
+                ));
+            } else {
+                item.warnings
+                    .extend(dead_letters::warn_if_handed_over(letter));
+            }
 
             // An operator may still give up a dead letter that the service gave up, by its id or
             // its status. Doing so also excludes it from the service's campaigns.

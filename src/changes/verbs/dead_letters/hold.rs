@@ -10,7 +10,6 @@ use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttem
 use crate::changes::verbs::guards::other_incarnations;
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
-use crate::domain::dead_letter::DeadLetter;
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
@@ -151,7 +150,8 @@ impl DeadLetterRule for HoldVerb {
             }
 
             item.effects.push(effect.clone());
-            item.warnings.extend(warn_if_handed_over(letter));
+            item.warnings
+                .extend(dead_letters::warn_if_handed_over(letter));
             if may_end_at_restart {
                 item.warnings.push(Warning::general(
                     "The service's generation is unknown, so a restart may end the hold before the \
@@ -229,15 +229,4 @@ fn already_held_objection(resolved: &ResolvedLetter) -> Objection {
     };
     Objection::new(ObjectionCode::Held, message)
         .with_plural("They are already on hold, so give them up if they must never run.")
-}
-
-fn warn_if_handed_over(letter: &DeadLetter) -> Option<Warning> {
-    letter.is_handed_over().then(|| {
-        Warning::new(
-            "A replay or another command has asked the service to requeue it. The hold cancels \
-             that request.",
-            "A replay or another command has asked the service to requeue them. The hold cancels \
-             that request.",
-        )
-    })
 }

@@ -22,7 +22,7 @@ use crate::base::instant::Instant;
 use crate::changes::{Locks, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
-use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::other_id::{OtherId, not_found_message};
 use crate::domain::postponement::Operator;
 use crate::domain::replay::choice::replay_table;
@@ -326,6 +326,17 @@ fn dead_letter_ids<F>(items: &[(i32, &PlannedItem<F>)]) -> Vec<Uuid> {
         .iter()
         .filter_map(|(_, item)| dead_letter_id(item))
         .collect()
+}
+
+fn warn_if_handed_over(letter: &DeadLetter) -> Option<Warning> {
+    letter.is_handed_over().then(|| {
+        Warning::new(
+            "A replay or another command has asked the service to requeue it. This cancels \
+             that request.",
+            "A replay or another command has asked the service to requeue them. This cancels \
+             that request.",
+        )
+    })
 }
 
 /// Objects if an operator or the service has given the dead letter up.

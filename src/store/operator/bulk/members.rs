@@ -118,20 +118,22 @@ impl MemberSelection {
         self
     }
 
+    /// Whether `--status` asks for more than the dead letters that nobody has decided about.
+    pub fn names_state(&self) -> bool {
+        let Self::DeadLetters(matching) = self else {
+            return false;
+        };
+        let mut statuses = matching.filter.statuses.iter();
+        statuses.any(|status| !status.means_undecided())
+    }
+
     /// Makes a filter leave out what others have postponed, unless it asks for that by status.
     #[must_use]
     pub fn sparing_postponed(mut self, effect: impl Into<Option<ChangeEffect>>) -> Self {
         let effect = effect.into();
-        let names_state = match &self {
-            Self::DeadLetters(matching) => {
-                let mut statuses = matching.filter.statuses.iter();
-                statuses.any(|status| !status.means_undecided())
-            }
-            _ => false,
-        };
 
         // A release by status still asks, because `--status on-hold` is its usual filter.
-        if (!names_state || matches!(effect, Some(ChangeEffect::Release)))
+        if (!self.names_state() || matches!(effect, Some(ChangeEffect::Release)))
             && let Some(spared) = self.spared_mut()
         {
             spared.effect = effect;
