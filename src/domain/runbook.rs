@@ -96,6 +96,7 @@ impl RunbookStep {
             self.access.is_check && output.row_count.is_some() && matches!(output.exit_code, 1 | 2);
         is_flagged.contains(&output.exit_code)
             || is_check_result
+            || (output.news.has_made_calls && output.error.is_none())
             || output.has_only_skipped_items()
             || output.awaited_plan().is_some()
     }
@@ -139,8 +140,10 @@ pub struct StepNews {
     pub headline: Option<String>,
     /// What it has left unfinished, one thing in each line.
     pub unfinished: Vec<String>,
-    /// Whether some of its work has failed, even if its exit code is allowed.
+    /// Whether failures have stopped its work, even if its exit code is allowed.
     pub has_failures: bool,
+    /// Whether it has made its calls to other systems, even if some of them failed.
+    pub has_made_calls: bool,
     /// What it concerns, such as the ids of sagas. Only a new one is worth another post.
     pub subjects: Vec<String>,
     /// The size of its backlog, which is worth another post when it has doubled.

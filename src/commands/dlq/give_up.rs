@@ -27,6 +27,7 @@ impl DlqGiveUpArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let author = NoteAuthor::with_reason(context)?;
         let verb = GiveUpVerb {
+            skips_handed_over: false,
             guard: self.guard,
             author,
         };

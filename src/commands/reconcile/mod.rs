@@ -196,6 +196,7 @@ impl ReconcileArgs {
 
         check_expected(result.proposed_count(), self.change.expect)?;
         if !apply {
+            self.warn_in_dry_run(context, &result).await;
             return report::print(context, &run, &result, prober, RepairIntent::Propose);
         }
 
@@ -243,6 +244,16 @@ impl ReconcileArgs {
             refresh_findings(context, definition, service).await;
         }
         Ok(())
+    }
+
+    async fn warn_in_dry_run(&self, context: &mut Context<'_>, result: &Reconciliation) {
+        let limits = self.limits(context);
+        if self.apply
+            && let Some(warning) =
+                repairs::warn_about_stopped_service(context, result, limits).await
+        {
+            context.console.warn(&as_clause(&warning));
+        }
     }
 
     /// Rejects unknown columns and warns about unused flags, before any work is done.

@@ -142,11 +142,14 @@ impl RunbookRun<'_> {
             format!("step `{name}` exits with {}{why}", output.exit_code)
         };
 
+        let mut outputs = reports.iter().filter_map(|report| report.output.as_ref());
+        let has_given_up = outputs.any(|output| output.news.has_failures);
+
         JobRun {
             name: self.runbook.name.clone(),
             expected_every: self.runbook.expect_every,
             failure: failed.map(describe),
-            has_worked: !was_stopped && (failed.is_none() || has_found_problem),
+            has_worked: !was_stopped && !has_given_up && (failed.is_none() || has_found_problem),
             was_stopped: was_stopped || output.is_some_and(|output| output.was_killed),
         }
     }

@@ -303,6 +303,7 @@ async fn the_second_job_notices_a_refund_that_never_arrives(db: TestDatabase) {
     .await;
     run(&db, &config, "check compensation-failed").expect_status(0);
 
+    db.insert(Row::live_instance()).await;
     let job = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/docs/jobs/confirm-repairs.toml"
@@ -324,6 +325,7 @@ async fn a_repair_that_holds_a_message_sends_no_cron_mail(db: TestDatabase) {
     db.insert(undecided(saga).error("PaymentException: card declined"))
         .await;
 
+    db.insert(Row::live_instance()).await;
     let job = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/jobs/repair-sagas.toml");
     let program = Whizbang::new(&db).config(&prompt_config());
     let output = program.args(["runbook", job, "-q"]).run().expect_status(0);

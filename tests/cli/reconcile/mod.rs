@@ -12,6 +12,7 @@ use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
 mod aftermath;
+mod bad_nights;
 mod chaos;
 mod guesses;
 mod ledger;

@@ -54,6 +54,7 @@ pub(super) fn describe(definition: &SagaDefinition, reconciliation: &Reconciliat
             _ => Some(format!("{count} {kind} sagas need a person.")),
         },
         has_failures: reconciliation.has_stopped,
+        has_made_calls: !reconciliation.has_stopped,
         ..StepNews::default()
     };
 
@@ -145,9 +146,13 @@ impl RefundProgress {
     }
 }
 
-/// Names the sagas with the most money, and counts the others.
+/// Names the sagas whose call has failed and those with the most money, and counts the others.
 fn add_setbacks(news: &mut StepNews, setbacks: Vec<(&SagaCase, Setback)>) {
-    let setbacks = largest_first(setbacks);
+    let mut setbacks = largest_first(setbacks);
+    setbacks.sort_by_key(|(case, _)| {
+        let call = case.repair_report.as_ref().and_then(|it| it.call.as_ref());
+        !matches!(call, Some(CallOutcome::Failed(_)))
+    });
     for (case, setback) in setbacks.iter().take(MAX_NAMED_SAGAS) {
         let money = money_at_stake(case).map(|sum| format_money(sum, currency_of(case)));
         let money = money.map(|money| format!(" ({money})"));

@@ -106,6 +106,7 @@ pub async fn for_dead_letters(
     let replay = ReplayVerb::new(ReplayOptions::plain(will_prompt), &context.settings)?;
     let hold = HoldVerb::indefinite(NoteAuthor::with_reason(context)?);
     let give_up = GiveUpVerb {
+        skips_handed_over: false,
         guard: OwnerGuard::default(),
         author: NoteAuthor::with_reason(context)?,
     };

@@ -1,0 +1,109 @@
+//! The saga jobs while the service or a participant is down.
+
+use super::guesses::prompt_config;
+use super::posts::Team;
+use super::quiet::{insert_sagas, ship};
+use super::reconcile;
+use crate::saga::repair::REFUND;
+use crate::support::command::{Output, Whizbang};
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+
+fn run_shipped_job(db: &TestDatabase, config: &str, name: &str) -> Output {
+    let job = format!("{}/docs/jobs/{name}.toml", env!("CARGO_MANIFEST_DIR"));
+    let program = Whizbang::new(db).config(config);
+    program.args(["runbook", &job, "-o", "json"]).run()
+}
+
+fn with_failing_refunds() -> String {
+    prompt_config().replace(REFUND, "SELECT ($1 || $2)::int")
+}
+
+async fn count_refunds(db: &TestDatabase) -> i64 {
+    db.scalar("SELECT count(*) FROM refunds").await
+}
+
+#[suite::test(era(EPlus))]
+async fn neither_job_reconciles_while_the_service_is_down(db: TestDatabase) {
+    insert_sagas::<1>(&db).await;
+    db.insert(Row::gone_instance()).await;
+    let config = prompt_config();
+    let expect_both_to_stop = |status| {
+        for name in ["confirm-repairs", "repair-sagas"] {
+            let steps = run_shipped_job(&db, &config, name).expect_status(status);
+            assert!(steps.json()["data"][1]["exit_code"].is_null(), "{steps:?}");
+        }
+    };
+
+    expect_both_to_stop(1);
+    let acknowledge = "check --ack instances --until +6h --reason deploy".split(' ');
+    Whizbang::new(&db).args(acknowledge).run().expect_status(0);
+    expect_both_to_stop(0);
+    assert_eq!(count_refunds(&db).await, 0);
+
+    // The acknowledgement outlasts the outage, and the old instance is still registered.
+    db.insert(Row::live_instance()).await;
+    run_shipped_job(&db, &config, "repair-sagas").expect_status(0);
+    assert_eq!(count_refunds(&db).await, 1);
+}
+
+#[suite::test(era(EPlus))]
+async fn a_repair_warns_only_while_no_instance_is_running(db: TestDatabase) {
+    insert_sagas::<2>(&db).await;
+    let warns = |flags: &[&str]| {
+        let args = [&["--apply", "--max-repairs", "1", "--reason", "r"], flags].concat();
+        let output = reconcile(&db, &prompt_config(), &args);
+        output.stderr.contains("no instance is running")
+    };
+
+    assert!(warns(&["--dry-run"]) && warns(&[]));
+    db.insert(Row::live_instance()).await;
+    assert!(!warns(&["--dry-run"]) && !warns(&[]));
+}
+
+/// Runs the nightly job two days after its last success, with a refund that always fails.
+async fn check_jobs_after_failed_calls<const N: usize>(db: &TestDatabase, status: i32) -> Output {
+    insert_sagas::<N>(db).await;
+    db.insert(Row::live_instance()).await;
+    db.execute("UPDATE checkouts SET state = 'COMPLETED'").await;
+    run_shipped_job(db, &prompt_config(), "repair-sagas").expect_status(0);
+    db.execute(
+        "UPDATE whizbang_operator.jobs SET worked_at = worked_at - interval '2 days';
+         UPDATE checkouts SET state = 'PAID'",
+    )
+    .await;
+
+    run_shipped_job(db, &with_failing_refunds(), "repair-sagas").expect_status(status);
+    Whizbang::new(db).args(["check", "jobs"]).run()
+}
+
+#[suite::test(era(EPlus))]
+async fn a_run_that_made_its_calls_has_worked(db: TestDatabase) {
+    let check = check_jobs_after_failed_calls::<1>(&db, 1).await;
+    check.expect_status(0);
+}
+
+#[suite::test(era(EPlus))]
+async fn a_run_that_stopped_after_two_failed_calls_has_not_worked(db: TestDatabase) {
+    let check = check_jobs_after_failed_calls::<3>(&db, 0).await;
+    check.assert_stdout_contains("has not succeeded for 2d");
+}
+
+#[suite::test(era(EPlus))]
+async fn a_failed_call_is_named_before_larger_sagas(db: TestDatabase) {
+    let mut team = Team::new(&db);
+    let [shipped @ .., failing] = insert_sagas::<6>(&db).await;
+    for saga in shipped {
+        ship(&db, saga).await;
+    }
+    db.execute(&format!(
+        "UPDATE captures SET amount = 1 WHERE checkout = '{failing}'"
+    ))
+    .await;
+
+    let job = "name = 'repair'\nallow = [3]\nrun = ['reconcile', 'checkout', '--apply']";
+    let problems = team.run_job("the job", &with_failing_refunds(), job);
+
+    let first = problems[0]["details"][0].to_string();
+    assert!(first.contains(&failing.to_string()), "{first}");
+}
