@@ -357,7 +357,7 @@ struct TransactionId {
     xid: String,
 }
 
-/// Fetches the id of the current transaction, for [`fetch_transaction_status`].
+/// Fetches the id of the current transaction, for [`fetch_commit_status`].
 pub(super) async fn fetch_transaction_id(tx: &mut AuditedTx<'_>) -> Result<String> {
     let query = statement(TRANSACTION_ID);
     let transaction: TransactionId = tx.fetch_one(GETTING_XID, query).await?;
