@@ -87,6 +87,11 @@ impl Record {
         self.names.contains(&field.name) || self.last_field.is_some_and(is_apart)
     }
 
+    fn ends_with_id(&self) -> bool {
+        let last_id_line = self.ids.last().map(|(_, line, _)| *line);
+        last_id_line.is_some() && last_id_line == self.last_field.map(|(line, _)| line)
+    }
+
     fn emit(&self, on_entry: &mut dyn FnMut(u64, IdEntry<'_>)) {
         match self.ids.iter().min() {
             _ if self.is_commented_out || !self.has_values => {}
@@ -129,7 +134,11 @@ pub(super) fn read_field_records<R: BufRead>(
             }
             record.names.insert(field.name);
         } else if text.starts_with(char::is_whitespace) && !is_below_title {
-            // This continues a long value.
+            // This continues a long value, which an id can't be.
+            record.has_values = true;
+            if record.ends_with_id() {
+                on_entry(number, IdEntry::NoId);
+            }
         } else if is_comment(text) {
             on_entry(number, IdEntry::Comment(text));
         } else if has_word(text) {

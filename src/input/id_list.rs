@@ -295,6 +295,10 @@ mod tests {
             let two = format!("id : {A}\nn  : 1\n\n{second} : {B}\n");
             assert_eq!(read(two.as_bytes()).unwrap().0.len(), 2, "{two}");
         }
+        let below_note = format!("Note : timeouts\n       {A}\n");
+        assert_eq!(read(below_note.as_bytes()).unwrap(), (vec![], vec![2]));
+        let below_id = format!("id : {A}\n  {B}\n");
+        assert_eq!(read(below_id.as_bytes()).unwrap().1, [2]);
         let without_id = format!("stream_id : {A}\nerror     : see {B}\n");
         assert_eq!(read(without_id.as_bytes()).unwrap(), (vec![], vec![1]));
     }
