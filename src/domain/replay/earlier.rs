@@ -187,7 +187,9 @@ impl DeadLetterQueues {
                 let replay = command!("replay --stream {}", letter.queue.stream_id);
                 let advice =
                     format!("The service has no retries left for that one, so use {replay}.");
-                return Some(overtaking_objection(nearest, &advice));
+                return Some(overtaking_objection(nearest, &advice).with_plural(
+                    "The service won't requeue their earlier messages. Use `replay --stream`.",
+                ));
             }
         };
         if !is_requeued_first {
@@ -203,7 +205,12 @@ impl DeadLetterQueues {
             };
             let advice =
                 format!("The service can't be relied on to requeue that one first. {remedy}");
-            return Some(overtaking_objection(nearest, &advice));
+            let about_many = if is_staggered {
+                "The service may requeue them before earlier messages. Pass `--stagger 0s`."
+            } else {
+                "The service may requeue them before earlier messages. Use `replay --stream`."
+            };
+            return Some(overtaking_objection(nearest, &advice).with_plural(about_many));
         }
 
         let first_missing = earlier.find(|other| !batch.contains_key(&other.dead_letter_id));
