@@ -119,14 +119,14 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
             0,
             &["unpark", &text(id), "--reset-attempts", "--dry-run"],
         );
-        let names_actor = first_item(&dry_run)["message"]
+        let restores_schedule = first_item(&dry_run)["message"]
             .as_str()
             .unwrap()
-            .contains("ada ");
+            .contains("as before the park");
 
         (
             lane.is_some_and(|lane| lane["operation_id"].is_string()),
-            names_actor,
+            restores_schedule,
         )
     };
 

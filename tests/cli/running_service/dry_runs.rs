@@ -37,7 +37,7 @@ async fn fetch_last_lockers(db: &TestDatabase, table: &str) -> String {
 }
 
 fn dry_run(db: &TestDatabase, line: &str) -> Whizbang {
-    change(db, &format!("{line} --dry-run"))
+    change(db, &format!("{line} --dry-run --wide"))
 }
 
 #[suite::test(any_era(B, C, D, S, EPlus))]

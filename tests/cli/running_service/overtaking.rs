@@ -46,7 +46,7 @@ async fn the_followers_of_a_rejected_message_can_overtake_it(db: TestDatabase) {
     let explained = run(&db, &format!("stream blocked {head}"));
     let steps = explained.next_steps();
     let park = steps.iter().position(|step| step.starts_with("park "));
-    assert!(park > Some(0), "{steps:?}");
+    assert_eq!(park, Some(0), "{steps:?}");
 
     service.run_for(5).await;
     assert_eq!(service.ran, followers);

@@ -224,7 +224,9 @@ async fn the_preview_of_a_very_large_change_is_estimated_from_all_its_streams(db
         "{output:?}"
     );
     assert!(
-        output.stdout.contains("1 of them needs a fix"),
+        output
+            .stdout
+            .contains("1 of them will fail again unless a fix"),
         "{output:?}"
     );
 }
