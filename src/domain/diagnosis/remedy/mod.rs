@@ -1,14 +1,14 @@
 //! Suggests remedies for a lane, each with its command and its effect on the message and its
 //! followers.
 
+mod waiting;
+
 use std::cmp::Reverse;
 
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{RowFacts, ServiceCircumstances};
-use super::health::{FINISH_REWIND_ADVICE, RESTORE_MAP_ADVICE, RESUME_INSTANCE_ADVICE};
 use super::lane::LaneDiagnosis;
-use super::wording::{describe_expiry, format_message_count, has_no_attempts_left, is_untried};
-use crate::base::instant::Instant;
+use super::wording::{format_message_count, has_no_attempts_left, is_untried};
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::judgement::Verdict;
@@ -359,158 +359,6 @@ impl RemedyInputs<'_> {
             remaining_blocker_count: still_blocked_by,
             command: None,
         }
-    }
-
-    fn wait(&self) -> LaneRemedy {
-        let Some(effect) = self.describe_effect_of_waiting() else {
-            return self.ineffective_remedy("wait", &self.explain_futile_wait());
-        };
-
-        // A row that is finished or out of attempts never becomes claimable for another run.
-        let runs_again = self.facts.row.processed_at.is_none() && !self.is_out_of_attempts();
-        let claimable = match self.cause {
-            WaitCause::InstanceStopped { .. } => self.lane.counts.waiting,
-            _ if runs_again => self.freed_count_with_head(),
-            _ => self.freed_count(),
-        };
-
-        LaneRemedy {
-            name: "wait",
-            effect,
-            purpose: "",
-            claimable_count: claimable,
-            remaining_blocker_count: self.remaining_blocker_count(),
-            command: None,
-        }
-    }
-
-    /// Describes how waiting resolves the cause, or returns `None` if it doesn't.
-    fn describe_effect_of_waiting(&self) -> Option<String> {
-        let now = self.circumstances.now();
-
-        let effect = match self.cause {
-            WaitCause::RetryScheduled(at) if self.is_out_of_attempts() => {
-                format!("{}, {LAST_CLAIM}", at.relative_to(now))
-            }
-            WaitCause::RetryScheduled(at) if self.facts.wait.is_paused() => {
-                format!(
-                    "it runs {}, unless its pause is renewed",
-                    at.relative_to(now)
-                )
-            }
-            WaitCause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
-                format!("it runs {}", at.relative_to(now))
-            }
-            WaitCause::RetryScheduled(at) => {
-                format!("it is retried {}, and may fail again", at.relative_to(now))
-            }
-            WaitCause::FinishedButScheduled(Instant::Infinity)
-            | WaitCause::SetAside(Instant::Infinity)
-            | WaitCause::DeadLease(DeadLease::InstanceGone {
-                expires: Instant::Infinity,
-                ..
-            }) => return None,
-            WaitCause::SetAside(at) => format!("it runs {}", at.relative_to(now)),
-            WaitCause::FinishedButScheduled(at) => format!(
-                "it stops blocking {}, or when the service's maintenance deletes it",
-                at.relative_to(now)
-            ),
-            WaitCause::BrokerDown { .. } => {
-                let outage = self.circumstances.broker_outage?;
-                return Some(format!("Check the broker. {}", outage.forecast()));
-            }
-            WaitCause::LateLease { .. } => {
-                return Some("If that doesn't change soon, check the instance's log.".to_owned());
-            }
-            WaitCause::LiveLease { expires, .. } => format!(
-                "the instance finishes it, or its lease {}",
-                describe_expiry(*expires, now)
-            ),
-            WaitCause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
-                let next = if self.is_out_of_attempts() {
-                    LAST_CLAIM
-                } else {
-                    "another instance can run it"
-                };
-                format!("its lease {}, and {next}", describe_expiry(*expires, now))
-            }
-            WaitCause::AwaitsStreamHead => {
-                return Some("It runs once the earlier event is stored.".to_owned());
-            }
-            WaitCause::AwaitsSequence { until } => {
-                let publication = self.with_followers(&format!(
-                    "it is published when its event is stamped, {} at the latest",
-                    until.relative_to(now)
-                ));
-                return Some(format!(
-                    "{publication} Check the service's log to see why the commit stamper is late."
-                ));
-            }
-            WaitCause::Coalescing { .. } => {
-                "the service groups it with other messages and sends them".to_owned()
-            }
-            WaitCause::IdleWork { until } => {
-                format!("the service stops postponing it {}", until.relative_to(now))
-            }
-            WaitCause::InstanceStopped { freed_by, .. } => {
-                return Some(format!(
-                    "Another instance takes over the stream {} at the latest.",
-                    freed_by.relative_to(now)
-                ));
-            }
-            cause if cause.is_claimable() && self.is_out_of_attempts() => LAST_CLAIM.to_owned(),
-            _ => return None,
-        };
-        Some(self.with_followers(&effect))
-    }
-
-    /// Describes what to expect or do if waiting doesn't resolve the cause.
-    fn explain_futile_wait(&self) -> String {
-        let reason = match self.cause {
-            WaitCause::FinishedButScheduled(_) => {
-                "it has finished and can't be changed. The service's maintenance deletes it \
-                 within 10 minutes unless debug_mode is on"
-            }
-            WaitCause::DeadLease(DeadLease::InstanceGone { .. }) => {
-                "waiting won't help, because its lease never expires"
-            }
-            WaitCause::Obstructed(ClaimObstacle::CursorLocked { until }) => {
-                let expiry = describe_expiry(*until, self.circumstances.now());
-                return format!("the lock on the cursor {expiry}");
-            }
-            WaitCause::Obstructed(ClaimObstacle::CursorRewinding) => {
-                "the projection replays the stream, then continues"
-            }
-            WaitCause::Obstructed(ClaimObstacle::RewindOverdue) => FINISH_REWIND_ADVICE,
-            WaitCause::Unclaimed(UnclaimedReason::AllIdle) => RESUME_INSTANCE_ADVICE,
-            WaitCause::Unclaimed(UnclaimedReason::OwnerIdle { .. }) => {
-                "if no other instance takes over, resume or stop the owner"
-            }
-            WaitCause::Unclaimed(UnclaimedReason::QueueStopped(_)) => {
-                "it runs once those messages are set aside, or their streams continue"
-            }
-            WaitCause::Unclaimed(UnclaimedReason::NoValidMap) => RESTORE_MAP_ADVICE,
-            WaitCause::Unclaimed(UnclaimedReason::NoInstance) => {
-                "nothing will run until you start an instance of the service"
-            }
-            WaitCause::Unclaimed(UnclaimedReason::Owned { is_live: false, .. }) => {
-                "stop the owner's process, or check the other instances' logs to see \
-                 why they haven't removed it"
-            }
-            WaitCause::Unclaimed(UnclaimedReason::NoPartitionOwner { .. }) => {
-                "another instance must take over the partition. If none does, check the service's \
-                 logs and restart an instance"
-            }
-            WaitCause::Unclaimed(UnclaimedReason::HandoverOverdue { .. }) => {
-                "the partition must be handed over. Check the current owner's log, and restart it \
-                 if it is hung"
-            }
-            WaitCause::Unclaimed(_) | WaitCause::DeadLease(_) => {
-                "it is ready to run, and an instance may still claim it"
-            }
-            _ => "waiting won't help",
-        };
-        reason.to_owned()
     }
 
     fn retry(&self) -> LaneRemedy {
