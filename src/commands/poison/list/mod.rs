@@ -1,20 +1,20 @@
 //! `whizbang poison list`: lists unprocessed rows with many attempts, whether or not a failure was
 //! ever reported.
 
+mod cursor;
 mod heads;
 mod table;
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clap::Args;
 use uuid::Uuid;
 
+use self::cursor::PoisonCursor;
 use self::heads::HeadToPark;
 use self::table::{PoisonTotals, TABLE};
 use super::hidden;
-use crate::base::cursor::CursorKey;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::changes::check_exclusions_of_list;
@@ -23,7 +23,7 @@ use crate::domain::diagnosis::{BrokerOutage, UNSUPPORTED_SERVICE, diagnose_row};
 use crate::domain::filter::WorkFilter;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::rejection::{PARK_PURPOSE, describe_rejection, park_rejected};
-use crate::domain::sort_order::{CandidateOrder, TimeOrder, TimePosition};
+use crate::domain::sort_order::CandidateOrder;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::{WorkRow, WorkState};
 use crate::error::{ExitStatus, Result};
@@ -46,9 +46,7 @@ use crate::session::context::Context;
 use crate::store::Store;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::streams::{self, delays};
-use crate::store::service::work_rows::poison::{
-    self, CandidateKey, PoisonPageStart, PoisonSelection,
-};
+use crate::store::service::work_rows::poison::{self, CandidateKey, PoisonSelection};
 use crate::store::service::work_rows::{RowKey, pauses};
 use crate::store::{DecodedRow, ReadTx};
 
@@ -257,125 +255,6 @@ async fn mark_heads(
         }
     }
     Ok(())
-}
-
-/// A position in one of the sort orders. It includes the table because the same id may be in two
-/// tables.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-enum PoisonCursor {
-    /// Most tries first, then oldest.
-    Attempts {
-        tries: Reverse<i32>,
-        position: (Instant, Uuid),
-        table: WorkTable,
-    },
-    /// By time alone.
-    Time {
-        position: TimePosition<(Instant, Uuid)>,
-        table: WorkTable,
-    },
-}
-
-impl PoisonCursor {
-    fn new(key: &CandidateKey, order: CandidateOrder) -> Self {
-        let position = (key.created_at, key.message_id);
-        let table = key.table;
-        let by_time = |order| Self::Time {
-            position: TimePosition::new(order, position),
-            table,
-        };
-
-        match order {
-            CandidateOrder::Attempts => Self::Attempts {
-                tries: Reverse(key.tries),
-                position,
-                table,
-            },
-            CandidateOrder::Newest => by_time(TimeOrder::Newest),
-            CandidateOrder::Oldest => by_time(TimeOrder::Oldest),
-        }
-    }
-
-    fn message_id(&self) -> Uuid {
-        match self {
-            Self::Attempts { position, .. } => position.1,
-            Self::Time { position, .. } => position.key().1,
-        }
-    }
-
-    fn order(&self) -> CandidateOrder {
-        match self {
-            Self::Attempts { .. } => CandidateOrder::Attempts,
-            Self::Time { position, .. } => match position.order() {
-                TimeOrder::Newest => CandidateOrder::Newest,
-                TimeOrder::Oldest => CandidateOrder::Oldest,
-            },
-        }
-    }
-
-    /// Returns the start of the page that follows this cursor.
-    fn to_page_start(&self, inclusive: bool) -> PoisonPageStart {
-        let (tries, (created_at, message_id), last_table) = match self {
-            Self::Attempts {
-                tries,
-                position,
-                table,
-            } => (Some(tries.0), *position, *table),
-            Self::Time { position, table } => (None, *position.key(), *table),
-        };
-        // The table is the last sort key, so rows that tie with the cursor are still to come in
-        // later tables.
-        let inclusive_tables = WorkTable::ALL
-            .into_iter()
-            .filter(|table| *table > last_table || (*table == last_table && inclusive))
-            .collect();
-
-        PoisonPageStart {
-            tries,
-            created_at,
-            message_id,
-            inclusive_tables,
-        }
-    }
-}
-
-impl CursorKey for PoisonCursor {
-    fn to_parts(&self) -> Vec<String> {
-        let mut parts = Vec::new();
-        let table = match self {
-            Self::Attempts {
-                tries,
-                position,
-                table,
-            } => {
-                parts.push(tries.0.to_string());
-                parts.extend(position.to_parts());
-                table
-            }
-            Self::Time { position, table } => {
-                parts.extend(position.to_parts());
-                table
-            }
-        };
-        parts.push(table.wh_name().to_owned());
-        parts
-    }
-
-    fn from_parts(parts: &[&str]) -> Option<Self> {
-        let (table, parts) = parts.split_last()?;
-        let table = WorkTable::from_wh_name(table)?;
-        if let Some(position) = TimePosition::from_parts(parts) {
-            return Some(Self::Time { position, table });
-        }
-
-        let (tries, position) = parts.split_first()?;
-        let tries = Reverse(tries.parse().ok()?);
-        Some(Self::Attempts {
-            tries,
-            position: <(Instant, Uuid)>::from_parts(position)?,
-            table,
-        })
-    }
 }
 
 impl listing::PagedList for PoisonListing {
