@@ -21,7 +21,8 @@ pub(super) fn explain_command(parent: Option<&str>, word: &str) -> Vec<String> {
         return vec![format!("did you mean {}?", command!("report"))];
     }
     if parent.is_none() && word == "ls" {
-        let (dlq, poison) = (command!("dlq list"), command!("poison list"));
+        let dlq = command!("dlq list");
+        let poison = command!("poison list");
         return vec![format!("did you mean {dlq} or {poison}?")];
     }
     if parent.is_none() && word == "status" {

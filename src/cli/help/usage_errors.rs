@@ -90,10 +90,11 @@ fn explain_unknown_argument(program: &Command, error: &clap::Error) -> Option<Er
         .unwrap_or_default();
     if hints.is_empty() {
         let list_flags = format!("run `{}` to list its flags", full_help_command(&command));
-        // This is no typo, although clap finds it similar to `--version`.
-        let similar = did_you_mean(error, ContextKind::SuggestedArg);
-        let similar = similar.filter(|_| word != Flag::Reason.name());
-        hints.push(similar.unwrap_or(list_flags));
+        hints.push(match did_you_mean(error, ContextKind::SuggestedArg) {
+            // `--reason` is no typo, although clap finds it similar to `--version`.
+            Some(similar) if word != Flag::Reason.name() => similar,
+            _ => list_flags,
+        });
     }
     Some(hints.into_iter().fold(unknown, Error::hint))
 }

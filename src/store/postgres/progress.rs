@@ -124,10 +124,12 @@ impl ConnectionProgress {
     pub fn backends(&self) -> Vec<Backend> {
         let (phase, backend, others) =
             self.with_state(|state| (state.phase, state.backend.clone(), state.others.clone()));
-        let own = backend.filter(|_| phase == TxPhase::Open);
-        own.into_iter()
-            .chain(others.iter().flat_map(Self::backends))
-            .collect()
+
+        let mut backends = Vec::from_iter(others.iter().flat_map(Self::backends));
+        if phase == TxPhase::Open {
+            backends.extend(backend);
+        }
+        backends
     }
 
     pub(in crate::store) fn mark_opened(&self, backend: Backend) {

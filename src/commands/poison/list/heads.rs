@@ -76,7 +76,7 @@ pub(super) fn park_step(
     let named = Vec::from_iter(named.take(MAX_NAMED));
     let names_all = shows_all && named.len() == heads.len();
 
-    if let Some(filter) = filter.filter(|_| !names_all) {
+    if !names_all && let Some(filter) = filter {
         let filter = filter
             .clone()
             .with(FilterFlag::Table, [WorkTable::Outbox.name()])
