@@ -113,6 +113,21 @@ async fn an_interrupted_reservation_does_not_suggest_applying_the_plan() {
 }
 
 #[suite::test]
+async fn a_change_whose_reservation_is_interrupted_can_be_resumed() {
+    let db = database_with_dead_letters(2).await;
+    let proxy = Proxy::new(&db);
+    proxy.stall_at("COMMIT\0", 2, Stall::After);
+
+    let output = through(&proxy, &db, "replay --all --reserve --yes").run();
+    let output = output.expect_status(8);
+
+    let resume = format!("operation resume {}", last_operation(&db).await);
+    output.assert_stderr_contains(&resume);
+    run_directly(&db, &format!("{resume} --yes")).expect_status(0);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 2);
+}
+
+#[suite::test]
 async fn a_commit_that_never_arrived_is_not_called_committing() {
     let db = database_with_dead_letters(1).await;
     let proxy = Proxy::new(&db);

@@ -23,7 +23,7 @@ async fn count_refunds(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM refunds").await
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn neither_job_reconciles_while_the_service_is_down(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     db.insert(Row::gone_instance()).await;
@@ -47,7 +47,7 @@ async fn neither_job_reconciles_while_the_service_is_down(db: TestDatabase) {
     assert_eq!(count_refunds(&db).await, 1);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_repair_warns_only_while_no_instance_is_running(db: TestDatabase) {
     insert_sagas::<2>(&db).await;
     let warns = |flags: &[&str]| {
@@ -77,19 +77,19 @@ async fn check_jobs_after_failed_calls<const N: usize>(db: &TestDatabase, status
     Whizbang::new(db).args(["check", "jobs"]).run()
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_run_that_made_its_calls_has_worked(db: TestDatabase) {
     let check = check_jobs_after_failed_calls::<1>(&db, 1).await;
     check.expect_status(0);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_run_that_stopped_after_two_failed_calls_has_not_worked(db: TestDatabase) {
     let check = check_jobs_after_failed_calls::<3>(&db, 0).await;
     check.assert_stdout_contains("has not succeeded for 2d");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(any_era(S, EPlus))]
 async fn a_failed_call_is_named_before_larger_sagas(db: TestDatabase) {
     let mut team = Team::new(&db);
     let [shipped @ .., failing] = insert_sagas::<6>(&db).await;
