@@ -50,6 +50,21 @@ async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: 
     assert!(warnings.contains("history"));
 }
 
+#[suite::test(era(S))]
+async fn the_tables_that_storing_an_event_writes_belong_to_the_event_store(db: TestDatabase) {
+    let letter = DeadLetter::outbox_in_era_e().stream(Uuid::now_v7());
+    let letter = db.insert(letter).await.to_string();
+
+    let replayed = expect_done(&db, &["replay", &letter, "--allow-unknown-order"]);
+
+    for table in ["wh_event_metadata_staging", "wh_stream_digests"] {
+        let count: i64 = db.scalar(&format!("SELECT count(*) FROM {table}")).await;
+        assert_eq!(count, 1, "{table}");
+    }
+    assert_eq!(replayed["after"]["side_effects"], Value::Null);
+    assert!(replayed["warnings"].to_string().contains("event store"));
+}
+
 #[suite::test(any_era(C, EPlus))]
 async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
     let mut screens = Screens::new();

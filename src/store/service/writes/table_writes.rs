@@ -15,7 +15,7 @@ queries! {
 
 /// The tables that our changes are known to write. An undo restores them, or warns about what it
 /// can't restore.
-const EXPECTED_TABLES: [&str; 14] = [
+const EXPECTED_TABLES: [&str; 17] = [
     "wh_outbox",
     "wh_inbox",
     "wh_inbox_state",
@@ -24,8 +24,12 @@ const EXPECTED_TABLES: [&str; 14] = [
     "wh_message_deduplication",
     "wh_collective_apply_progress",
     "wh_perspective_cursors",
+    // Storing an event writes these (facts §20.1).
     "wh_event_store",
     "wh_event_body",
+    "wh_event_metadata_staging",
+    "wh_stream_digests",
+    "wh_unsequenced_digest_changes",
     "wh_stream_lifecycle",
     // The service rebuilds these automatically.
     "wh_active_streams",
