@@ -66,6 +66,8 @@ pub struct WorkRow {
     /// Whether this is a received event that is not in the event store, so that the later events of
     /// its stream wait for it (facts §4). This is looked up only for rows that are read by id.
     pub is_unstored: bool,
+    /// Whether the stored row has an error that [`Self::without_false_crash`] has removed.
+    pub has_false_crash: bool,
 }
 
 impl WorkRow {
@@ -104,20 +106,22 @@ impl WorkRow {
         self.is_unstored && self.instance_id.is_some_and(is_worker) && self.lease_expiry.is_some()
     }
 
-    /// Removes the crash that the service records when the lease of a waiting event expires. An
-    /// event that isn't stored has never run (facts §20.3).
+    /// Removes the crash that the service records when the lease of a waiting event expires
+    /// (facts §20.3).
+    ///
+    /// An event that isn't stored has never run. Once it is stored, the number in the error still
+    /// tells this from a real crash whose attempts were reset.
     #[must_use]
     pub fn without_false_crash(mut self) -> Self {
-        if self.is_unstored && self.failure_reason == Some(FailureReason::LEASE_EXPIRED) {
+        let error = self.error.as_deref().unwrap_or_default();
+        let is_untried = self.attempts == 0 && error.starts_with("Attempt 0 ");
+        if self.failure_reason == Some(FailureReason::LEASE_EXPIRED)
+            && (self.is_unstored || is_untried)
+        {
             self.failure_reason = Some(FailureReason::UNKNOWN);
-            self.error = None;
+            self.has_false_crash = self.error.take().is_some();
         }
         self
-    }
-
-    /// Whether the stored row may have an error that [`Self::without_false_crash`] has removed.
-    pub fn may_hide_false_crash(&self) -> bool {
-        self.is_unstored && self.error.is_none()
     }
 
     /// Whether this is a tick of a saga's watchdog that hasn't been tried yet.

@@ -86,6 +86,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
             at_most_once_schedule: None,
             is_state_missing: false,
             is_unstored: false,
+            has_false_crash: false,
         },
         claimed_at: None,
         is_idle_work: false,

@@ -148,6 +148,7 @@ impl FromRow<'_, PgRow> for WorkRow {
                 .as_ref()
                 .and_then(message::at_most_once_schedule),
             is_state_missing: row.try_get("state_missing")?,
+            has_false_crash: false,
             // Only some queries select this column.
             is_unstored: match row.try_get("is_unstored") {
                 Err(sqlx::Error::ColumnNotFound(_)) => false,

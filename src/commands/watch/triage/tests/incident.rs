@@ -157,6 +157,7 @@ fn work_row(number: u128) -> WorkRow {
         at_most_once_schedule: None,
         is_state_missing: false,
         is_unstored: false,
+        has_false_crash: false,
     }
 }
 
