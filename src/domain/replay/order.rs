@@ -91,6 +91,8 @@ impl LaterMessages {
 pub struct LaterEvents {
     /// A later event is in the event store.
     pub is_stored: bool,
+    /// One has been stored since this event was dead-lettered.
+    pub is_stored_since: bool,
     /// The event's place among those that wait in the inbox. `None` if that is unknown.
     pub gap: Option<ArrivalGap>,
     /// An earlier event was requeued, and its new arrival time is later than this one's original

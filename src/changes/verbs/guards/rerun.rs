@@ -72,7 +72,11 @@ pub async fn check_order<F>(
         let Some(id) = dead_letter_id_of(item) else {
             continue;
         };
-        let Some((later, explanation)) = order.later_ran(id) else {
+        let later_ran = match route {
+            RerunRoute::InPlace => order.later_ran_since_promotion(id),
+            RerunRoute::Replay | RerunRoute::Recovery => order.later_ran(id),
+        };
+        let Some((later, explanation)) = later_ran else {
             continue;
         };
         item.objections

@@ -134,6 +134,18 @@ impl StreamOrder {
         self.later_ran.get(&dead_letter_id).cloned()
     }
 
+    /// Like [`later_ran`](Self::later_ran), for undoing a promotion. An event that had passed this
+    /// one before the promotion is no objection, because the undo doesn't make that worse. The outbox
+    /// doesn't record when a message left.
+    pub fn later_ran_since_promotion(&self, dead_letter_id: Uuid) -> Option<(LaterRan, String)> {
+        let mut later = self.later(dead_letter_id);
+        let Some(events) = &mut later.events else {
+            return self.later_ran(dead_letter_id);
+        };
+        events.is_stored = events.is_stored_since;
+        Some(assess_later_messages(WorkTable::Inbox, true, &later))
+    }
+
     /// Objects if an earlier message of the stream is still a dead letter.
     pub fn object_to_earlier_dead_letters(
         &self,

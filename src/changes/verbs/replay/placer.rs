@@ -120,11 +120,13 @@ impl<'a> Placer<'a> {
                 .iter()
                 .any(|item| self.order.has_waiting_id_out_of_order(id(item)));
         for item in &mut items {
-            // The service's scan can requeue a message together with those of other chunks.
-            let is_reordered_by_scan =
-                item.message.is_delegated_to_service && with_ids_out_of_order.contains(&id(item));
+            // A message can meet those of other chunks in the service's scan. A stored event can
+            // meet them in the inbox, where it has no gap that would show them.
+            let may_meet_others =
+                item.message.is_delegated_to_service || item.message.details.event.is_some();
+            let is_reordered_later = may_meet_others && with_ids_out_of_order.contains(&id(item));
             item.message.may_be_reordered =
-                self.rules.sorts_by_id && (!do_ids_agree || is_reordered_by_scan);
+                self.rules.sorts_by_id && (!do_ids_agree || is_reordered_later);
         }
 
         // An older inbox has no places, and the service chooses those of its own recoveries.

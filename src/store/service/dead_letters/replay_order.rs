@@ -157,6 +157,7 @@ pub async fn find_following_recent_replay(
 struct LaterEventsRow {
     dead_letter_id: Uuid,
     is_stored: bool,
+    is_stored_since: bool,
     follows_requeued: bool,
 }
 
@@ -183,6 +184,7 @@ pub async fn fetch_later_events(
     for row in rows {
         let later = LaterEvents {
             is_stored: row.is_stored,
+            is_stored_since: row.is_stored_since,
             gap: gaps.get(&row.dead_letter_id).copied(),
             follows_requeued: row.follows_requeued,
         };

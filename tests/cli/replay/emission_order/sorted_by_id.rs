@@ -5,9 +5,10 @@ use uuid::Uuid;
 
 use super::{change, kill};
 use crate::support::command::{Output, Whizbang};
+use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::living_service::LivingService;
-use crate::support::message::{BrokerImport, Message};
+use crate::support::message::{BrokerImport, Message, MessageKind};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
@@ -89,6 +90,54 @@ async fn the_warning_does_not_advise_the_rate_that_was_given(db: TestDatabase) {
         assert_eq!(text.contains("`--rate 1/s`"), is_advised, "{text}");
         screens.add(&preview);
     }
+}
+
+#[suite::test(era(S))]
+async fn a_paced_replay_of_stored_events_warns_like_its_dry_run(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    for (ids, is_reordered) in [([1, 3, 2], true), ([1, 2, 3], false)] {
+        let events = Message::events_with_ids(ids);
+        for event in &events {
+            db.insert(event.inbox_row()).await;
+            worker.claim_received().await;
+        }
+        for event in &events {
+            let error = Some("System.TimeoutException: no answer");
+            let letter = worker.dead_letter(WorkTable::Inbox, event.id, error);
+            letter.await.unwrap();
+        }
+        db.execute("UPDATE wh_dead_letters SET recovery_status = 2 WHERE recovery_status = 0")
+            .await;
+
+        for flag in ["--dry-run", "--yes"] {
+            let stream = events[0].stream;
+            let replay = run(&db, &format!("replay --stream {stream} --rate 1/s {flag}"));
+            let warns = replay.stderr.contains("may run out of order");
+            assert_eq!(warns, is_reordered, "{replay:#?}");
+        }
+    }
+}
+
+#[suite::test(era(S))]
+async fn a_promotion_can_be_undone_unless_a_newer_event_was_stored_since(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let events = receive(&db, [2, 1, 3]).await;
+    let head = events[0].id;
+    run(&db, &format!("park {head} --until +2h --yes"));
+    service.work().await;
+    assert_eq!(numbers(&events, &service.ran), [2]);
+
+    let promote = format!("promote {head} --with-followers --yes");
+    run(&db, &promote);
+    let undone = change(&db, "undo").expect_status(0).json();
+    assert_eq!(undone["summary"]["done"], 2);
+
+    run(&db, &promote);
+    let newer = Message::new(MessageKind::Event, events[0].stream, 4);
+    db.insert(newer.inbox_row().at("0s")).await;
+    service.work().await;
+    let refused = change(&db, "undo").expect_status(6).json();
+    assert_eq!(refused["data"][0]["code"], "out-of-order");
 }
 
 #[suite::test(era(S))]
