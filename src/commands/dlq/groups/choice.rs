@@ -15,16 +15,15 @@ pub(super) enum ReplayReason {
 }
 
 impl ReplayReason {
-    /// `count` is `None` if it isn't known exactly, or the table doesn't show it.
-    pub fn purpose(self, count: Option<i64>) -> String {
-        match (self, count) {
-            (Self::Transient, Some(1)) => "replay the transient one".to_owned(),
-            (Self::Transient, Some(count)) => format!("replay the {count} transient ones"),
-            (Self::Transient, None) => "replay the transient ones".to_owned(),
-            (Self::NotFailing, _) => "replay the transient ones that aren't failing".to_owned(),
-            (Self::HasPassed, _) => "replay those whose error has passed".to_owned(),
-            (Self::Trial, Some(1)) => "try it again".to_owned(),
-            (Self::Trial, _) => "try a few first, then the rest".to_owned(),
+    /// It has no number, because the checks of order may skip some of the dead letters.
+    pub fn purpose(self, is_single: bool) -> &'static str {
+        match self {
+            Self::Transient if is_single => "replay the transient one",
+            Self::Transient => "replay the transient ones",
+            Self::NotFailing => "replay the transient ones that aren't failing",
+            Self::HasPassed => "replay those whose error has passed",
+            Self::Trial if is_single => "try it again",
+            Self::Trial => "try a few first, then the rest",
         }
     }
 }

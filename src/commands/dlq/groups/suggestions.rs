@@ -341,7 +341,7 @@ impl<'a> GroupAdvisor<'a> {
                 .any(|(preview, _)| !preview.follows_dead_letter)
             {
                 let overrides = all_flags(&at_risk).as_suffix();
-                let purpose = format!("{}, unless their order matters", reason.purpose(None));
+                let purpose = format!("{}, unless their order matters", reason.purpose(false));
                 return ReplayAdvice::exhausted(
                     command!("replay{replayed}{overrides}{limits}"),
                     purpose,
@@ -361,14 +361,14 @@ impl<'a> GroupAdvisor<'a> {
             return ReplayAdvice::exhausted(replay, "see which types may arrive late, and decide");
         }
 
-        let purpose = reason.purpose(self.shows_sizes(&groups).then_some(count));
+        let purpose = reason.purpose(count == 1 && self.table.is_count_exact);
         let flags = if will_prompt {
             limits
         } else {
             all_flags(&safe).as_suffix() + &limits
         };
         ReplayAdvice {
-            step: Some((command!("replay{replayed}{flags}"), purpose)),
+            step: Some((command!("replay{replayed}{flags}"), purpose.to_owned())),
             is_exhausted: false,
         }
     }
@@ -477,13 +477,6 @@ impl<'a> GroupAdvisor<'a> {
             .iter()
             .all(|(line, _)| line.style.shows_totals());
         self.table.is_count_exact && (shows_totals || group.needs_decision == group.count)
-    }
-
-    /// Whether the screen has the numbers that add up to a selection from these groups.
-    fn shows_sizes(&self, groups: &[&SignatureGroup]) -> bool {
-        groups
-            .iter()
-            .all(|group| self.shows_count(group) && self.shows_causes(group))
     }
 
     /// Whether the screen says how many of a group have each cause. Its warning about mixed groups
