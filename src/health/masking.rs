@@ -8,13 +8,22 @@ use crate::domain::signature::normalize_error;
 use crate::output::format::short_error;
 
 const MAX_ERROR_WIDTH: usize = 160;
+/// How the brief headline of an error of RabbitMQ begins.
+const AMQP_PREFIX: &str = "AMQP ";
 
 /// Returns one line, without a full stop. It has the error's values if the options allow that.
 pub(super) fn quote_error(error: &str, options: &CheckOptions) -> String {
-    if options.shows_error_values {
-        shorten(&headline(&options.redactor.redact_text(error)))
+    if !options.shows_error_values {
+        return mask_error(error, &options.redactor);
+    }
+
+    // RabbitMQ's reason comes so late in its error that it would be cut off.
+    let error = options.redactor.redact_text(error);
+    let brief = brief_headline(&error);
+    if brief.starts_with(AMQP_PREFIX) {
+        shorten(&brief)
     } else {
-        mask_error(error, &options.redactor)
+        shorten(&headline(&error))
     }
 }
 
@@ -23,7 +32,7 @@ pub(super) fn mask_error(error: &str, redactor: &Redactor) -> String {
     let error = redactor.redact_text(error);
     let masked = match brief_headline(&error).split_once(": ") {
         // RabbitMQ quotes its reason, which would be masked as a value.
-        Some((code, reason)) if code.starts_with("AMQP ") => {
+        Some((code, reason)) if code.starts_with(AMQP_PREFIX) => {
             format!("{code}: {}", normalize_error(reason))
         }
         _ => normalize_error(&error),

@@ -4,7 +4,7 @@
 use uuid::Uuid;
 
 use super::figures::{describe_live_instances, table_label};
-use crate::base::sentences::{as_sentence, capitalize, list_in_prose};
+use crate::base::sentences::{Sentences, as_sentence, capitalize, list_in_prose};
 use crate::base::text::counted;
 use crate::domain::check::CheckState;
 use crate::domain::tables::WorkTable;
@@ -150,7 +150,8 @@ fn problem_entry(problem: &AttentionItem<'_>) -> Entry {
         CheckState::Warning | CheckState::Ok => Mark::Warning,
     };
     let cause = problem.cause.map(|cause| format!("because {cause}"));
-    let remedy = problem.remedy.map(as_sentence);
+    let remedy = Sentences::from(problem.remedy.unwrap_or_default());
+    let remedy = remedy.iter().map(str::to_owned);
 
     Entry::marked(mark, capitalize(problem.text))
         .details(cause.into_iter().chain(remedy).map(Text::muted))
