@@ -2,6 +2,7 @@
 //! losing the messages.
 
 use clap::{ArgAction, Args};
+use uuid::Uuid;
 
 use crate::base::text::contains_control;
 use crate::changes::selection::SelectionArgs;
@@ -12,6 +13,7 @@ use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb, Pro
 use crate::commands::message::report::MessageReportArgs;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::conclusion::Conclusion;
+use crate::domain::damage::{REPAIR_PAGE, REPLAY_DAMAGED};
 use crate::domain::failure_reason::FailureReason;
 use crate::error::{Error, Result};
 use crate::flags::at_least::at_least;
@@ -19,7 +21,10 @@ use crate::flags::filters::WorkFilterArgs;
 use crate::flags::reason::ChangeArgs;
 use crate::input::audit_text::AuditText;
 use crate::invocation::suggest::command;
+use crate::output::format::NextStep;
 use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::service::dead_letters::damage;
 
 #[derive(Args, Clone, Debug)]
 // Elsewhere, `--failure-reason` is an older name of the filter `--failed-with`.
@@ -106,6 +111,14 @@ impl PromoteArgs {
             self.selection.run(context, &verb, &self.change).await?
         };
 
+        if verb.may_hold_damaged_messages()
+            && context.console.layout().is_human_readable()
+            && let Some(operation) = conclusion.operation_id
+        {
+            // The change has been made, so it must not fail for lack of this advice.
+            let _ = suggest_repair(context, operation).await;
+        }
+
         if self.report
             && let Some(operation) = conclusion.operation_id
         {
@@ -151,4 +164,33 @@ impl PromoteArgs {
             with_followers: self.with_followers,
         })
     }
+}
+
+/// Names the next step if the operation has promoted damaged messages.
+async fn suggest_repair(context: &mut Context<'_>, operation: Uuid) -> Result<()> {
+    let operator = context.operator()?;
+    let read = async |tx: &mut ReadTx<'_>| {
+        if !damage::has_changed_damaged_rows(tx, operation).await? {
+            return Ok(None);
+        }
+        damage::is_replay_harmless(tx, &operator).await.map(Some)
+    };
+    let Some(is_harmless) = context.store.read(read).await? else {
+        return Ok(());
+    };
+
+    let console = &mut *context.console;
+    if is_harmless {
+        let purpose = "repair them now, and answer \"all\" if it asks about order";
+        console.suggest_first(NextStep::new(&command!("{REPLAY_DAMAGED}"), purpose));
+        console.note(&format!(
+            "If the broker is still down, follow {REPAIR_PAGE} after the replay."
+        ));
+    } else {
+        console.warn(&format!(
+            "replay them now, as {REPAIR_PAGE} describes. A filter could also select what others \
+             have held or promoted."
+        ));
+    }
+    Ok(())
 }

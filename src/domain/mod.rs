@@ -14,6 +14,7 @@ pub mod claim_window;
 pub mod conclusion;
 pub mod consent;
 pub mod correlation;
+pub mod damage;
 pub mod dead_letter;
 pub mod dead_letter_state;
 pub mod diagnosis;

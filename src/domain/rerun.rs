@@ -252,11 +252,13 @@ pub fn out_of_order_objection(
 ) -> Option<Objection> {
     match later {
         LaterRan::Yes => {
-            let message =
-                Sentences::from_iter(["Newer messages of its stream have already run.", evidence]);
+            let message = Sentences::from_iter([
+                "Newer messages of its stream have already run or been sent.",
+                evidence,
+            ]);
             Some(
                 Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
-                    .with_plural("Newer messages of their streams have already run."),
+                    .with_plural("Newer messages of their streams have already run or been sent."),
             )
         }
         LaterRan::Leased => {

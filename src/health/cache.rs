@@ -9,6 +9,7 @@ use crate::domain::claim_window::BusyCause;
 use crate::domain::diagnosis::HealthTopic;
 use crate::domain::diagnosis::{BrokerOutage, ServiceCircumstances};
 use crate::domain::invariant::Invariant;
+use crate::domain::postponement::Operator;
 use crate::domain::redact::Redactor;
 use crate::domain::row_wait::is_late;
 use crate::domain::saga::SagaDefinition;
@@ -51,6 +52,8 @@ pub struct CheckOptions {
     pub count_followers: bool,
     /// Whether to count dead letters per hour.
     pub dead_letters_by_hour: bool,
+    /// The person or job that runs the checks.
+    pub reader: Operator,
     /// Hides the secrets in the errors that a check quotes.
     pub redactor: Redactor,
     /// The configured sagas, or the error from loading them.
@@ -83,6 +86,7 @@ impl CheckOptions {
             max_streams: 1,
             count_followers: false,
             dead_letters_by_hour: false,
+            reader: context.reader(),
             redactor: context.settings.redactor(),
             saga_definitions: CacheEntry::from(sagas),
             invariants: CacheEntry::from(context.invariants()),

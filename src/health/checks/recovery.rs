@@ -4,9 +4,11 @@
 
 use super::{CheckOptions, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
+use crate::domain::damage::{PROMOTE_DAMAGED, REPAIR_PAGE, REPLAY_DAMAGED};
 use crate::domain::error_text::RECEPTOR_FAILURE;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
+use crate::invocation::suggest::command;
 use crate::store::service::dead_letters::damage;
 use crate::store::service::dead_letters::totals::{self, DeadLetterVitals};
 use crate::store::service::health::instances;
@@ -239,12 +241,24 @@ async fn count_damaged(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
         "waiting message was damaged by the service's retry",
         "waiting messages were damaged by the service's retry",
     );
-    let remedy = "Receivers can't read them. Dead-letter them before they are sent. Right after \
-                  that, repair them with `replay --table outbox --since 10m`. It asks about their \
-                  order.";
-
-    let command = "promote --where envelope_type=recovered";
-    Ok(reading(count, was_requested, message, command, remedy))
+    let repair = if count > 0 && damage::is_replay_harmless(tx, &cache.options.reader).await? {
+        let replay = command!("{REPLAY_DAMAGED}").for_service(tx.capabilities().service.as_str());
+        format!(
+            "Right after that, run {replay}, and answer \"all\". If the broker is still down, \
+             continue with {REPAIR_PAGE}."
+        )
+    } else {
+        format!("Read {REPAIR_PAGE} first, because you have to replay them right after that.")
+    };
+    let remedy =
+        format!("Receivers can't read them, so dead-letter them before they are sent. {repair}");
+    Ok(reading(
+        count,
+        was_requested,
+        message,
+        PROMOTE_DAMAGED,
+        &remedy,
+    ))
 }
 
 async fn count_sent(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
@@ -269,9 +283,10 @@ async fn count_sent(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Che
         "message was sent damaged by the service's retry",
         "messages were sent damaged by the service's retry",
     );
-    let remedy = "Receivers drop or dead-letter such messages. Send them again with `replay ID \
-                  --resend` before their dead letters are deleted. If they were recovered in \
-                  another way, run `check --ack damaged-deliveries --until +7d --reason '..'`. \
+    let remedy = "Receivers drop or dead-letter such messages. Send them again before their \
+                  dead letters are deleted. Name them and the open dead letters of their streams in \
+                  one `replay ID.. --resend`. If they were recovered in another way, run \
+                  `check --ack damaged-deliveries --until +7d --reason '..'`. \
                   Those that were sent over a week ago are listed, but not counted.";
 
     let command = "dlq list --status sent-damaged";

@@ -3,12 +3,13 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{change, die, send_stream};
+use super::{change, confirm, die, first_command, send_stream};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::housekeeping::advance_clock;
+use crate::support::living_service::{Broker, LivingService};
 use crate::support::message::{BrokerImport, Message, MessageKind};
 use crate::support::screens::Screens;
 use crate::support::worker::{Worker, publish};
@@ -62,6 +63,81 @@ async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
         assert_eq!(identity, Some(message.identity()));
     }
     assert_eq!(run_check(&db, "damaged-messages").0, json!(0));
+}
+
+/// Emits the next event of each stream.
+async fn emit_next(db: &TestDatabase, streams: &mut [Vec<Message>]) {
+    for events in streams {
+        let last = events.last().unwrap();
+        let next = Message::new(MessageKind::Event, last.stream, last.number + 1);
+        next.send(db).await;
+        events.push(next);
+    }
+}
+
+#[suite::test(era(C))]
+async fn the_repair_keeps_the_order_through_a_long_outage(db: TestDatabase) {
+    db.execute("ALTER TABLE wh_inbox ADD COLUMN priority integer NOT NULL DEFAULT 150")
+        .await;
+    let mut service = LivingService::start(&db).await;
+    service.broker = Broker::Failing;
+    let mut streams = [
+        send_stream::<1>(&db).await.to_vec(),
+        send_stream::<1>(&db).await.to_vec(),
+    ];
+    for _ in 0..3 {
+        service.run_for(60).await;
+        service.scan(100).await;
+        emit_next(&db, &mut streams).await;
+    }
+    let is_any_held = "SELECT bool_or(recovery_status = 2) FROM wh_dead_letters";
+    assert!(db.scalar::<bool>(is_any_held).await);
+
+    let overview = read(&db, "overview").run();
+    let promoted = confirm(&db, first_command(&overview));
+    let replay = promoted.next_steps()[0];
+    overview.assert_stdout_contains(replay);
+    confirm(&db, replay);
+    confirm(&db, "park --table outbox --all --reset-attempts");
+
+    for _ in 0..2 {
+        emit_next(&db, &mut streams).await;
+        service.run_for(60).await;
+        service.scan(100).await;
+    }
+    service.broker = Broker::Up;
+    confirm(&db, "unpark --table outbox --all");
+    assert_eq!(run_check(&db, "damaged-messages").0, json!(0));
+    service.run_for(10).await;
+
+    for events in streams {
+        let ids = Vec::from_iter(events.iter().map(|event| event.id));
+        let sent = service.ran.iter().filter(|id| ids.contains(id));
+        assert_eq!(Vec::from_iter(sent.copied()), ids);
+    }
+}
+
+#[suite::test(era(C))]
+async fn the_repair_by_filter_is_not_offered_beside_a_colleagues_decision(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut worker = Worker::start(&db).await;
+    let [damaged] = send_stream(&db).await;
+    die(&mut worker, &damaged).await;
+    worker.scan(10).await.unwrap();
+    let offers_replay = || read(&db, "overview").run().stdout.contains("--since 1d");
+
+    for (actor, is_offered) in [("", true), (" --actor colleague", false)] {
+        let [other] = send_stream(&db).await;
+        let promote = format!("promote {} --reason r --yes{actor}", other.id);
+        let promoted = read(&db, &promote).run().expect_status(0);
+        assert!(!promoted.stderr.contains("older-services"), "{promoted:#?}");
+        assert_eq!(offers_replay(), is_offered);
+    }
+
+    let promote = "promote --where envelope_type=recovered --reason r --yes";
+    let promoted = read(&db, promote).run().expect_status(0);
+    assert!(!promoted.stderr.contains("--since 1d"));
+    screens.add_stderr(&promoted);
 }
 
 #[suite::test(any_era(B, C, D))]

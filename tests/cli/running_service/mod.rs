@@ -46,6 +46,23 @@ fn change(db: &TestDatabase, line: &str) -> Whizbang {
         .args(["--reason", "r", "--yes", "-o", "json"])
 }
 
+/// Runs a suggested change, and accepts its prompt.
+fn confirm(db: &TestDatabase, line: &str) -> Output {
+    let command = Whizbang::new(db).env("WHIZBANG_REASON", "broker");
+    let command = command.env("NO_COLOR", "1");
+    let command = command.args(shlex::split(line).unwrap());
+    let mut terminal = command.spawn_on_terminal();
+    terminal.expect("[y/N]");
+    terminal.send_line("y");
+    terminal.finish().expect_status(0)
+}
+
+fn first_command(overview: &Output) -> &str {
+    let (_, rest) = overview.stdout.split_once("whizbang ").unwrap();
+    let line = rest.lines().next().unwrap();
+    line.trim_end_matches(" --reason '..'")
+}
+
 /// Sends `N` events of a new stream.
 async fn send_stream<const N: usize>(db: &TestDatabase) -> [Message; N] {
     let messages = Message::events();

@@ -1,6 +1,6 @@
 //! The rules of `promote`, which moves work rows to the dead letters.
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -88,6 +88,8 @@ pub struct PromoteRule {
     generation: OnceCell<String>,
     /// `None` if the rules that classify errors can't be read.
     judge: Option<Arc<Judge>>,
+    /// Whether rows were moved on a service whose own retry damages them.
+    may_have_moved_damaged: Cell<bool>,
 }
 
 impl PromoteVerb {
@@ -107,8 +109,14 @@ impl PromoteVerb {
             options,
             generation,
             judge: settings.judge.if_known().cloned(),
+            may_have_moved_damaged: Cell::new(false),
         };
         Self { rule, guards }
+    }
+
+    /// Whether the run has put messages on hold that the service's own retry may have damaged.
+    pub fn may_hold_damaged_messages(&self) -> bool {
+        self.rule.options.fate == PromotedFate::Hold && self.rule.may_have_moved_damaged.get()
     }
 }
 
@@ -553,6 +561,9 @@ impl WorkRowRule for PromoteRule {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
+        let recovery = tx.capabilities().recovery_rules();
+        self.may_have_moved_damaged.set(!recovery.follows_message);
+
         let mut moved = MoveResults::default();
         for table in WorkTable::ALL {
             let rows: Vec<(i32, &WorkRow)> = work_rows::rows_in_table(items, table)
