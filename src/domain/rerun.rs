@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::change::{ChangeAction, PlannedItem};
 use super::failure_reason::FailureReason;
-use super::rejection::{Rejection, UNLESS_FIXED};
+use super::rejection::Rejection;
 use super::replay::order::LaterRan;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
@@ -145,7 +145,10 @@ impl LikelyLoss {
                 "Its receptors will be skipped if it goes to an instance that has tried it before.",
                 "Their receptors will be skipped by any instance that has tried them before.",
             ),
-            Self::Publish(_) => (ObjectionCode::PublishesRejected, UNLESS_FIXED, UNLESS_FIXED),
+            Self::Publish(rejection) => {
+                let warning = rejection.fault.publish_warning();
+                (ObjectionCode::PublishesRejected, warning, warning)
+            }
         };
         Objection::unless(ALLOW_LOSSY, code, one).with_plural(many)
     }

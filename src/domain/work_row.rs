@@ -8,6 +8,7 @@ use super::backoff::{MAX_DELAY, RetryCounter, tries_left};
 use super::claim_window::SET_ASIDE_MARK;
 use super::error_text::is_lasting_rejection;
 use super::failure_reason::FailureReason;
+use super::rejection::BrokerFault;
 use super::status::MessageStatus;
 use super::stream_hold::{ASIDE_HOLD_INSTANCE, HOLD_INSTANCE};
 use super::tables::WorkTable;
@@ -74,6 +75,13 @@ impl WorkRow {
     /// Whether its error shows that the broker rejects what the service publishes.
     pub fn is_rejected_by_broker(&self) -> bool {
         self.table == WorkTable::Outbox && self.error.as_deref().is_some_and(is_lasting_rejection)
+    }
+
+    /// Why the broker rejects what the service publishes, if its error shows that.
+    pub fn broker_fault(&self) -> Option<BrokerFault> {
+        let error = self.error.as_deref()?;
+        self.is_rejected_by_broker()
+            .then(|| BrokerFault::from_error(error))
     }
 
     /// Whether it was rejected, and isn't parked, so that the service keeps publishing its stream.

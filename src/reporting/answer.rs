@@ -4,9 +4,6 @@ use crate::error::{ExitStatus, Result};
 use crate::output::format::{Entry, Layout, NextStep, ReportKind, Screen, Summary, Text, Tone};
 use crate::session::context::Context;
 
-/// How many steps the screen of a fleet's member lists.
-const MAX_STEPS_PER_MEMBER: usize = 3;
-
 /// Like [`Context::show_or_emit`], but also says if rows may be missing, and suggests `steps`.
 pub fn show_answer<R>(
     context: &mut Context<'_>,
@@ -42,7 +39,7 @@ pub fn draw_answer(
     // A fleet prints one screen for each database, so the steps of each belong on its screen.
     let mut own_steps = Vec::new();
     if context.fleet_member().is_some() {
-        own_steps.extend(steps.into_iter().take(MAX_STEPS_PER_MEMBER));
+        own_steps.extend(steps.into_iter().take(NextStep::USUAL_LIMIT));
     } else {
         context.console.suggest(steps);
     }

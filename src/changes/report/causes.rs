@@ -2,6 +2,7 @@
 
 use crate::base::sentences::list_in_prose;
 use crate::changes::engine::preview::Preview;
+use crate::domain::change::ChangeAction;
 use crate::domain::error_activity::ActivitySummary;
 use crate::domain::error_text::is_lasting_rejection;
 use crate::domain::judgement::ErrorCause;
@@ -16,16 +17,24 @@ pub(super) struct CauseSummary {
     /// Whether the change runs so many at once that it should try a few first.
     lacks_canary: bool,
     has_rejected_publish: bool,
+    /// Whether each item has its own warning about its error.
+    is_warned_about: bool,
     pub evidence: Option<ActivitySummary>,
 }
 
 impl CauseSummary {
-    pub fn of(preview: &Preview) -> Self {
+    pub fn of(preview: &Preview, action: ChangeAction) -> Self {
+        let description = &preview.description;
+        let has_rejected_publish = description.has_error(is_lasting_rejection);
+        let has_other_error = description.has_error(|error| !is_lasting_rejection(error));
+        let runs_work_rows = matches!(action, ChangeAction::Retry | ChangeAction::Unpark);
+
         Self {
             counts: preview.description.cause_counts(),
             is_estimated: preview.is_estimated(),
             lacks_canary: preview.canary_size == 0 && preview.member_count > 1,
-            has_rejected_publish: preview.description.has_error(is_lasting_rejection),
+            has_rejected_publish,
+            is_warned_about: runs_work_rows && has_rejected_publish && !has_other_error,
             evidence: preview.description.evidence,
             total: if preview.is_estimated() {
                 preview.description.cause_total()
@@ -59,6 +68,7 @@ impl CauseSummary {
 
         match lasting[..] {
             [] => None,
+            _ if self.is_warned_about => None,
             [(count, wording)] => {
                 let is_all = count.unsigned_abs() == self.total && !self.is_estimated;
                 let subject = match (count, is_all) {

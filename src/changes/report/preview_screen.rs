@@ -100,7 +100,7 @@ pub fn draw_warnings(warnings: impl IntoIterator<Item = String>) -> Screen {
 pub struct PreviewScreen {
     wording: ActionWording,
     is_dry_run: bool,
-    is_undo: bool,
+    action: ChangeAction,
     draws_warnings: bool,
 }
 
@@ -109,7 +109,7 @@ impl PreviewScreen {
         Self {
             wording: ActionWording::of(action),
             is_dry_run: false,
-            is_undo: action == ChangeAction::Undo,
+            action,
             draws_warnings: true,
         }
     }
@@ -123,7 +123,7 @@ impl PreviewScreen {
 
     /// Draws the decision and its risks, then the details, and last the advice on how to answer.
     pub fn draw(self, preview: &Preview, layout: &Layout) -> Screen {
-        let causes = CauseSummary::of(preview);
+        let causes = CauseSummary::of(preview, self.action);
         let lists_items = should_list_items(preview, layout.wide);
         let items = &preview.items;
         let subjects = &preview.description.subjects;
@@ -223,7 +223,7 @@ impl PreviewScreen {
     /// Whether this is an undo, and all its items have changed since.
     fn is_too_late(self, items: &[ItemOutcome]) -> bool {
         let has_moved_on = |it: &ItemOutcome| it.objection_code() == Some(ObjectionCode::MovedOn);
-        self.is_undo && !items.is_empty() && items.iter().all(has_moved_on)
+        self.action == ChangeAction::Undo && !items.is_empty() && items.iter().all(has_moved_on)
     }
 
     fn begin_without_changes(self, matched_count: u64) -> Screen {

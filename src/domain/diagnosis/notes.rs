@@ -24,6 +24,9 @@ pub(super) fn build_notes(
         return Vec::new();
     };
     let (head_facts, head_cause) = &diagnosed_rows[head];
+    // After a rejected publish, the only step is a park, so the next attempt needs no forecast.
+    let needs_forecast = !head_facts.row.is_rejected_by_broker();
+    let can_be_overtaken = can_be_overtaken && needs_forecast;
     let mut notes = describe_overtaking(head_facts, can_be_overtaken, counts, circumstances.now());
     if circumstances.sorts_by_id && head_facts.row.is_unstored && counts.blockers > 0 {
         notes.push(overtaking::LOWER_ID_CAVEAT.to_owned());
@@ -53,6 +56,7 @@ pub(super) fn build_notes(
 
     let has_been_tried = head_facts.row.tries() > 0 || head_facts.row.status.is_failed();
     if circumstances.has_dead_letters()
+        && needs_forecast
         && has_been_tried
         // Further pauses can keep its attempts from running out.
         && !head_facts.wait.is_paused()

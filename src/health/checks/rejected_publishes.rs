@@ -3,10 +3,14 @@
 
 use super::recovery::{looks_for_damage, reading};
 use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use crate::base::sentences::Sentences;
 use crate::domain::check::MeasuredValue;
-use crate::domain::rejection::{AFTER_FIX, ONGOING_LOSS, POSSIBLE_LOSS, park_rejected};
+use crate::domain::rejection::{BrokerFault, MESSAGES_WERE_LOST, park_rejected};
 use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkState;
 use crate::error::{ExitStatus, Result};
+use crate::health::masking::quote_error;
+use crate::invocation::suggest::command;
 use crate::store::ReadTx;
 use crate::store::service::messages::rejections;
 use crate::store::service::work_rows::overview;
@@ -41,12 +45,13 @@ pub(super) const UNRESOLVED: HealthCheck = HealthCheck {
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let was_requested = cache.options.requested_by_name;
-    let count = match cache.states(tx).await {
+    let outbox = match cache.states(tx).await {
         // The `backlog` check already reports this error.
         Err(_) if !was_requested => return Ok(CheckReading::omitted()),
-        counts => counts?[&WorkTable::Outbox].rejected,
+        counts => counts?[&WorkTable::Outbox],
     };
 
+    let count = outbox.rejected;
     let values = [MeasuredValue::from_count(count)];
     if count == 0 {
         let message = "no queued message shows a rejected publish".to_owned();
@@ -56,16 +61,38 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         });
     }
 
+    let error = rejections::fetch_unparked_error(tx).await?;
+    let error = error.unwrap_or_default();
+    let mut remedy = Sentences::from_iter([quote_error(&error, &cache.options)]);
+    let loss = BrokerFault::from_error(&error).describe_ongoing_loss();
+    remedy.extend(loss.iter());
+    remedy.extend(describe_park(count));
+    if outbox.count_in(WorkState::Parked) > 0 {
+        let list = command!("stream blocked").for_service(tx.capabilities().service.as_str());
+        remedy.push(format!(
+            "Run {list} to see how to send the parked messages."
+        ));
+    }
+
     let messages = counted(count, "queued message", "queued messages");
-    let headline = "RabbitMQ has rejected publishes, so messages have been lost";
-    let message = format!("{headline} ({messages} with that error)");
-    let remedy = format!(
-        "{ONGOING_LOSS} Parking protects only the {messages} with that error, and any followers. \
-         {AFTER_FIX}"
-    );
+    let message = format!("{MESSAGES_WERE_LOST} ({messages} with that error)");
     Ok(CheckReading::new(values, message, park_rejected())
-        .with_advice(headline, None)
-        .with_remedy(&remedy))
+        .with_advice(MESSAGES_WERE_LOST, None)
+        .with_remedy(&remedy.to_string()))
+}
+
+/// Says what the suggested park does, and when it isn't needed.
+fn describe_park(count: i64) -> [String; 2] {
+    if count == 1 {
+        return [
+            "Parking protects only 1 message and its followers.".to_owned(),
+            "If the broker is already fixed, this alarm ends once it has been sent.".to_owned(),
+        ];
+    }
+    [
+        format!("Parking protects only {count} messages and their followers."),
+        "If the broker is already fixed, this alarm ends once they have been sent.".to_owned(),
+    ]
 }
 
 async fn find_unresolved(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
@@ -94,5 +121,6 @@ async fn find_unresolved(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Resul
         "stream blocked --table outbox".to_owned()
     };
     let message = "RabbitMQ has rejected publishes, and may still do so".to_owned();
-    Ok(reading(1, was_requested, message, &command, POSSIBLE_LOSS))
+    let remedy = rejection.fault.describe_possible_loss().to_string();
+    Ok(reading(1, was_requested, message, &command, &remedy))
 }

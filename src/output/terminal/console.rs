@@ -53,6 +53,8 @@ pub struct Console {
     shown_warnings: BTreeMap<String, u64>,
     /// The commands to suggest when the command ends, the recommended one first.
     next_steps: Vec<NextStep>,
+    /// How many of those are printed.
+    step_limit: usize,
     last_printed: LastPrinted,
     shows_times: bool,
 }
@@ -95,6 +97,7 @@ impl Console {
             last_warning: None,
             shown_warnings: BTreeMap::new(),
             next_steps: Vec::new(),
+            step_limit: NextStep::USUAL_LIMIT,
             last_printed: LastPrinted::Nothing,
             shows_times: false,
         }
@@ -469,6 +472,11 @@ impl Console {
         }
     }
 
+    /// Raises the limit on suggestions, for steps that all have to be taken.
+    pub fn make_room_for_steps(&mut self, count: usize) {
+        self.step_limit = self.step_limit.max(count);
+    }
+
     /// Recommends a command over those that have been suggested so far.
     pub fn suggest_first(&mut self, step: NextStep) {
         match &mut self.transcript {
@@ -485,7 +493,8 @@ impl Console {
 
     /// Prints the suggestions so far on standard error, unless `--quiet` is set.
     pub fn print_next_steps(&mut self) {
-        let steps = std::mem::take(&mut self.next_steps);
+        let mut steps = std::mem::take(&mut self.next_steps);
+        steps.truncate(self.step_limit);
         if steps.is_empty() || self.quiet {
             return;
         }

@@ -36,7 +36,7 @@ async fn a_rejected_publish_is_critical_until_its_message_is_parked(db: TestData
     assert!(blocked.next_steps()[0].contains("park"), "{blocked:#?}");
     assert!(!blocked.stdout.contains("whizbang promote"));
     let retry = run(&db, &format!("retry {id} --dry-run"));
-    assert!((retry.stdout + &retry.stderr).contains("delete messages as sent"));
+    assert!((retry.stdout + &retry.stderr).contains("can delete messages"));
 
     let report = run(&db, "check rejected-publishes -o json").json();
     let suggestion = report["data"][0]["command"].as_str().unwrap();
@@ -66,7 +66,7 @@ async fn no_list_reassures_or_releases_the_followers(db: TestDatabase) {
     for list in ["poison list", "stream blocked"] {
         let list = run(&db, list);
         let screen = list.stdout + &list.stderr;
-        assert!(screen.contains("loses messages"), "{screen}");
+        assert!(screen.contains("More will be lost"), "{screen}");
         assert!(screen.contains("whizbang park --table outbox"), "{screen}");
         assert!(!screen.contains("whizbang promote") && !screen.contains("automatically"));
     }
@@ -95,7 +95,7 @@ async fn a_parked_message_loses_nothing(db: TestDatabase) {
         ] {
             let screen = run(&db, line);
             let screen = screen.stdout + &screen.stderr;
-            assert!(!screen.contains("loses messages"), "{screen}");
+            assert!(!screen.contains("More will be lost"), "{screen}");
             assert!(!screen.contains("whizbang park"), "{screen}");
         }
     }

@@ -1,7 +1,9 @@
 //! The screens lead from a rejected publish to an empty outbox, and lose nothing on the way.
 
-use super::{change, die, run};
-use crate::support::command::{Output, Whizbang};
+use uuid::Uuid;
+
+use super::{change, confirm, die, first_command, run};
+use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::living_service::LivingService;
@@ -14,22 +16,6 @@ const WARNING: i32 = 1;
 const NO_EXCHANGE: &str = "RabbitMQ.Client.Exceptions.AlreadyClosedException: Already closed: AMQP \
     close-reason, initiated by Peer, code=404, text='NOT_FOUND - no exchange', classId=60, \
     methodId=40";
-
-/// Runs a suggested change, and accepts its prompt.
-fn confirm(db: &TestDatabase, line: &str) {
-    let command = Whizbang::new(db).env("WHIZBANG_REASON", "broker");
-    let command = command.args(shlex::split(line).unwrap());
-    let mut terminal = command.spawn_on_terminal();
-    terminal.expect("[y/N]");
-    terminal.send_line("y");
-    terminal.finish().expect_status(0);
-}
-
-fn first_command(overview: &Output) -> &str {
-    let (_, rest) = overview.stdout.split_once("whizbang ").unwrap();
-    let line = rest.lines().next().unwrap();
-    line.trim_end_matches(" --reason '..'")
-}
 
 #[suite::test(quick, era(S))]
 async fn every_parked_message_arrives_once_and_in_order(db: TestDatabase) {
@@ -83,6 +69,149 @@ async fn every_parked_message_arrives_once_and_in_order(db: TestDatabase) {
     assert!(!run(&db, "stream blocked").stderr.contains("unpark"));
 }
 
+/// Queues a stream with a message for each destination, and lets the broker reject its head.
+async fn queue_rejected(db: &TestDatabase, destinations: &[&str]) -> Vec<Uuid> {
+    let stream = Uuid::now_v7();
+    let mut ids = Vec::new();
+    for (index, destination) in destinations.iter().enumerate() {
+        let mut row = Row::outbox().stream(stream).destination(destination);
+        if index == 0 {
+            row = row.failed(NO_EXCHANGE).attempts(1).scheduled_in("4m");
+        }
+        ids.push(db.insert(row.at(&format!("-{}s", 30 - index))).await);
+    }
+    ids
+}
+
+#[suite::test(any_era(C, S, EPlus))]
+async fn a_broker_that_is_half_fixed_loses_only_the_trial(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let healthy = queue_rejected(&db, &["orders"]).await;
+    let long = queue_rejected(&db, &["parcels"; 4]).await;
+    let mixed = queue_rejected(&db, &["orders", "parcels", "parcels"]).await;
+    let short = queue_rejected(&db, &["parcels"; 2]).await;
+    confirm(&db, first_command(&run(&db, "overview")));
+
+    // The exchange for parcels is back without its bindings, so their trial doesn't arrive.
+    let blocked = run(&db, "stream blocked");
+    blocked.assert_stderr_contains("check that it arrives at orders and parcels");
+    confirm(&db, blocked.next_steps()[0]);
+    service.run_for(10).await;
+    service.ran.sort();
+    assert_eq!(service.ran, [healthy, short].concat());
+
+    service.ran.clear();
+    let blocked = run(&db, "stream blocked");
+    for step in &blocked.next_steps()[..2] {
+        confirm(&db, step);
+        service.run_for(10).await;
+    }
+    assert_eq!(service.ran, [mixed, long].concat());
+}
+
+#[suite::test(quick, era(S))]
+async fn the_way_back_follows_the_park_of_later_failures(db: TestDatabase) {
+    let mut screens = Screens::new();
+    db.insert(Row::live_instance()).await;
+    let trial = queue_rejected(&db, &["orders"]).await;
+    let rest = queue_rejected(&db, &["orders"; 2]).await;
+    let stream = format!(
+        "SELECT stream_id FROM wh_outbox WHERE message_id = '{}'",
+        rest[0]
+    );
+    let letter = DeadLetter::outbox().stream(db.scalar(&stream).await);
+    db.insert(letter).await;
+    confirm(&db, first_command(&run(&db, "overview")));
+    let late = queue_rejected(&db, &["parcels"]).await;
+
+    screens.add(&run(&db, "overview"));
+    let blocked = run(&db, "stream blocked");
+    screens.add_stderr(&blocked);
+    let steps = blocked.next_steps();
+    let verbs = steps.iter().map(|step| step.split(' ').next().unwrap());
+    assert_eq!(
+        Vec::from_iter(verbs),
+        ["park", "replay", "unpark", "unpark"]
+    );
+    assert_eq!(steps[3], format!("unpark {} --table outbox", rest[0]));
+    for id in [trial[0], late[0]] {
+        assert_eq!(
+            run(&db, &format!("stream blocked {id}")).next_steps(),
+            steps
+        );
+    }
+}
+
+#[suite::test(era(S))]
+async fn the_trial_warns_once_and_says_when_it_is_due(db: TestDatabase) {
+    let mut screens = Screens::new();
+    db.insert(Row::live_instance()).await;
+    let head = queue_rejected(&db, &["orders"; 2]).await[0];
+    screens.add(&run(&db, &format!("stream blocked {head}")));
+    queue_rejected(&db, &["parcels"]).await;
+    confirm(&db, first_command(&run(&db, "overview")));
+
+    let unparked = confirm(&db, run(&db, "stream blocked").next_steps()[0]);
+
+    let (_, result) = unparked.stdout.split_once("[y/N]").unwrap();
+    assert!(result.contains("is due in "), "{result}");
+    screens.add(&unparked);
+}
+
+#[suite::test(any_era(C, S, EPlus))]
+async fn a_stream_behind_a_colleagues_park_is_left_out(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let behind = queue_rejected(&db, &["orders"; 2]).await;
+    let ahead = queue_rejected(&db, &["orders", "orders", "parcels"]).await;
+    let free = queue_rejected(&db, &["orders"; 3]).await;
+    for id in [behind[0], ahead[2]] {
+        let park = change(&db, &format!("park {id} --actor colleague"));
+        park.run().expect_status(0);
+    }
+    db.execute(&format!(
+        "UPDATE wh_outbox SET status = 32769, error = $${NO_EXCHANGE}$$ WHERE message_id = '{}'",
+        behind[1]
+    ))
+    .await;
+    confirm(&db, first_command(&run(&db, "overview")));
+
+    let blocked = run(&db, "stream blocked");
+    assert!(!blocked.stderr.contains("parcels"), "{blocked:#?}");
+    for step in &blocked.next_steps()[..2] {
+        confirm(&db, step);
+        service.run_for(10).await;
+    }
+
+    assert_eq!(service.ran, [&ahead[..2], &free].concat());
+    run(&db, "check rejected-publishes").expect_status(0);
+}
+
+#[suite::test(era(S))]
+async fn a_missing_permission_gets_only_its_own_remedy(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let error = NO_EXCHANGE.replace("404, text='NOT_FOUND - no exchange", "403, text='refused");
+    let row = Row::outbox().failed(&error).scheduled_in("1m");
+    let id = db.insert(row).await;
+    let letter = db.insert(DeadLetter::outbox()).await;
+    run(&db, "overview").assert_stdout_contains("AMQP 403: refused");
+
+    let expect_only_permission = |line: &str| {
+        let output = run(&db, line);
+        let screen = output.stdout + &output.stderr;
+        assert!(screen.contains("the permission"), "{screen}");
+        assert!(!screen.contains("bindings"), "{screen}");
+    };
+    let explain = format!("stream blocked {id}");
+    let screens = ["overview", "stream blocked", &explain];
+    screens.into_iter().for_each(expect_only_permission);
+    expect_only_permission("poison list --min-attempts 0");
+    expect_only_permission(&format!("replay {letter} --dry-run"));
+
+    confirm(&db, first_command(&run(&db, "overview")));
+    screens.into_iter().for_each(expect_only_permission);
+    expect_only_permission(&format!("unpark {id} --dry-run"));
+}
+
 #[suite::test(era(S))]
 async fn the_next_shift_gets_the_steps_too(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
@@ -121,7 +250,7 @@ async fn an_old_park_warns_and_refuses_until_it_is_given_up(db: TestDatabase) {
 #[suite::test(era(S))]
 async fn no_step_releases_or_overtakes_a_colleagues_hold(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
-    let stream = uuid::Uuid::now_v7();
+    let stream = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().stream(stream)).await;
     let hold = change(&db, &format!("dlq hold {letter} --actor colleague"));
     hold.run().expect_status(0);

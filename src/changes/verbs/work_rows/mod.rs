@@ -31,8 +31,7 @@ use crate::domain::change::PlannedItem;
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::overtaking;
-use crate::domain::postponement::Postponement;
-use crate::domain::rejection::{AFTER_FIX, UNLESS_FIXED};
+use crate::domain::postponement::{Operator, Postponement};
 use crate::domain::replay::warnings::streamless_warning;
 use crate::domain::rerun::at_most_once_objection;
 use crate::domain::tables::WorkTable;
@@ -113,9 +112,12 @@ impl WorkRowGuardArgs {
 }
 
 /// Names the person whose postponement a change replaces, or the date that it brings forward.
+///
+/// `unparker` is the operator of an `unpark`, whose own park is no reason to hesitate.
 async fn warn_about_postponed(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<PlannedRow>],
+    unparker: Option<&Operator>,
 ) -> Result<()> {
     let now = tx.now();
     // Extending a wait that is as short as a back-off overrides nobody, and saves a query.
@@ -140,9 +142,16 @@ async fn warn_about_postponed(
         let mut overridden = history.underlying(&facts.row, now);
         overridden.retain(|it| is_brought_forward(it) && Some(it) != current.as_ref());
 
-        let postponements = current.iter().chain(&overridden);
-        item.warnings
-            .extend(postponements.filter_map(|it| it.to_warning(Some(now))));
+        for postponement in current.iter().chain(&overridden) {
+            let role = &tx.capabilities().session_role;
+            if unparker.is_some_and(|operator| operator.has_made(postponement, role)) {
+                let note = postponement.to_warning(None);
+                item.effects
+                    .extend(note.map(|note| Effect::new(note.about_one, note.about_many)));
+            } else {
+                item.warnings.extend(postponement.to_warning(Some(now)));
+            }
+        }
     }
 
     Ok(())
@@ -190,8 +199,7 @@ pub fn object_if_coalescing(row: &WorkRow) -> Option<Objection> {
 
 /// Warns that letting a row run can lose it, if the broker has been rejecting publishes.
 pub fn rejection_warning(row: &WorkRow) -> Option<Warning> {
-    row.is_rejected_by_broker()
-        .then(|| Warning::general(format!("{UNLESS_FIXED} {AFTER_FIX}")))
+    Some(Warning::general(row.broker_fault()?.publish_warning()))
 }
 
 /// Warns about the rejected rows whose streams still have dead letters, which should go first.

@@ -188,7 +188,7 @@ impl WorkRowRule for ParkRule {
             retention::check(item, retention);
         }
 
-        work_rows::warn_about_postponed(tx, planned).await
+        work_rows::warn_about_postponed(tx, planned, None).await
     }
 
     fn preview_after(&self, facts: &PlannedRow) -> Value {

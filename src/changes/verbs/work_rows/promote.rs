@@ -474,7 +474,7 @@ impl WorkRowRule for PromoteRule {
         tx: &mut ReadTx<'_>,
         planned: &mut [PlannedItem<PlannedRow>],
     ) -> Result<()> {
-        work_rows::warn_about_postponed(tx, planned).await?;
+        work_rows::warn_about_postponed(tx, planned, None).await?;
 
         let ids: Vec<Uuid> = work_rows::rows(planned).map(|row| row.message_id).collect();
         let mut earlier = BTreeMap::new();

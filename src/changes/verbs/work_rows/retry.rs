@@ -127,7 +127,7 @@ impl WorkRowRule for RetryRule {
         }
 
         work_rows::warn_about_passed(tx, planned).await?;
-        work_rows::warn_about_postponed(tx, planned).await
+        work_rows::warn_about_postponed(tx, planned, None).await
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {

@@ -6,19 +6,20 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::base::sentences::Sentences;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
 use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_values};
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, followers};
-use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::postponement::{ChangeEffect, Operator};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::invocation::suggest::command;
+use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::work_rows::parks::ScheduleHistory;
 use crate::store::{AuditedTx, ReadTx};
@@ -185,7 +186,7 @@ impl WorkRowRule for UnparkRule {
 
         work_rows::warn_about_unsent_letters(tx, planned).await?;
         work_rows::warn_about_passed(tx, planned).await?;
-        work_rows::warn_about_postponed(tx, planned).await
+        work_rows::warn_about_postponed(tx, planned, Some(&self.operator)).await
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
@@ -201,6 +202,50 @@ impl WorkRowRule for UnparkRule {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
-        reschedule(tx, items, self.attempt_limit.reset_attempts).await
+        let mut outcomes = reschedule(tx, items, self.attempt_limit.reset_attempts).await?;
+
+        let mut rejected = Vec::new();
+        let mut last_due_at = None;
+        for ((_, item), outcome) in items.iter().zip(&mut outcomes) {
+            if let Some(facts) = &item.facts
+                && facts.row.is_rejected_by_broker()
+                && outcome.result == ItemResult::Done
+            {
+                rejected.push(outcome);
+                last_due_at = last_due_at.max(facts.new_schedule);
+            }
+        }
+
+        let wait = last_due_at.filter(|time| *time > tx.now());
+        let wait = wait.map(|time| time.relative_to(tx.now()));
+        let list = command!("stream blocked").for_service(tx.capabilities().service.as_str());
+        for outcome in rejected {
+            outcome.effects.push(describe_trial(wait.as_deref(), &list));
+        }
+        Ok(outcomes)
     }
+}
+
+/// Says what to expect after unparking rows that show a rejected publish. Otherwise, an old back-off
+/// or the returning alarm would look like a failed fix.
+fn describe_trial(wait: Option<&str>, list: &SuggestedCommand) -> Effect {
+    let mut one = Sentences::default();
+    let mut many = Sentences::default();
+    if let Some(wait) = wait {
+        one.push(format!("It is due {wait}."));
+        many.push(format!("The last of them is due {wait}."));
+    }
+
+    let old_error = "One more publish can fail with the old error.";
+    one.extend([
+        "The alarm returns until it has been sent.",
+        old_error,
+        &format!("Once it has arrived, run {list} to send any others."),
+    ]);
+    many.extend([
+        "The alarm returns until they have been sent.",
+        old_error,
+        &format!("Once they have all arrived, run {list} to send any others."),
+    ]);
+    Effect::new(one, many)
 }

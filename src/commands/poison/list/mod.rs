@@ -22,7 +22,7 @@ use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, time_until_dead_lettered};
 use crate::domain::diagnosis::{BrokerOutage, UNSUPPORTED_SERVICE, diagnose_row};
 use crate::domain::filter::WorkFilter;
 use crate::domain::judgement::ErrorCause;
-use crate::domain::rejection::{PARK_PURPOSE, describe_rejection, park_rejected};
+use crate::domain::rejection::{BrokerFault, PARK_PURPOSE, park_rejected};
 use crate::domain::sort_order::CandidateOrder;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::{WorkRow, WorkState};
@@ -128,7 +128,7 @@ impl PoisonListArgs {
             shown: PoisonTotals::default(),
             broker_outage: None,
             has_paused: false,
-            has_rejected: false,
+            broker_fault: None,
             is_unsupported: false,
         };
 
@@ -156,7 +156,7 @@ pub async fn fetch_candidates(
         shown: PoisonTotals::default(),
         broker_outage: None,
         has_paused: false,
-        has_rejected: false,
+        broker_fault: None,
         is_unsupported: false,
     };
     listing::fetch_first(store, &mut list, limit).await
@@ -179,8 +179,8 @@ struct PoisonListing {
     broker_outage: Option<BrokerOutage>,
     /// Whether some messages are paused, so that promoting all of them would do harm.
     has_paused: bool,
-    /// Whether the broker rejects publishes, so that a promotion could lose the followers.
-    has_rejected: bool,
+    /// Why the broker rejects publishes, if it does. A promotion could then lose the followers.
+    broker_fault: Option<BrokerFault>,
     /// Whether the service has no dead letters, and so no attempt limit.
     is_unsupported: bool,
 }
@@ -286,7 +286,9 @@ impl listing::PagedList for PoisonListing {
         self.has_paused |= !paused.is_empty();
         self.is_unsupported |= !has_dead_letters;
         let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
-        self.has_rejected |= readable.iter().any(|row| row.is_losing_messages(tx.now()));
+        if let Some(row) = readable.iter().find(|row| row.is_losing_messages(tx.now())) {
+            self.broker_fault = row.broker_fault();
+        }
         let needs_verdicts = columns.needs(ColumnLookup::Verdict)
             || !messages.classes.is_empty()
             || self.by_signature
@@ -389,9 +391,7 @@ impl listing::PagedList for PoisonListing {
                 outage.explain()
             ));
         }
-        if self.has_rejected {
-            notes.push(describe_rejection());
-        }
+        notes.extend(self.broker_fault.map(BrokerFault::describe_alarm));
         if self.is_unsupported {
             notes.push(as_sentence(UNSUPPORTED_SERVICE));
         }
@@ -406,7 +406,7 @@ impl listing::PagedList for PoisonListing {
         }
 
         let mut steps = vec![("look at the first one", command!("message show {id}"))];
-        if self.has_rejected {
+        if self.broker_fault.is_some() {
             steps.insert(0, (PARK_PURPOSE, command!("{}", park_rejected())));
         }
 
@@ -429,7 +429,7 @@ impl listing::PagedList for PoisonListing {
         let id = first.message_id();
         let contents = command!("message show {id} --payload").for_service(service);
         let contents = NextStep::new(&contents, "see its contents");
-        if self.has_rejected {
+        if self.broker_fault.is_some() {
             return vec![contents];
         }
 

@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::lane_report::LaneReport;
 pub use super::lane_report::{KIND, remedy_lines, useful_remedies};
-use super::queue::{deliberate_park, lost_park, way_back_steps};
+use super::queue::{deliberate_park, lost_park, rejection_steps};
 use super::screen::StreamScreen;
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_clause;
@@ -94,8 +94,11 @@ pub async fn run(
         .await?;
         let mut heads = diagnosis.lanes.iter().filter_map(|it| it.0.subject_row());
         if let Some(head) = heads.find(|head| head.is_rejected_by_broker()) {
-            let parked = rejections::fetch_parked(tx).await?;
-            diagnosis.way_back = way_back_steps(&parked, Some(head.message_id), &diagnosis.service);
+            let messages = rejections::fetch_messages(tx).await?;
+            if !messages.parked.is_empty() {
+                diagnosis.rejection_steps =
+                    rejection_steps(&messages, Some(head.message_id), &diagnosis.service);
+            }
         }
         if filter.fail_if_found {
             diagnosis.is_listed = diagnosis.find_in_list(tx, id, search).await?;
@@ -134,8 +137,8 @@ pub(super) struct StreamDiagnosis {
     pub problems: Vec<String>,
     /// The queues of these lanes that blocked messages have stopped, or can stop.
     pub crowded_queues: Vec<CrowdedQueue>,
-    /// The steps for the time after the fix, if it was parked because of a rejected publish.
-    pub way_back: Vec<NextStep>,
+    /// The steps after a rejected publish, once some messages have been parked.
+    pub rejection_steps: Vec<NextStep>,
 }
 
 impl StreamDiagnosis {
@@ -237,6 +240,8 @@ async fn print(
             context.console.warn(warning);
         }
         diagnosis.abbreviate_ids(id, context.console);
+        let step_count = diagnosis.rejection_steps.len();
+        context.console.make_room_for_steps(step_count);
 
         rows.extend(diagnosis.to_reports(id, is_human_readable));
         gaps.extend_from_slice(&diagnosis.gaps);
@@ -367,7 +372,7 @@ async fn examine(
         is_listed: false,
         problems,
         crowded_queues,
-        way_back: Vec::new(),
+        rejection_steps: Vec::new(),
     })
 }
 

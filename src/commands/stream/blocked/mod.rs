@@ -2,18 +2,20 @@
 //! stream is blocked.
 
 pub mod explain;
+mod kind;
 mod lane_report;
 pub mod queue;
 mod screen;
 mod table;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
 use uuid::Uuid;
 
+pub use self::kind::{KIND, SURVEY_FIELDS, survey_fields};
 use super::show::truncation_note;
 use crate::base::cursor::CursorKey;
 use crate::base::ids::{IdSpace, parse_uuid};
@@ -29,9 +31,7 @@ use crate::domain::diagnosis::{
 };
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::Judgement;
-use crate::domain::rejection::{
-    PARK_PURPOSE, POSSIBLE_LOSS, ParkedRejection, describe_rejection, park_rejected,
-};
+use crate::domain::rejection::{BrokerFault, RejectedMessages};
 use crate::domain::tables::{WorkTable, short_table_name};
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
@@ -40,17 +40,13 @@ use crate::flags::filters::{judge_for, with_tenant};
 use crate::health::pauses;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, PayloadSource, ReportKind,
-    ReportShape, Summary,
+    Cell, ColumnLookup, ColumnSelection, InService, NextStep, ReportKind, Summary,
 };
 use crate::output::terminal::Console;
-use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::partial_reads::needs_all_rows;
-use crate::reporting::verdicts::{
-    ERROR_CAUSE, RULE, VERDICT, cause_cell, judge_rows, rule_cell, verdict_cell,
-};
+use crate::reporting::verdicts::judge_rows;
 use crate::session::context::Context;
 use crate::store::Store;
 use crate::store::service::health::{self, CheckupExtent};
@@ -166,6 +162,7 @@ impl StreamBlockedArgs {
         };
 
         let status = listing::run(context, &mut list, &self.page).await?;
+        list.report_rejections(context.console);
         list.report_outages(context);
         list.report_crowded_queues(context);
         list.report_pauses(context);
@@ -201,10 +198,8 @@ struct BlockedStreams {
     /// Whether `--where` matched more than [`MAX_MATCHES`] messages.
     is_truncated: bool,
     by_service: BTreeMap<String, ServiceSurvey>,
-    /// The services whose broker rejects publishes.
-    rejected_services: BTreeSet<String>,
-    /// The rows that are parked with such an error, by service.
-    parked_rejections: BTreeMap<String, Vec<ParkedRejection>>,
+    /// The services whose broker has rejected publishes.
+    rejections: BTreeMap<String, (BrokerFault, RejectedMessages)>,
     shows_steps: bool,
     /// The first stuck lane that was shown, or else the first lane.
     worst_shown: Option<ShownLane>,
@@ -240,20 +235,29 @@ impl BlockedStreams {
         self.by_service.values().map(|service| service.survey).sum()
     }
 
+    /// Warns about the brokers that have rejected publishes, and suggests the steps in their order.
+    fn report_rejections(&self, console: &mut Console) {
+        for (name, (fault, messages)) in &self.rejections {
+            let warning = match &messages.unparked_error {
+                Some(error) => BrokerFault::from_error(error).describe_alarm(),
+                None if self.shows_steps => format!(
+                    "RabbitMQ has rejected publishes. {}",
+                    fault.describe_possible_loss()
+                ),
+                None => continue,
+            };
+            let parked = messages.parked.iter().map(|row| row.message_id);
+            console.abbreviate(IdSpace::Messages, parked);
+            self.warn_about(name, &warning, console);
+
+            let steps = queue::rejection_steps(messages, None, name);
+            console.make_room_for_steps(steps.len());
+            console.suggest(steps);
+        }
+    }
+
     /// Warns about the services that can't send, although none of their streams need be blocked.
     fn report_outages(&self, context: &mut Context<'_>) {
-        for name in &self.rejected_services {
-            self.warn_about(name, &as_clause(&describe_rejection()), context.console);
-            let park = command!("{}", park_rejected()).for_service(name.as_str());
-            context.suggest(&park, PARK_PURPOSE);
-        }
-        for (name, parked) in &self.parked_rejections {
-            let console = &mut *context.console;
-            console.abbreviate(IdSpace::Messages, parked.iter().map(|row| row.message_id));
-            let warning = format!("RabbitMQ has rejected publishes. {POSSIBLE_LOSS}");
-            self.warn_about(name, &warning, console);
-            console.suggest(queue::way_back_steps(parked, None, name));
-        }
         for (name, service) in &self.by_service {
             if let Some(warning) = &service.stuck_instance {
                 self.warn_about(name, &as_clause(warning), context.console);
@@ -488,14 +492,18 @@ impl listing::PagedList for BlockedStreams {
             .filter_map(|row| row.head.as_read())
             .map(|head| &head.row)
             .collect();
-        if heads.iter().any(|head| head.is_losing_messages(tx.now())) {
-            self.rejected_services.insert(service.clone());
-        } else if self.shows_steps
-            && after.is_none()
-            && heads.iter().any(|head| head.is_rejected_by_broker())
+        if let Some(fault) = heads.iter().find_map(|head| head.broker_fault())
+            && !self.rejections.contains_key(&service)
         {
-            let parked = rejections::fetch_parked(tx).await?;
-            self.parked_rejections.insert(service.clone(), parked);
+            let messages = if self.shows_steps {
+                rejections::fetch_messages(tx).await?
+            } else {
+                RejectedMessages {
+                    unparked_error: rejections::fetch_unparked_error(tx).await?,
+                    ..RejectedMessages::default()
+                }
+            };
+            self.rejections.insert(service.clone(), (fault, messages));
         }
         let needs_verdicts =
             shown.needs(ColumnLookup::Verdict) || self.verdict_filter.has_client_side_conditions();
@@ -574,11 +582,12 @@ impl listing::PagedList for BlockedStreams {
             }
             // The totals would promise that nothing needs attention.
             let has_warning = service.broker_outage.is_some()
-                || self.rejected_services.contains(name)
                 || service.stuck_instance.is_some()
                 || !service.crowded_queues.is_empty()
                 || !service.paused_types.is_empty();
-            if survey.stalled == 0 && has_warning {
+            let rejected = self.rejections.get(name);
+            let is_losing = rejected.is_some_and(|(_, it)| it.unparked_error.is_some());
+            if is_losing || survey.stalled == 0 && has_warning {
                 continue;
             }
 
@@ -608,100 +617,3 @@ impl listing::PagedList for BlockedStreams {
         row.head
     }
 }
-
-/// The report of `stream blocked` without ID.
-pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
-    name: "blocked-streams",
-    version: 1,
-    doc: "A queue that is blocked or stuck: a stream's outbox, its inbox, or its items for one \
-          perspective. A row without a stream counts as its own queue",
-    columns: &[
-        InService::SERVICE,
-        Column::new("stream_id", "stream id; null if the row has no stream")
-            .with_cell(|head| head.stream_id.into()),
-        Column::new("table", "outbox, inbox or perspective")
-            .with_cell(|head| head.facts.row.table.name().into()),
-        Column::new("perspective_name", "perspective name, for projections")
-            .with_cell(|head| head.facts.row.perspective_name.clone().into()),
-        Column::new(
-            "message_id",
-            "the head: the blocking row or, if none is blocking, the stuck row (event_work_id for \
-             a perspective event)",
-        )
-        .locates_payload(PayloadSource::Service)
-        .with_cell(|head| head.facts.row.message_id.into()),
-        Column::new(
-            "cause",
-            "why the head isn't running; same values as in stream-diagnosis",
-        )
-        .no_truncate()
-        .with_cell(|head| head.cause.name().into()),
-        Column::new(
-            "stalled",
-            "whether the head is stuck until someone intervenes",
-        )
-        .with_cell(|head| head.cause.is_stalled().into()),
-        Column::new("since", "when the head was created").with_cell(|head| head.since.into()),
-        Column::new(
-            "next_at",
-            "when the next automatic action is due; infinity means never",
-        )
-        .future_time()
-        .with_cell(|head| head.cause.next_change_at().into()),
-        Column::new("attempts", "number of times the head has been claimed")
-            .align_right()
-            .with_cell(|head| head.facts.row.attempts.into()),
-        Column::new(
-            "followers",
-            "number of rows behind the head; null if it blocks none or they weren't counted (see \
-             --count-followers)",
-        )
-        .align_right()
-        .with_cell(|head| head.followers.into()),
-        Column::new("message_type", "message type of the head")
-            .with_cell(|head| head.facts.row.message_type.clone().into()),
-        Column::new("error", "first line of the head's last error")
-            .with_cell(|head| first_line_cell(head.facts.row.error.as_deref())),
-        Column::new("instance_id", "instance that holds the head's lease")
-            .with_cell(|head| head.facts.row.instance_id.into()),
-        Column::new("operation_id", "whizbang operation that parked the head")
-            .with_cell(|head| head.parked_by().into()),
-        VERDICT.with_cell(|head| verdict_cell(head.judgement.as_ref())),
-        RULE.with_cell(|head| rule_cell(head.judgement.as_ref())),
-        ERROR_CAUSE.with_cell(|head| cause_cell(head.judgement.as_ref())),
-    ],
-    id: "message_id",
-    shape: ReportShape::Table(table::COLUMNS),
-    summary: SURVEY_FIELDS,
-};
-
-/// Builds the summary fields that `stream blocked` and `overview` share. These are the first three
-/// of [`SURVEY_FIELDS`].
-pub fn survey_fields(survey: &LaneSurvey) -> impl Iterator<Item = (String, Value)> + use<> {
-    let numbers = [survey.stalled, survey.resuming_count(), survey.blocked].map(Value::from);
-    SURVEY_FIELDS
-        .iter()
-        .map(|(name, _)| (*name).to_owned())
-        .zip(numbers)
-}
-
-pub const SURVEY_FIELDS: &[(&str, &str)] = &[
-    (
-        "stalled",
-        "number of stuck heads that need attention (one per stream, table and perspective), \
-         including those not shown",
-    ),
-    (
-        "by_themselves",
-        "number of heads that will resume automatically at a scheduled time, or when a lease \
-         expires or a cursor is released",
-    ),
-    (
-        "blocked",
-        "number of heads, stuck or not, that block later rows",
-    ),
-    (
-        "not_searched",
-        "searches that were skipped, so the counts may be too low",
-    ),
-];

@@ -12,7 +12,7 @@ use crate::domain::diagnosis::{
 };
 use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::judgement::ErrorCause;
-use crate::domain::rejection::{AFTER_FIX, ONGOING_LOSS, POSSIBLE_LOSS, ParkedRejection, way_back};
+use crate::domain::rejection::RejectedMessages;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
@@ -115,15 +115,17 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
     }
     let loss = facts.row.error.as_deref().and_then(describe_earlier_loss);
     screen.lines(loss);
-    if facts.row.is_losing_messages(layout.now) {
-        screen.lines([ONGOING_LOSS, AFTER_FIX]);
-    } else if facts.row.is_rejected_by_broker() {
-        screen.line(POSSIBLE_LOSS);
-    }
     let error_cause = error_cause.and_then(|it| it.if_informative(facts.row.error.as_deref()));
     let lasting_failure = facts.wait.lasting_failure(layout.now);
     let is_transient = error_cause == Some(ErrorCause::Transient);
-    if facts.wait.is_paused() {
+    if let Some(fault) = facts.row.broker_fault() {
+        let loss = if lane.is_losing_messages {
+            fault.describe_ongoing_loss()
+        } else {
+            fault.describe_possible_loss()
+        };
+        screen.lines(loss.iter());
+    } else if facts.wait.is_paused() {
         screen.line(PAUSE_EXPLANATION);
     } else if is_transient && let Some(time) = lasting_failure {
         screen.line(format!(
@@ -333,6 +335,7 @@ fn advise_waiting(lane: &LaneDiagnosis, cause: &WaitCause, may_pass: bool) -> Op
                 .to_owned()
         }),
         _ if lost_park(lane).is_some() || lane.suggests_park => None,
+        _ if lane.subject_row()?.is_rejected_by_broker() => None,
         WaitCause::RetryScheduled(_) if deliberate_park(lane).is_some() => None,
         WaitCause::RetryScheduled(_) if lane.is_paused() => Some(
             "The pause may be renewed while failures continue. Messages resume when it ends."
@@ -481,14 +484,15 @@ fn colleagues_park(lane: &LaneDiagnosis) -> Option<&ParkedBy> {
     deliberate_park(lane).filter(|park| !park.is_own)
 }
 
-/// The commands that send the messages which were parked because of a rejected publish.
-pub(super) fn way_back_steps(
-    parked: &[ParkedRejection],
-    trial: Option<Uuid>,
+/// The commands that protect the messages of a rejected publish, and send them after the fix.
+pub(super) fn rejection_steps(
+    messages: &RejectedMessages,
+    shown: Option<Uuid>,
     service: &str,
 ) -> Vec<NextStep> {
-    let steps = way_back(parked, trial).into_iter();
+    let steps = messages.park_step().into_iter();
     steps
+        .chain(messages.way_back(shown))
         .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
         .collect()
 }

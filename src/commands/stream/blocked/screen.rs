@@ -120,8 +120,12 @@ impl<'a> StreamScreen<'a> {
     }
 
     pub fn next_steps(&self) -> Vec<NextStep> {
-        let mut steps = interleave_steps(self.drawn.iter().map(|(lane, _)| remedy_steps(lane)));
-        steps.splice(..0, self.diagnosis.way_back.iter().cloned());
+        // The steps after a rejected publish begin with a park of their own.
+        let mut steps = self.diagnosis.rejection_steps.clone();
+        let has_park = !steps.is_empty();
+        let lanes = self.drawn.iter().map(|(lane, _)| *lane);
+        let lanes = lanes.filter(|lane| !(has_park && lane.is_losing_messages));
+        steps.extend(interleave_steps(lanes.map(remedy_steps)));
         let service = self.diagnosis.service.as_str();
 
         if !self.diagnosis.crowded_queues.is_empty() {

@@ -7,8 +7,6 @@ use crate::invocation::suggest::SuggestedCommand;
 use crate::output::format::fit::GAP;
 use crate::output::format::layout::Layout;
 
-/// People stop reading a longer list, and then miss the step that matters.
-const MAX_STEPS: usize = 3;
 /// Without a terminal, one command with many ids must not push all purposes out of sight.
 const MAX_ALIGNED_WIDTH: usize = 400;
 const LABEL: &str = "Next:  ";
@@ -23,6 +21,9 @@ pub struct NextStep {
 }
 
 impl NextStep {
+    /// People stop reading a longer list, and then miss the step that matters.
+    pub const USUAL_LIMIT: usize = 3;
+
     pub fn new(command: &SuggestedCommand, purpose: impl Into<String>) -> Self {
         Self {
             line: command.line(),
@@ -30,12 +31,11 @@ impl NextStep {
         }
     }
 
-    /// Renders the first steps. The purposes are beside their commands if all of them fit there,
+    /// Renders the steps. The purposes are beside their commands if all of them fit there,
     /// and otherwise below.
     pub fn render_all(steps: &[Self], layout: &Layout) -> Vec<String> {
         let steps: Vec<(Text, Text)> = steps
             .iter()
-            .take(MAX_STEPS)
             .map(|step| (Text::command_line(&step.line), Text::muted(&step.purpose)))
             .collect();
 

@@ -2,10 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::domain::rejection::{ParkedRejection, Rejection};
+use crate::domain::rejection::{
+    BrokerFault, ParkedLane, ParkedRejection, RejectedMessages, Rejection,
+};
 use crate::error::Result;
+use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, columns};
 use crate::store::postgres::statement::{Statement, statement, statement_if};
@@ -13,6 +17,13 @@ use crate::store::postgres::statement::{Statement, statement, statement_if};
 queries! {
     FIND = [include_str!("rejections/find.sql")], needs: ["wh_dead_letters"];
     PARKED = [include_str!("rejections/parked.sql")], needs: ["wh_dead_letters"];
+    LANES = [include_str!("rejections/lanes.sql")];
+    // The row whose retry is furthest away has usually failed last.
+    UNPARKED_ERROR = ["
+        SELECT error_start(w.error) FROM outbox_rows AS w
+        WHERE has_failed(w) AND w.processed_at IS NULL AND is_rejected_by_broker(w)
+        ORDER BY w.scheduled_for DESC NULLS LAST
+        LIMIT 1"];
     STREAMS_WITH_LETTERS = ["
         SELECT DISTINCT d.stream_id AS id FROM wh_dead_letters AS d
         WHERE d.stream_id = ANY ($streams) AND d.source_table = 'wh_outbox'
@@ -20,10 +31,19 @@ queries! {
         needs: ["wh_dead_letters"];
 }
 
-columns!(Rejection {
-    message_id,
-    is_dead_letter,
-    is_old_park
+#[derive(FromRow)]
+struct RejectionRow {
+    message_id: Uuid,
+    error: LossyText,
+    is_dead_letter: bool,
+    is_old_park: bool,
+}
+
+columns!(ParkedLane {
+    id,
+    length,
+    destinations,
+    blocked_ids
 });
 columns!(ParkedRejection {
     message_id,
@@ -37,7 +57,12 @@ columns!(ParkedRejection {
 pub async fn find_unresolved(tx: &mut ReadTx<'_>) -> Result<Option<Rejection>> {
     let key = (FIND, Vec::new());
     let rows = tx.fetch_remembered("look for rejected publishes", key, query(tx));
-    Ok(rows.await?.pop())
+    Ok(rows.await?.pop().map(|row: RejectionRow| Rejection {
+        message_id: row.message_id,
+        fault: BrokerFault::from_error(&String::from(row.error)),
+        is_dead_letter: row.is_dead_letter,
+        is_old_park: row.is_old_park,
+    }))
 }
 
 /// The query behind [`find_unresolved`], for prefetching.
@@ -46,13 +71,50 @@ pub fn query(tx: &ReadTx<'_>) -> Statement {
     statement(if is_needed { FIND } else { NOTHING })
 }
 
-/// Lists the parked rows that have such an error, oldest first.
-pub async fn fetch_parked(tx: &mut ReadTx<'_>) -> Result<Vec<ParkedRejection>> {
-    let capabilities = tx.capabilities();
+/// Reads the newest such error of the rows that aren't parked.
+pub async fn fetch_unparked_error(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
+    let row: Option<(LossyText,)> = tx
+        .fetch_optional("read the broker's error", statement(UNPARKED_ERROR))
+        .await?;
+    Ok(row.and_then(|(error,)| error.into()))
+}
 
-    let query = statement_if(capabilities.has_dead_letters(), PARKED)
-        .param("service", capabilities.service.clone());
-    tx.fetch_all("read the parked messages", query).await
+/// Reads the rows that have such an error, and the streams of the parked ones.
+pub async fn fetch_messages(tx: &mut ReadTx<'_>) -> Result<RejectedMessages> {
+    let unparked_error = fetch_unparked_error(tx).await?;
+    let query = statement_if(tx.capabilities().has_dead_letters(), PARKED);
+    let query = query.param("service", tx.service());
+    let parked: Vec<ParkedRejection> = tx.fetch_all("read the parked messages", query).await?;
+
+    let lanes = fetch_lanes(tx, &parked).await?;
+    Ok(RejectedMessages {
+        unparked_error,
+        parked,
+        lanes: lanes.into_iter().map(|lane| (lane.id, lane)).collect(),
+    })
+}
+
+async fn fetch_lanes(tx: &mut ReadTx<'_>, parked: &[ParkedRejection]) -> Result<Vec<ParkedLane>> {
+    let mut released = Vec::new();
+    let mut streams = BTreeSet::new();
+    let mut streamless = Vec::new();
+    for row in parked.iter().filter(|row| row.protected_by.is_some()) {
+        released.push(row.message_id);
+        if let Some(stream) = row.stream_id {
+            streams.insert(stream);
+        } else {
+            streamless.push(row.message_id);
+        }
+    }
+    if released.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let query = statement(LANES)
+        .param("released", released)
+        .param("streams", Vec::from_iter(streams))
+        .param("streamless", streamless);
+    tx.fetch_all("read the parked streams", query).await
 }
 
 /// Finds which of these streams have an outbox dead letter that has yet to be sent.

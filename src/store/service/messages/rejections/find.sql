@@ -3,7 +3,7 @@
 -- dead letter.
 --
 -- Each chunk of a replay asks, so only some errors are read. The service's dead letters have ids that sort by time.
-SELECT w.message_id, false AS is_dead_letter, w.is_old_park
+SELECT w.message_id, error_start(w.error) AS error, false AS is_dead_letter, w.is_old_park
 FROM (
     -- Without the order, the limit would tempt the planner to scan the healthy rows too.
     (SELECT w.message_id, w.error, false AS is_old_park FROM outbox_rows AS w
@@ -16,7 +16,7 @@ FROM (
 ) AS w
 WHERE shows_lasting_rejection(w.error)
 UNION ALL
-SELECT d.source_id, true, false
+SELECT d.source_id, error_start(d.error_text), true, false
 FROM (SELECT * FROM wh_dead_letters AS d ORDER BY d.dead_letter_id DESC LIMIT 2000) AS d
 WHERE d.source_table = 'wh_outbox' AND d.dead_lettered_at > now() - interval '30 minutes' AND is_open(d)
   AND shows_lasting_rejection(d.error_text)

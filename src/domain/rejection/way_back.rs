@@ -1,0 +1,327 @@
+//! The steps that send the parked messages after the broker has been fixed.
+//!
+//! No row shows that it has been. A deleted exchange also loses its bindings, and without those the
+//! broker drops messages silently. So a trial goes first. RabbitMQ's error lands on the next message,
+//! whatever its exchange, so the trial has to cover every destination that waits (facts §18.9).
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use uuid::Uuid;
+
+use super::{PARK_PURPOSE, park_rejected};
+use crate::base::sentences::list_in_prose;
+use crate::domain::error_text::LASTING_REJECTION;
+use crate::invocation::suggest::{SuggestedCommand, command};
+
+/// The most ids that a step lists. The trial has no limit, because it must be complete.
+const MAX_LISTED_IDS: usize = 40;
+
+/// A parked outbox row whose error shows a rejection.
+#[derive(Clone, Debug)]
+pub struct ParkedRejection {
+    pub message_id: Uuid,
+    pub stream_id: Option<Uuid>,
+    /// The operation that has parked it with [`park_rejected`], if it has no other park. Any other
+    /// may have a reason that outlasts the fix.
+    pub protected_by: Option<Uuid>,
+    /// The open outbox dead letters of its stream.
+    pub dead_letter_ids: Vec<Uuid>,
+    /// One of those that someone has held or promoted for a reason of their own.
+    pub withheld_letter_id: Option<Uuid>,
+}
+
+impl ParkedRejection {
+    /// The stream, or the message if it has none.
+    fn lane_id(&self) -> Uuid {
+        self.stream_id.unwrap_or(self.message_id)
+    }
+}
+
+/// What a stream sends once the parks of [`park_rejected`] have ended.
+#[derive(Clone, Debug)]
+pub struct ParkedLane {
+    /// The stream, or the message if it has none.
+    pub id: Uuid,
+    /// The number of messages, whether or not they have failed.
+    pub length: i64,
+    pub destinations: Vec<String>,
+    /// The rows with such a park that would still wait behind another one.
+    pub blocked_ids: Vec<Uuid>,
+}
+
+/// The outbox rows whose errors show a rejection.
+#[derive(Debug, Default)]
+pub struct RejectedMessages {
+    /// The newest error of those that aren't parked.
+    pub unparked_error: Option<String>,
+    /// The parked ones, oldest first.
+    pub parked: Vec<ParkedRejection>,
+    pub lanes: BTreeMap<Uuid, ParkedLane>,
+}
+
+/// A command and its purpose.
+type Step = (SuggestedCommand, String);
+
+impl RejectedMessages {
+    /// The park that protects the rows which have none yet.
+    pub fn park_step(&self) -> Option<Step> {
+        self.unparked_error.as_ref()?;
+        Some((command!("{}", park_rejected()), PARK_PURPOSE.to_owned()))
+    }
+
+    /// The steps for the time after the fix. `shown` is the message that the screen is about. It
+    /// gets steps of its own if it waits for more than the fix.
+    ///
+    /// The steps name ids where a filter could match what someone has parked or held on purpose.
+    pub fn way_back(&self, shown: Option<Uuid>) -> Vec<Step> {
+        let shown = self.parked.iter().find(|row| Some(row.message_id) == shown);
+        if let Some(row) = shown.filter(|row| !self.awaits_only_fix(row)) {
+            return send_after_asking(row);
+        }
+
+        let rows = Vec::from_iter(self.parked.iter().filter(|row| self.awaits_only_fix(row)));
+        if rows.is_empty() {
+            return Vec::new();
+        }
+
+        after_dead_letters(&rows, || {
+            let lanes = self.choose_trial(&rows);
+            let (trial, rest): (Vec<_>, Vec<_>) = rows
+                .iter()
+                .partition(|row| lanes.iter().any(|lane| lane.id == row.lane_id()));
+
+            let trial = (unpark(&trial), describe_trial(&lanes));
+            [trial].into_iter().chain(self.send_rest(&rest)).collect()
+        })
+    }
+
+    fn awaits_only_fix(&self, row: &ParkedRejection) -> bool {
+        let lane = self.lanes.get(&row.lane_id());
+        row.protected_by.is_some()
+            && row.withheld_letter_id.is_none()
+            && lane.is_some_and(|lane| !lane.blocked_ids.contains(&row.message_id))
+    }
+
+    /// Chooses the shortest stream of each destination, because a trial that fails is lost.
+    fn choose_trial(&self, rows: &[&ParkedRejection]) -> Vec<&ParkedLane> {
+        let lanes = rows.iter().filter_map(|row| self.lanes.get(&row.lane_id()));
+        let mut lanes = Vec::from_iter(lanes);
+        lanes.sort_by_key(|lane| lane.length);
+        lanes.dedup_by_key(|lane| lane.id);
+
+        let mut shortest = BTreeMap::new();
+        for &lane in &lanes {
+            for destination in &lane.destinations {
+                shortest.entry(destination).or_insert(lane);
+            }
+        }
+
+        // A long stream that can't be avoided may cover other destinations too.
+        let mut shortest = Vec::from_iter(shortest);
+        shortest.sort_by_key(|(_, lane)| Reverse(lane.length));
+        let mut trial: Vec<&ParkedLane> = Vec::new();
+        for (destination, lane) in shortest {
+            if !trial.iter().any(|it| it.destinations.contains(destination)) {
+                trial.push(lane);
+            }
+        }
+
+        if trial.is_empty() {
+            trial.extend(lanes.first());
+        }
+        trial
+    }
+
+    fn send_rest(&self, rest: &[&ParkedRejection]) -> Option<Step> {
+        let park = rest.first()?.protected_by?;
+        let mut others = self.parked.iter().filter(|row| !self.awaits_only_fix(row));
+        // The filter would also match what is parked later, which the trial doesn't cover.
+        let is_filter_exact = others.clone().next().is_none() && self.unparked_error.is_none();
+        let is_whole_park = rest.iter().all(|row| row.protected_by == Some(park))
+            && others.all(|row| row.protected_by != Some(park));
+
+        let (command, purpose) = if is_filter_exact {
+            let filter = command!("unpark --table outbox --error-matches '{LASTING_REJECTION}'");
+            (filter, "send the rest")
+        } else if rest.len() <= MAX_LISTED_IDS {
+            (unpark(rest), "send the rest")
+        } else if is_whole_park {
+            let undo = command!("undo {park}");
+            (undo, "send the rest (this skips what has been sent)")
+        } else {
+            let first = unpark(&rest[..MAX_LISTED_IDS]);
+            (first, "send these, and come back here for the next ones")
+        };
+        Some((
+            command,
+            format!("if the whole trial has arrived, {purpose}"),
+        ))
+    }
+}
+
+/// The steps for a row that someone may want to keep waiting after the fix.
+fn send_after_asking(row: &ParkedRejection) -> Vec<Step> {
+    let send = |purpose: &str| (unpark(&[row]), purpose.to_owned());
+    let Some(letter) = row.withheld_letter_id else {
+        return after_dead_letters(&[row], || {
+            vec![send("after the fix, send it, but ask first")]
+        });
+    };
+
+    let purpose = "see who is holding back a dead letter of this stream";
+    vec![
+        (command!("dlq show {letter}"), purpose.to_owned()),
+        send("after the fix, send the stream without it, but ask first"),
+    ]
+}
+
+/// Puts the replay of the rows' dead letters first. If one step can't name them all, it is the only
+/// one.
+fn after_dead_letters(rows: &[&ParkedRejection], unpark: impl FnOnce() -> Vec<Step>) -> Vec<Step> {
+    let mut seen = BTreeSet::new();
+    let letters = rows.iter().flat_map(|row| &row.dead_letter_ids).copied();
+    let letters = Vec::from_iter(letters.filter(|id| seen.insert(*id)));
+    if letters.is_empty() {
+        return unpark();
+    }
+
+    let ids = join_ids(letters.iter().copied().take(MAX_LISTED_IDS));
+    let replay = command!("replay {ids} --table outbox --allow-lossy");
+    if letters.len() > MAX_LISTED_IDS {
+        let purpose = "after the fix, replay these, and come back here for the next ones";
+        return vec![(replay, purpose.to_owned())];
+    }
+
+    let purpose = "after the fix, replay all these first, or they will be overtaken";
+    let replay = (replay, purpose.to_owned());
+    [replay].into_iter().chain(unpark()).collect()
+}
+
+fn describe_trial(lanes: &[&ParkedLane]) -> String {
+    let destinations = lanes.iter().flat_map(|lane| &lane.destinations);
+    let destinations = BTreeSet::from_iter(destinations.map(String::as_str));
+    if destinations.is_empty() {
+        return "after the fix, send a trial, and check that it arrives".to_owned();
+    }
+
+    let destinations = list_in_prose(&Vec::from_iter(destinations));
+    format!("after the fix, send a trial, and check that it arrives at {destinations}")
+}
+
+fn unpark(rows: &[&ParkedRejection]) -> SuggestedCommand {
+    let ids = join_ids(rows.iter().map(|row| row.message_id));
+    command!("unpark {ids} --table outbox")
+}
+
+fn join_ids(ids: impl Iterator<Item = Uuid>) -> String {
+    Vec::from_iter(ids.map(|id| id.to_string())).join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Parks the head of each stream. A stream is given as the destinations of its messages, with a
+    /// letter for each, and its head has its index as its id.
+    fn parked(streams: &[&str]) -> RejectedMessages {
+        let mut messages = RejectedMessages::default();
+        for (number, stream) in (0..).zip(streams) {
+            let id = Uuid::from_u128(number + 1000);
+            messages.parked.push(ParkedRejection {
+                message_id: Uuid::from_u128(number),
+                stream_id: Some(id),
+                protected_by: Some(Uuid::max()),
+                dead_letter_ids: Vec::new(),
+                withheld_letter_id: None,
+            });
+
+            let letters = stream.chars().filter(char::is_ascii_alphabetic);
+            let lane = ParkedLane {
+                id,
+                length: stream.len().try_into().unwrap(),
+                destinations: letters.map(String::from).collect(),
+                blocked_ids: Vec::new(),
+            };
+            messages.lanes.insert(id, lane);
+        }
+        messages
+    }
+
+    fn named_heads((command, _): &Step) -> Vec<u128> {
+        let line = command.line();
+        let ids = line.split(' ').filter_map(|word| word.parse::<Uuid>().ok());
+        ids.map(|id| id.as_u128()).collect()
+    }
+
+    fn trial(streams: &[&str]) -> Vec<u128> {
+        named_heads(&parked(streams).way_back(None)[0])
+    }
+
+    fn last_step(messages: &RejectedMessages) -> Step {
+        messages.way_back(None).pop().unwrap()
+    }
+
+    #[test]
+    fn the_trial_has_the_shortest_stream_of_each_destination() {
+        assert_eq!(trial(&["aaa", "aa", "aa"]), [1]);
+        assert_eq!(trial(&["a", "bbbb", "bb", "b"]), [0, 3]);
+        assert_eq!(trial(&["a", "ab", "abbbb"]), [1]);
+        assert_eq!(trial(&["abc", "a", "b"]), [0]);
+
+        let steps = parked(&["c", "ab"]).way_back(None);
+        assert!(steps[0].1.ends_with("arrives at a, b and c"), "{steps:?}");
+    }
+
+    #[test]
+    fn a_message_without_a_destination_proves_nothing() {
+        assert_eq!(trial(&["-", "aa"]), [1]);
+        assert_eq!(trial(&["--", "-"]), [1]);
+    }
+
+    #[test]
+    fn a_trial_is_never_cut_short() {
+        let letters = Vec::from_iter(('a'..='z').chain('A'..='Z').map(String::from));
+        let streams = Vec::from_iter(letters.iter().map(String::as_str));
+
+        assert_eq!(trial(&streams).len(), streams.len());
+    }
+
+    #[test]
+    fn a_park_with_another_reason_gets_a_step_only_on_its_own_screen() {
+        let mut messages = parked(&["a"]);
+        messages.parked[0].protected_by = None;
+
+        assert!(messages.way_back(None).is_empty());
+        let (_, purpose) = &messages.way_back(Some(Uuid::nil()))[0];
+        assert!(purpose.contains("ask first"));
+    }
+
+    #[test]
+    fn the_rest_never_includes_what_someone_has_withheld() {
+        let mut messages = parked(&["a"; 100]);
+        assert!(last_step(&messages).0.line().contains("--error-matches"));
+
+        messages.parked[1].protected_by = None;
+        assert!(last_step(&messages).0.line().contains("undo"));
+
+        messages.parked[2].withheld_letter_id = Some(Uuid::nil());
+        assert_eq!(named_heads(&last_step(&messages))[..2], [3, 4]);
+    }
+
+    #[test]
+    fn the_rest_never_includes_what_is_parked_after_the_trial_was_chosen() {
+        let mut messages = parked(&["a", "a"]);
+        messages.unparked_error = Some(String::new());
+
+        assert_eq!(named_heads(&last_step(&messages)), [1]);
+    }
+
+    #[test]
+    fn nothing_is_unparked_before_all_dead_letters_were_named() {
+        let mut messages = parked(&["a", "a"]);
+        messages.parked[1].dead_letter_ids = (0..100).map(Uuid::from_u128).collect();
+
+        assert!(last_step(&messages).0.line().contains("replay"));
+    }
+}
