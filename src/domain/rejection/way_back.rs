@@ -11,6 +11,7 @@ use uuid::Uuid;
 
 use super::{PARK_PURPOSE, park_rejected};
 use crate::base::sentences::list_in_prose;
+use crate::base::text::counted;
 use crate::domain::error_text::LASTING_REJECTION;
 use crate::invocation::suggest::{SuggestedCommand, command};
 
@@ -25,10 +26,6 @@ pub struct ParkedRejection {
     /// The operation that has parked it with [`park_rejected`], if it has no other park. Any other
     /// may have a reason that outlasts the fix.
     pub protected_by: Option<Uuid>,
-    /// The open outbox dead letters of its stream.
-    pub dead_letter_ids: Vec<Uuid>,
-    /// One of those that someone has held or promoted for a reason of their own.
-    pub withheld_letter_id: Option<Uuid>,
 }
 
 impl ParkedRejection {
@@ -38,16 +35,27 @@ impl ParkedRejection {
     }
 }
 
-/// What a stream sends once the parks of [`park_rejected`] have ended.
+/// A stream that has such a row.
 #[derive(Clone, Debug)]
 pub struct ParkedLane {
     /// The stream, or the message if it has none.
     pub id: Uuid,
-    /// The number of messages, whether or not they have failed.
+    /// The number of waiting messages, whether or not they have failed.
     pub length: i64,
     pub destinations: Vec<String>,
-    /// The rows with such a park that would still wait behind another one.
-    pub blocked_ids: Vec<Uuid>,
+    /// Whether any of them waits for something other than [`park_rejected`].
+    pub has_other_park: bool,
+    /// The open outbox dead letters of the stream.
+    pub dead_letter_ids: Vec<Uuid>,
+    pub dead_letter_destinations: Vec<String>,
+    /// One of those that someone has held or promoted for a reason of their own.
+    pub withheld_letter_id: Option<Uuid>,
+}
+
+impl ParkedLane {
+    fn awaits_only_fix(&self) -> bool {
+        !self.has_other_park && self.withheld_letter_id.is_none()
+    }
 }
 
 /// The outbox rows whose errors show a rejection.
@@ -76,61 +84,33 @@ impl RejectedMessages {
     /// The steps name ids where a filter could match what someone has parked or held on purpose.
     pub fn way_back(&self, shown: Option<Uuid>) -> Vec<Step> {
         let shown = self.parked.iter().find(|row| Some(row.message_id) == shown);
-        if let Some(row) = shown.filter(|row| !self.awaits_only_fix(row)) {
-            return send_after_asking(row);
+        if let Some(row) = shown
+            && let Some(lane) = self.lanes.get(&row.lane_id())
+            && !self.awaits_only_fix(row)
+        {
+            return send_after_asking(row, lane);
         }
 
         let rows = Vec::from_iter(self.parked.iter().filter(|row| self.awaits_only_fix(row)));
         if rows.is_empty() {
             return Vec::new();
         }
+        let mut seen = BTreeSet::new();
+        let lanes = rows.iter().filter(|row| seen.insert(row.lane_id()));
+        let lanes = Vec::from_iter(lanes.filter_map(|row| self.lanes.get(&row.lane_id())));
 
-        after_dead_letters(&rows, || {
-            let lanes = self.choose_trial(&rows);
-            let (trial, rest): (Vec<_>, Vec<_>) = rows
-                .iter()
-                .partition(|row| lanes.iter().any(|lane| lane.id == row.lane_id()));
-
-            let trial = (unpark(&trial), describe_trial(&lanes));
-            [trial].into_iter().chain(self.send_rest(&rest)).collect()
-        })
+        let trial_lanes = choose_trial(lanes.clone());
+        let (trial, rest): (Vec<_>, Vec<_>) = rows
+            .iter()
+            .partition(|row| trial_lanes.iter().any(|lane| lane.id == row.lane_id()));
+        let mut steps = vec![(unpark(&trial), describe_trial(&trial_lanes))];
+        steps.extend(self.send_rest(&rest));
+        after_dead_letters(&lanes, steps)
     }
 
     fn awaits_only_fix(&self, row: &ParkedRejection) -> bool {
         let lane = self.lanes.get(&row.lane_id());
-        row.protected_by.is_some()
-            && row.withheld_letter_id.is_none()
-            && lane.is_some_and(|lane| !lane.blocked_ids.contains(&row.message_id))
-    }
-
-    /// Chooses the shortest stream of each destination, because a trial that fails is lost.
-    fn choose_trial(&self, rows: &[&ParkedRejection]) -> Vec<&ParkedLane> {
-        let lanes = rows.iter().filter_map(|row| self.lanes.get(&row.lane_id()));
-        let mut lanes = Vec::from_iter(lanes);
-        lanes.sort_by_key(|lane| lane.length);
-        lanes.dedup_by_key(|lane| lane.id);
-
-        let mut shortest = BTreeMap::new();
-        for &lane in &lanes {
-            for destination in &lane.destinations {
-                shortest.entry(destination).or_insert(lane);
-            }
-        }
-
-        // A long stream that can't be avoided may cover other destinations too.
-        let mut shortest = Vec::from_iter(shortest);
-        shortest.sort_by_key(|(_, lane)| Reverse(lane.length));
-        let mut trial: Vec<&ParkedLane> = Vec::new();
-        for (destination, lane) in shortest {
-            if !trial.iter().any(|it| it.destinations.contains(destination)) {
-                trial.push(lane);
-            }
-        }
-
-        if trial.is_empty() {
-            trial.extend(lanes.first());
-        }
-        trial
+        row.protected_by.is_some() && lane.is_some_and(ParkedLane::awaits_only_fix)
     }
 
     fn send_rest(&self, rest: &[&ParkedRejection]) -> Option<Step> {
@@ -160,13 +140,37 @@ impl RejectedMessages {
     }
 }
 
+/// Chooses the shortest stream of each destination, because a trial that fails is lost.
+fn choose_trial(mut lanes: Vec<&ParkedLane>) -> Vec<&ParkedLane> {
+    lanes.sort_by_key(|lane| lane.length);
+    let mut shortest = BTreeMap::new();
+    for &lane in &lanes {
+        for destination in &lane.destinations {
+            shortest.entry(destination).or_insert(lane);
+        }
+    }
+
+    // A long stream that can't be avoided may cover other destinations too.
+    let mut shortest = Vec::from_iter(shortest);
+    shortest.sort_by_key(|(_, lane)| Reverse(lane.length));
+    let mut trial: Vec<&ParkedLane> = Vec::new();
+    for (destination, lane) in shortest {
+        if !trial.iter().any(|it| it.destinations.contains(destination)) {
+            trial.push(lane);
+        }
+    }
+
+    if trial.is_empty() {
+        trial.extend(lanes.first());
+    }
+    trial
+}
+
 /// The steps for a row that someone may want to keep waiting after the fix.
-fn send_after_asking(row: &ParkedRejection) -> Vec<Step> {
+fn send_after_asking(row: &ParkedRejection, lane: &ParkedLane) -> Vec<Step> {
     let send = |purpose: &str| (unpark(&[row]), purpose.to_owned());
-    let Some(letter) = row.withheld_letter_id else {
-        return after_dead_letters(&[row], || {
-            vec![send("after the fix, send it, but ask first")]
-        });
+    let Some(letter) = lane.withheld_letter_id else {
+        return after_dead_letters(&[lane], vec![send("after the fix, send it, but ask first")]);
     };
 
     let purpose = "see who is holding back a dead letter of this stream";
@@ -176,37 +180,45 @@ fn send_after_asking(row: &ParkedRejection) -> Vec<Step> {
     ]
 }
 
-/// Puts the replay of the rows' dead letters first. If one step can't name them all, it is the only
-/// one.
-fn after_dead_letters(rows: &[&ParkedRejection], unpark: impl FnOnce() -> Vec<Step>) -> Vec<Step> {
-    let mut seen = BTreeSet::new();
-    let letters = rows.iter().flat_map(|row| &row.dead_letter_ids).copied();
-    let letters = Vec::from_iter(letters.filter(|id| seen.insert(*id)));
+/// Puts the replay of the streams' dead letters before the steps that would overtake them. If one
+/// step can't name them all, it is the only one.
+fn after_dead_letters(lanes: &[&ParkedLane], mut steps: Vec<Step>) -> Vec<Step> {
+    let letters = Vec::from_iter(lanes.iter().flat_map(|lane| &lane.dead_letter_ids).copied());
     if letters.is_empty() {
-        return unpark();
+        return steps;
     }
 
     let ids = join_ids(letters.iter().copied().take(MAX_LISTED_IDS));
     let replay = command!("replay {ids} --table outbox --allow-lossy");
     if letters.len() > MAX_LISTED_IDS {
-        let purpose = "after the fix, replay these, and come back here for the next ones";
+        let purpose = "after the fix, replay these, check that they arrive, and come back here";
         return vec![(replay, purpose.to_owned())];
     }
 
-    let purpose = "after the fix, replay all these first, or they will be overtaken";
-    let replay = (replay, purpose.to_owned());
-    [replay].into_iter().chain(unpark()).collect()
+    let receivers = name_receivers(lanes.iter().flat_map(|lane| &lane.dead_letter_destinations));
+    let purpose = format!(
+        "after the fix, replay all these first to keep the order, and check that they arrive at \
+         {receivers}"
+    );
+    steps.insert(0, (replay, purpose));
+    steps
 }
 
 fn describe_trial(lanes: &[&ParkedLane]) -> String {
-    let destinations = lanes.iter().flat_map(|lane| &lane.destinations);
+    let length: i64 = lanes.iter().map(|lane| lane.length).sum();
+    format!(
+        "after the fix, send a trial of {}, and check that it arrives at {}",
+        counted(length, "message", "messages"),
+        name_receivers(lanes.iter().flat_map(|lane| &lane.destinations))
+    )
+}
+
+fn name_receivers<'d>(destinations: impl Iterator<Item = &'d String>) -> String {
     let destinations = BTreeSet::from_iter(destinations.map(String::as_str));
     if destinations.is_empty() {
-        return "after the fix, send a trial, and check that it arrives".to_owned();
+        return "the receivers".to_owned();
     }
-
-    let destinations = list_in_prose(&Vec::from_iter(destinations));
-    format!("after the fix, send a trial, and check that it arrives at {destinations}")
+    list_in_prose(&Vec::from_iter(destinations))
 }
 
 fn unpark(rows: &[&ParkedRejection]) -> SuggestedCommand {
@@ -232,8 +244,6 @@ mod tests {
                 message_id: Uuid::from_u128(number),
                 stream_id: Some(id),
                 protected_by: Some(Uuid::max()),
-                dead_letter_ids: Vec::new(),
-                withheld_letter_id: None,
             });
 
             let letters = stream.chars().filter(char::is_ascii_alphabetic);
@@ -241,11 +251,18 @@ mod tests {
                 id,
                 length: stream.len().try_into().unwrap(),
                 destinations: letters.map(String::from).collect(),
-                blocked_ids: Vec::new(),
+                has_other_park: false,
+                dead_letter_ids: Vec::new(),
+                dead_letter_destinations: Vec::new(),
+                withheld_letter_id: None,
             };
             messages.lanes.insert(id, lane);
         }
         messages
+    }
+
+    fn lane(messages: &mut RejectedMessages, index: usize) -> &mut ParkedLane {
+        messages.lanes.values_mut().nth(index).unwrap()
     }
 
     fn named_heads((command, _): &Step) -> Vec<u128> {
@@ -305,8 +322,9 @@ mod tests {
         messages.parked[1].protected_by = None;
         assert!(last_step(&messages).0.line().contains("undo"));
 
-        messages.parked[2].withheld_letter_id = Some(Uuid::nil());
-        assert_eq!(named_heads(&last_step(&messages))[..2], [3, 4]);
+        lane(&mut messages, 2).withheld_letter_id = Some(Uuid::nil());
+        lane(&mut messages, 3).has_other_park = true;
+        assert_eq!(named_heads(&last_step(&messages))[..2], [4, 5]);
     }
 
     #[test]
@@ -318,9 +336,18 @@ mod tests {
     }
 
     #[test]
+    fn the_replay_names_the_destinations_that_the_trial_may_lack() {
+        let mut messages = parked(&["a"]);
+        lane(&mut messages, 0).dead_letter_ids = vec![Uuid::nil()];
+        lane(&mut messages, 0).dead_letter_destinations = vec!["b".to_owned()];
+
+        assert!(messages.way_back(None)[0].1.ends_with("arrive at b"));
+    }
+
+    #[test]
     fn nothing_is_unparked_before_all_dead_letters_were_named() {
         let mut messages = parked(&["a", "a"]);
-        messages.parked[1].dead_letter_ids = (0..100).map(Uuid::from_u128).collect();
+        lane(&mut messages, 1).dead_letter_ids = (0..100).map(Uuid::from_u128).collect();
 
         assert!(last_step(&messages).0.line().contains("replay"));
     }

@@ -154,12 +154,12 @@ async fn the_trial_warns_once_and_says_when_it_is_due(db: TestDatabase) {
     let unparked = confirm(&db, run(&db, "stream blocked").next_steps()[0]);
 
     let (_, result) = unparked.stdout.split_once("[y/N]").unwrap();
-    assert!(result.contains("is due in "), "{result}");
+    assert!(result.contains("be due in "), "{result}");
     screens.add(&unparked);
 }
 
 #[suite::test(any_era(C, S, EPlus))]
-async fn a_stream_behind_a_colleagues_park_is_left_out(db: TestDatabase) {
+async fn a_stream_with_a_colleagues_park_is_left_out(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let behind = queue_rejected(&db, &["orders"; 2]).await;
     let ahead = queue_rejected(&db, &["orders", "orders", "parcels"]).await;
@@ -177,13 +177,13 @@ async fn a_stream_behind_a_colleagues_park_is_left_out(db: TestDatabase) {
 
     let blocked = run(&db, "stream blocked");
     assert!(!blocked.stderr.contains("parcels"), "{blocked:#?}");
-    for step in &blocked.next_steps()[..2] {
-        confirm(&db, step);
-        service.run_for(10).await;
-    }
+    assert!(!blocked.stderr.contains("the rest"), "{blocked:#?}");
+    confirm(&db, blocked.next_steps()[0]);
+    service.run_for(10).await;
 
-    assert_eq!(service.ran, [&ahead[..2], &free].concat());
+    assert_eq!(service.ran, free);
     run(&db, "check rejected-publishes").expect_status(0);
+    run(&db, &format!("stream blocked {}", ahead[0])).assert_stderr_contains("but ask first");
 }
 
 #[suite::test(era(S))]

@@ -233,7 +233,7 @@ fn describe_trial(wait: Option<&str>, list: &SuggestedCommand) -> Effect {
     let mut many = Sentences::default();
     if let Some(wait) = wait {
         one.push(format!("It is due {wait}."));
-        many.push(format!("The last of them is due {wait}."));
+        many.push(format!("They will all be due {wait}."));
     }
 
     let old_error = "One more publish can fail with the old error.";

@@ -17,7 +17,7 @@ use crate::store::postgres::statement::{Statement, statement, statement_if};
 queries! {
     FIND = [include_str!("rejections/find.sql")], needs: ["wh_dead_letters"];
     PARKED = [include_str!("rejections/parked.sql")], needs: ["wh_dead_letters"];
-    LANES = [include_str!("rejections/lanes.sql")];
+    LANES = [include_str!("rejections/lanes.sql")], needs: ["wh_dead_letters"];
     // The row whose retry is furthest away has usually failed last.
     UNPARKED_ERROR = ["
         SELECT error_start(w.error) FROM outbox_rows AS w
@@ -43,14 +43,15 @@ columns!(ParkedLane {
     id,
     length,
     destinations,
-    blocked_ids
+    has_other_park,
+    dead_letter_ids,
+    dead_letter_destinations,
+    withheld_letter_id
 });
 columns!(ParkedRejection {
     message_id,
     stream_id,
-    protected_by,
-    dead_letter_ids,
-    withheld_letter_id
+    protected_by
 });
 
 /// Finds a message whose error shows a rejection that may not have been fixed yet.
@@ -95,23 +96,26 @@ pub async fn fetch_messages(tx: &mut ReadTx<'_>) -> Result<RejectedMessages> {
 }
 
 async fn fetch_lanes(tx: &mut ReadTx<'_>, parked: &[ParkedRejection]) -> Result<Vec<ParkedLane>> {
-    let mut released = Vec::new();
+    if parked.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let mut protected = Vec::new();
     let mut streams = BTreeSet::new();
     let mut streamless = Vec::new();
-    for row in parked.iter().filter(|row| row.protected_by.is_some()) {
-        released.push(row.message_id);
+    for row in parked {
+        if row.protected_by.is_some() {
+            protected.push(row.message_id);
+        }
         if let Some(stream) = row.stream_id {
             streams.insert(stream);
         } else {
             streamless.push(row.message_id);
         }
     }
-    if released.is_empty() {
-        return Ok(Vec::new());
-    }
 
     let query = statement(LANES)
-        .param("released", released)
+        .param("protected", protected)
         .param("streams", Vec::from_iter(streams))
         .param("streamless", streamless);
     tx.fetch_all("read the parked streams", query).await
