@@ -181,15 +181,16 @@ async fn suggest_repair(context: &mut Context<'_>, operation: Uuid) -> Result<()
 
     let console = &mut *context.console;
     if is_harmless {
-        let purpose = "repair them now, and answer \"all\" if it asks about order";
+        let purpose = "finish the repair now, even if the broker is still down";
         console.suggest_first(NextStep::new(&command!("{REPLAY_DAMAGED}"), purpose));
         console.note(&format!(
-            "If the broker is still down, follow {REPAIR_PAGE} after the replay."
+            "If the replay asks about order, answer \"all\", unless it lists messages from before the \
+             outage. The manual's page {REPAIR_PAGE} has all the steps."
         ));
     } else {
         console.warn(&format!(
-            "replay them now, as {REPAIR_PAGE} describes. A filter could also select what others \
-             have held or promoted."
+            "a replay has to finish the repair now, but must leave out what others have held or \
+             promoted. The manual's page {REPAIR_PAGE} has the steps."
         ));
     }
     Ok(())

@@ -244,11 +244,11 @@ async fn count_damaged(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
     let repair = if count > 0 && damage::is_replay_harmless(tx, &cache.options.reader).await? {
         let replay = command!("{REPLAY_DAMAGED}").for_service(tx.capabilities().service.as_str());
         format!(
-            "Right after that, run {replay}, and answer \"all\". If the broker is still down, \
-             continue with {REPAIR_PAGE}."
+            "Right after that, run {replay}, even if the broker is still down. The manual's page \
+             {REPAIR_PAGE} has all the steps."
         )
     } else {
-        format!("Read {REPAIR_PAGE} first, because you have to replay them right after that.")
+        format!("A replay has to follow at once, so first read the manual's page {REPAIR_PAGE}.")
     };
     let remedy =
         format!("Receivers can't read them, so dead-letter them before they are sent. {repair}");
