@@ -181,6 +181,10 @@ fn read_body(response: Response<Body>) -> String {
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
+#[expect(
+    deprecated,
+    reason = "ring lacks post-quantum algorithms, but unlike aws-lc it builds without CMake"
+)]
 fn build_agent() -> Agent {
     let native_certs = rustls_native_certs::load_native_certs().certs;
     let roots: Vec<_> = native_certs

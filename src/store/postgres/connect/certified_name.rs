@@ -30,6 +30,10 @@ pub(super) async fn fetch(target: &ConnectTarget, timeout: Duration) -> Option<S
     names.iter().find_map(|name| to_host_name(name))
 }
 
+#[expect(
+    deprecated,
+    reason = "ring lacks post-quantum algorithms, but unlike aws-lc it builds without CMake"
+)]
 fn trust_only(root_file: &Path) -> Option<ClientConfig> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(CertificateDer::pem_file_iter(root_file).ok()?.flatten());
