@@ -143,11 +143,6 @@ impl PreviewScreen {
             top.append(draw_warnings(list_warnings(preview, layout)));
         }
 
-        // The details are indented, and must not look like part of a warning.
-        if top.render(&Layout::default()).len() > 1 {
-            top.gap();
-        }
-
         let (details, skipped) = if lists_items {
             let details = self.draw_ready_items(items, subjects, layout.wide);
             (details, self.draw_skipped_items(items, subjects))
@@ -157,7 +152,11 @@ impl PreviewScreen {
         };
         let automatic_retry = order::describe_automatic_retry(preview, layout.now);
 
+        // The details are indented, and must not look like part of a warning.
         let mut screen = top.clone();
+        if top.render(&Layout::default()).len() > 1 {
+            screen.gap();
+        }
         screen.append(details).gap().append(skipped).gap();
         screen
             .lines(order::advise(preview))

@@ -133,10 +133,8 @@ fn changed_position_warning(facts: &ReplayFacts) -> Option<Warning> {
 }
 
 fn sorted_by_id_warning(facts: &ReplayFacts, rules: ReplayRules) -> Warning {
-    const CAUSE: &str = "This version of the service sorts waiting messages by id, and reorders them \
-                         in the same way after any outage.";
-    const ADVICE: &str = "A replay with `--rate 1/s` usually keeps the order among the replayed \
-                          messages, but not with any that are already waiting.";
+    const CAUSE: &str = "This version of the service sorts waiting messages by id.";
+    const ADVICE: &str = "`--rate 1/s` may keep the order.";
 
     let (one, many) = match facts.table {
         Some(WorkTable::Outbox) => (
