@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::process;
+use crate::domain::redact::Redactor;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::call::{ProbeAnswer, SagaCallee, SagaProbe, expand_arguments};
 use crate::domain::saga::repair::{ParticipantAnswer, ProbeDetail};
@@ -21,6 +22,21 @@ pub struct ProbeReply {
     /// Anything else that the participant returned.
     pub details: Option<Value>,
     pub duration: Duration,
+}
+
+impl ProbeReply {
+    pub fn to_answer(&self, probe: &SagaProbe, redactor: &Redactor) -> ParticipantAnswer {
+        // A repair records the details, and people without the probe's keys read them.
+        let mut output = self.details.clone().unwrap_or_default();
+        redactor.redact(&mut output);
+
+        ParticipantAnswer {
+            probe: probe.name.clone(),
+            answer: self.answer.clone(),
+            details: ProbeDetail::list(&output, &probe.ignored),
+            is_irreversible: probe.is_irreversible,
+        }
+    }
 }
 
 /// What it means if a probe gives no answer about a saga.
@@ -90,17 +106,7 @@ impl Prober {
         let mut answers = Vec::with_capacity(definition.probes.len());
         for probe in &definition.probes {
             let reply = self.probe(context, probe, saga_id).await?;
-
-            // A repair records the details, and people without the probe's keys read them.
-            let mut output = reply.details.unwrap_or_default();
-            context.settings.redactor().redact(&mut output);
-
-            answers.push(ParticipantAnswer {
-                probe: probe.name.clone(),
-                answer: reply.answer,
-                details: ProbeDetail::list(&output, &probe.ignored),
-                is_irreversible: probe.is_irreversible,
-            });
+            answers.push(reply.to_answer(probe, &context.settings.redactor()));
         }
 
         let is_silent = self.unknown_count > unknown_before;

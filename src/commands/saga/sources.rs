@@ -158,11 +158,11 @@ fn no_sagas_error(context: &Context<'_>, has_library: bool) -> Error {
 
     match &context.settings.profile {
         Some(profile) => error.hint(format!(
-            "add a [saga.NAME] section for profile {}; see docs/tasks/sagas.md",
+            "add a [saga.NAME] section for profile {}; see docs/tasks/define-sagas.md",
             profile.value
         )),
         None => error.hint(
-            "add a [saga.NAME] section to the configuration file (see docs/tasks/sagas.md); \
+            "add a [saga.NAME] section to the configuration file (see docs/tasks/define-sagas.md); \
              sections with `profiles` need --profile",
         ),
     }

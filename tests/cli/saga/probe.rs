@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use super::{CONFIG, checkout, database, rows, saga, saga_with};
+use super::{CONFIG, checkout, database, repair, rows, saga, saga_with};
 use crate::support::command::Output;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
@@ -26,6 +26,29 @@ fn probe_with_script(db: &TestDatabase, script: &str, id: &str) -> (Output, Dura
     )
     .expect_status(0);
     (output, started.elapsed())
+}
+
+#[suite::test]
+async fn a_refund_is_offered_only_for_money_that_nobody_is_refunding() {
+    let (db, failed) = repair::database_with_checkout("COMPENSATION_FAILED").await;
+    let running = repair::insert_captured_checkout(&db, 2, "PAID").await;
+    let refunded = checkout(3, "COMPENSATION_FAILED").insert(&db).await;
+    // This compensation is accepted, but has no effect yet.
+    let config = repair::config("settle = \"1h\"", "sql = \"SELECT $1::text, $2::text\"").replace(
+        "count(*) AS captures",
+        "coalesce(sum(amount), 0) AS captured",
+    );
+    let offers_refund = |id: &str| {
+        let probed = saga_with(&db, &config, &["probe", id]).expect_status(0);
+        probed.next_steps() == [format!("saga compensate {id}")]
+    };
+
+    assert!(offers_refund(&failed));
+    assert!(!offers_refund(&running) && !offers_refund(&refunded));
+
+    let compensate = ["compensate", &failed, "--reason", "r", "--yes"];
+    saga_with(&db, &config, &compensate);
+    assert!(!offers_refund(&failed));
 }
 
 #[suite::test(quick)]

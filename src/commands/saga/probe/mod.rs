@@ -7,14 +7,18 @@ use serde_json::json;
 
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use crate::changes::request;
-use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::call::ProbeAnswer;
+use crate::domain::saga::repair::holds_money;
+use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::lookup_status;
+use crate::invocation::suggest::{command, quote};
 use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::sagas::probe::{ProbeReply, Prober};
 use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::repairs;
 
 #[derive(Args, Clone, Debug)]
 pub struct SagaProbeArgs {
@@ -51,17 +55,23 @@ impl SagaProbeArgs {
         let mut prober = Prober::with_rate(self.rate);
         let mut rows = Vec::new();
         for SagaWithDefinition { definition, saga } in &matches.sagas {
+            let mut answers = Vec::new();
             for probe in &definition.probes {
                 if !self.probes.is_empty() && !self.probes.contains(&probe.name) {
                     continue;
                 }
                 let reply = prober.probe(context, probe, &saga.saga_id).await?;
+                answers.push(reply.to_answer(probe, &context.settings.redactor()));
                 rows.push(ProbeRow {
                     kind: definition.name.clone(),
                     saga_id: saga.saga_id.clone(),
                     probe: probe.name.clone(),
                     reply,
                 });
+            }
+
+            if holds_money(&answers) == Some(true) {
+                suggest_refund(context, definition, saga).await?;
             }
         }
 
@@ -92,10 +102,41 @@ impl SagaProbeArgs {
         }
         if configured.is_empty() {
             return Err(Error::config("no probes are configured for this saga")
-                .hint("add a [saga.NAME.probes.PROBE] section; see docs/tasks/sagas.md"));
+                .hint("add a [saga.NAME.probes.PROBE] section; see docs/tasks/define-sagas.md"));
         }
         Ok(())
     }
+}
+
+/// Offers to compensate a paid saga if the service's own compensation has failed. If whizbang has
+/// made a repair, `saga show` says what to do about that one.
+async fn suggest_refund(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    saga: &Saga,
+) -> Result<()> {
+    if definition.status(saga) != SagaStatus::CompensationFailed
+        || definition.compensate.is_none()
+        || !context.console.layout().is_human_readable()
+    {
+        return Ok(());
+    }
+
+    let is_unrepaired = async |tx: &mut ReadTx<'_>| {
+        if tx.capabilities().is_audit_log_hidden() {
+            return Ok(false);
+        }
+        let ids = std::slice::from_ref(&saga.saga_id);
+        let repairs = repairs::fetch_for_sagas(tx, &definition.name, Some(ids)).await?;
+        Ok(repairs.is_empty())
+    };
+    if context.store.read(is_unrepaired).await? {
+        context.suggest(
+            &command!("saga compensate {}", quote(&saga.saga_id)),
+            "refund it, but first check the provider for a pending refund",
+        );
+    }
+    Ok(())
 }
 
 fn summary(rows: &[ProbeRow]) -> Summary {

@@ -254,10 +254,14 @@ fn suggest_for_page(
     definitions: &[SagaDefinition],
     replay: Option<NextStep>,
 ) -> Vec<NextStep> {
-    // Of the postponed sagas, those that wait for a fix leave the least to do.
+    // Of the postponed sagas, a failed compensation may still be refunded. Those that wait for a
+    // fix leave the least to do.
     let first = page.iter().min_by_key(|row| {
         let postponed = row.need.as_ref().filter(|need| need.is_postponed());
-        postponed.map(|need| need.kind == NeedKind::Fix)
+        postponed.map(|need| {
+            let is_refund_owed = need.status == SagaStatus::CompensationFailed;
+            (!is_refund_owed, need.kind == NeedKind::Fix)
+        })
     });
     let mut steps = Vec::from_iter(first.map(|row| {
         let show = command!("saga show {}", quote(&row.saga.saga_id));
