@@ -67,6 +67,12 @@ impl SagaCounts {
         Ok(counts)
     }
 
+    /// The sagas that screens for people report as stuck, or as a failed compensation.
+    pub fn reported(&self) -> BTreeSet<SagaKey> {
+        let failed = self.failed_compensations.keys();
+        self.stuck.iter().chain(failed).cloned().collect()
+    }
+
     /// How many stuck sagas are neither postponed nor among the failed compensations.
     pub fn other_stuck_count(&self) -> i64 {
         self.stuck_count - self.stuck_and_failed_count - self.postponed_count() as i64

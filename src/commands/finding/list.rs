@@ -95,13 +95,21 @@ impl FindingListArgs {
             until: parse_bound("--until", flags.until)?,
         };
 
+        let sagas = count_sagas(context).await;
         let mut findings = FindingListing {
             filter,
             order: self.sort,
-            postponed_sagas: find_postponed_sagas(context).await,
+            reported_sagas: sagas.reported(),
+            postponed_sagas: sagas.postponed,
             shown: FindingTotals::default(),
         };
         let status = listing::run(context, &mut findings, &self.page).await?;
+
+        if context.console.layout().shows_screen() {
+            for note in findings.shown.explain_other_counts() {
+                context.console.note(&note);
+            }
+        }
 
         let are_all_closed = findings.shown.critical + findings.shown.warnings == 0;
         if status == ExitStatus::Found && are_all_closed && findings.filter.states.is_empty() {
@@ -114,18 +122,18 @@ impl FindingListArgs {
     }
 }
 
-/// Finds the sagas that the overview lists as postponed. They only affect which finding is
-/// suggested, so there are none if they can't be read.
-async fn find_postponed_sagas(context: &mut Context<'_>) -> BTreeSet<SagaKey> {
+/// Finds the sagas that the overview reports. They only affect the notes and the suggestion, so
+/// there are none if they can't be read.
+async fn count_sagas(context: &mut Context<'_>) -> SagaCounts {
     let definitions = &context.settings.sagas.or_default().value;
-    if definitions.is_empty() || !context.console.is_on_terminal() {
-        return BTreeSet::new();
+    if definitions.is_empty() || !context.console.layout().shows_screen() {
+        return SagaCounts::default();
     }
 
     let finds_postponed = true;
     let read =
         async |tx: &mut ReadTx<'_>| SagaCounts::fetch(tx, definitions, finds_postponed).await;
-    context.store.read(read).await.unwrap_or_default().postponed
+    context.store.read(read).await.unwrap_or_default()
 }
 
 /// Fetches the newest open findings.
@@ -140,6 +148,7 @@ pub async fn fetch_open(
             ..FindingFilter::default()
         },
         order: TimeOrder::Newest,
+        reported_sagas: BTreeSet::new(),
         postponed_sagas: BTreeSet::new(),
         shown: FindingTotals::default(),
     };
@@ -178,6 +187,7 @@ pub(super) fn selected_services(context: &Context<'_>) -> Vec<String> {
 struct FindingListing {
     filter: FindingFilter,
     order: TimeOrder,
+    reported_sagas: BTreeSet<SagaKey>,
     postponed_sagas: BTreeSet<SagaKey>,
     shown: FindingTotals,
 }
@@ -191,9 +201,32 @@ struct FindingTotals {
     warnings: u64,
     /// Findings that are closed or resolved.
     settled: u64,
+    /// Open findings that only say that a saga is overdue.
+    overdue: u64,
+    /// The other open findings that follow from a saga that is reported as stuck.
+    of_stuck_sagas: u64,
 }
 
 impl FindingTotals {
+    /// Says why `check` and the overview count fewer findings.
+    fn explain_other_counts(&self) -> Vec<String> {
+        let mut notes = Vec::new();
+        if self.overdue > 0 {
+            let count = counted(self.overdue, "finding", "findings");
+            notes.push(format!(
+                "`check` and the overview leave out {count} about overdue sagas, which they count \
+                 as stuck."
+            ));
+        }
+        if self.of_stuck_sagas > 0 {
+            let count = counted(self.of_stuck_sagas, "other finding", "other findings");
+            notes.push(format!(
+                "The overview leaves out {count} about sagas that it reports as stuck."
+            ));
+        }
+        notes
+    }
+
     fn describe(&self) -> String {
         let open = counted(
             self.critical + self.warnings,
@@ -262,6 +295,12 @@ impl listing::PagedList for FindingListing {
             self.shown.critical += 1;
         } else {
             self.shown.warnings += 1;
+        }
+
+        if row.is_open() && row.is_past_deadline() {
+            self.shown.overdue += 1;
+        } else if row.is_open() && row.follows_from(&self.reported_sagas) {
+            self.shown.of_stuck_sagas += 1;
         }
     }
 

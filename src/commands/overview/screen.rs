@@ -229,8 +229,8 @@ fn unknown_entries(service: &ServiceVitals) -> Vec<Entry> {
 fn describe_never_checked(service: &ServiceVitals) -> Option<String> {
     let (_, count) = attention::find_invariant_gaps(service).split_off_never_checked();
     let check = command!("invariant check").for_service(service.service.as_str());
-    let checks = counted(count, "consistency check has", "consistency checks have");
-    (count > 0).then(|| format!("{checks} never run. See {check}."))
+    let invariants = counted(count, "invariant has", "invariants have");
+    (count > 0).then(|| format!("{invariants} never been checked. See {check}."))
 }
 
 fn describe_shared_table(service: &ServiceVitals) -> Option<String> {

@@ -98,11 +98,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         "{} ({critical_count} critical)",
         counted(open_count, "open finding", "open findings")
     )];
-    clauses.extend(coverage.gaps.describe_for_status_line());
-    clauses.extend(age.map(|age| {
-        let age = format_largest_unit(age);
-        format!("invariants were last checked {age} ago")
-    }));
+    clauses.extend(coverage.gaps.describe());
+    clauses.extend(age.map(describe_age));
     let message = clauses.join(", ");
 
     // Without findings, the advice below is already about the age.
@@ -124,7 +121,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     let reading = CheckReading::new(values, message, "invariant check");
     if coverage.is_complete() {
-        let advice = age.map_or_else(|| "no consistency check has run".to_owned(), describe_age);
+        let advice = age.map_or_else(|| "no invariant has been checked".to_owned(), describe_age);
         Ok(reading.with_advice(advice, None))
     } else {
         Ok(reading)
@@ -252,10 +249,7 @@ async fn find_repeated(
     }
     let shows_prose = cache.options.shows_prose;
     let reported = match cache.sagas(tx).await {
-        Ok(sagas) if shows_prose => {
-            let failed = sagas.failed_compensations.keys();
-            BTreeSet::from_iter(sagas.stuck.iter().chain(failed).cloned())
-        }
+        Ok(sagas) if shows_prose => sagas.reported(),
         Ok(sagas) => sagas.postponed.clone(),
         Err(_) => BTreeSet::new(),
     };
@@ -273,7 +267,7 @@ async fn find_repeated(
 
 fn describe_age(age: Duration) -> String {
     format!(
-        "the consistency checks last ran {} ago",
+        "invariants were last checked {} ago",
         format_largest_unit(age)
     )
 }
@@ -303,29 +297,8 @@ impl InvariantGaps {
         (others, self.never_checked_count)
     }
 
-    /// Describes each gap in a phrase, without the term that only specialists know.
+    /// Describes each gap in a phrase. The status line has these too, so a monitor may match them.
     pub fn describe(self) -> Vec<String> {
-        let mut phrases = Vec::new();
-        if self.never_checked_count > 0 {
-            phrases.push(counted(
-                self.never_checked_count,
-                "consistency check has never run",
-                "consistency checks have never run",
-            ));
-        }
-        if self.unknown_count > 0 {
-            phrases.push(counted(
-                self.unknown_count,
-                "consistency check could not run",
-                "consistency checks could not run",
-            ));
-        }
-        phrases.extend(self.stale_age.map(describe_age));
-        phrases
-    }
-
-    /// The released wording, which a monitor may match.
-    fn describe_for_status_line(self) -> Vec<String> {
         let mut phrases = Vec::new();
         if self.never_checked_count > 0 {
             phrases.push(counted(
@@ -338,6 +311,7 @@ impl InvariantGaps {
             let invariants = counted(self.unknown_count, "invariant", "invariants");
             phrases.push(format!("{invariants} could not be checked"));
         }
+        phrases.extend(self.stale_age.map(describe_age));
         phrases
     }
 }

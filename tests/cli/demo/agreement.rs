@@ -93,9 +93,26 @@ fn the_screens_repeat_the_numbers_of_the_overview() {
     assert_adds_up(&parts.map(|pattern| numbers(&backlog, pattern)[0]));
 
     assert_eq!(
-        numbers(&overview, "# consistency checks have never"),
+        numbers(&overview, "# invariants have never"),
         numbers(&screen("invariant check"), "of # invariants are violated")
     );
+}
+
+#[suite::test]
+fn the_list_of_findings_explains_the_other_counts() {
+    let demo = start();
+    run(&demo, "reconcile checkout");
+    let screen = |line: &str| text_of(&run(&demo, line));
+
+    let list = screen("finding list --state open");
+    let number = |pattern| numbers(&list, pattern)[0];
+    let without_overdue = number("# findings are open") - number("# findings about overdue");
+    let in_overview = without_overdue - number("# other findings about");
+
+    let check = screen("check invariants");
+    assert_eq!(numbers(&check, "# open findings"), [without_overdue]);
+    let overview = screen("overview");
+    assert_eq!(numbers(&overview, "# other findings"), [in_overview]);
 }
 
 #[suite::test]

@@ -65,16 +65,16 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.press("/nothing is queued\r", "c repair 5");
     screen.use_offer("c repair 5");
     screen.confirm("they have no messages left");
-    screen.press("/\r", "Consistency checks");
+    screen.press("/\r", "Invariants");
 
     // The others wait for messages on hold, so they are postponed.
     screen.expect_number("Stuck sagas", None);
 
-    screen.select_problem("Consistency checks");
+    screen.select_problem("Invariants");
     screen.use_offer("r check now");
     screen.expect_screen("Esc close");
     screen.press("\r", "q quit");
-    screen.expect_number("Consistency checks", None);
+    screen.expect_number("Invariants", None);
 
     // The first four findings are those of the postponed sagas.
     for (last, left) in [("6 of 6", Some(5)), ("5 of 5", None)] {

@@ -351,13 +351,13 @@ fn unchecked_invariants(vitals: &ServiceVitals) -> Option<Problem> {
     let problem = Problem::new(
         ProblemId::UncheckedInvariants,
         ProblemStanding::Unknown,
-        "Consistency checks",
+        "Invariants",
         &gaps.next()?,
     );
 
     let mut explanation: Vec<String> = gaps.map(|gap| capitalize(&gap) + ".").collect();
     explanation
-        .push("Data can be inconsistent without anyone knowing until they have run.".to_owned());
+        .push("Data can be inconsistent without anyone knowing until they are checked.".to_owned());
     Some(Problem {
         figure: match vitals.invariant_gaps.unchecked_count() {
             0 => ProblemFigure::None,
