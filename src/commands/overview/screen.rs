@@ -119,8 +119,13 @@ fn draw_verdict(service: &ServiceVitals, is_all_known: bool) -> Screen {
         let command =
             SuggestedCommand::new(&critical.command).for_service(service.service.as_str());
         let text = format!("{} is still critical", command!("check"));
+        let acknowledge = command!("check --ack {} --until +12h", critical.name);
+        let acknowledge = acknowledge.for_service(service.service.as_str());
+        let way_out = has_postponed
+            .then(|| format!("If that can wait for the postponed work, run {acknowledge}."));
         let entry = Entry::marked(Mark::Critical, text)
-            .details([Text::muted(as_sentence(&critical.message))]);
+            .details([Text::muted(as_sentence(&critical.message))])
+            .details(way_out.map(Text::muted));
         screen.entries([entry.command(&command)]);
     } else if !is_all_known || !service.is_loaded() {
         screen.line("No problems were found, but not everything was checked.");

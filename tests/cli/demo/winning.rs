@@ -111,20 +111,23 @@ impl Player {
         panic!("`{first}` is a dead end:\n{}", self.transcript);
     }
 
-    /// Deals with the first problem of the overview until only the refunds are left, which wait for
-    /// a fix of the service.
+    /// Deals with the first problem of the overview until none is left.
     fn play(&mut self) {
         const MAX_DECISIONS: usize = 50;
 
         let mut decision = String::new();
         for _ in 0..MAX_DECISIONS {
             let overview = self.look("overview").stdout;
-            let problems = overview.split(['●', '▲']).skip(1);
-            let mut open = problems.filter(|problem| !problem.contains("owed refunds"));
-            let Some(problem) = open.next() else {
-                assert!(overview.contains("● 2 compensations failed"), "{overview}");
+            let Some(problem) = overview.split(['●', '▲']).nth(1) else {
                 return;
             };
+
+            // Two paid orders wait for a fix of the service, which nobody can deploy in the demo.
+            if problem.contains("is still critical") {
+                let acknowledge = problem.split('`').find(|it| it.contains("--ack")).unwrap();
+                self.run(acknowledge.strip_prefix("whizbang ").unwrap());
+                continue;
+            }
 
             let mut commands = problem
                 .lines()
@@ -171,7 +174,7 @@ fn answer_to(line: &str) -> Option<&'static str> {
 }
 
 #[suite::test]
-async fn the_suggestions_leave_only_the_refunds_that_need_a_fix() {
+async fn the_suggestions_end_the_incident() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
     let mut player = Player {
@@ -202,12 +205,15 @@ async fn the_suggestions_leave_only_the_refunds_that_need_a_fix() {
 
     let acknowledged_sql =
         "SELECT count(*) FROM whizbang_operator.operations WHERE action = 'acknowledge'";
-    assert_eq!(query_count(db, acknowledged_sql).await, 0);
+    assert_eq!(query_count(db, acknowledged_sql).await, 1);
+    let unrefunded_sql = "SELECT count(*) FROM checkouts WHERE state = 'COMPENSATION_FAILED'";
+    assert_eq!(query_count(db, unrefunded_sql).await, 0);
 
     assert!(!player.transcript.contains("--max-incarnations 3\n"));
 
     // No order is cancelled that one of its messages could have finished.
-    let cut_short = "SELECT count(*) FROM whizbang_operator.repairs WHERE message_ids <> '{}'";
+    let cut_short = "SELECT count(*) FROM whizbang_operator.repairs, wh_dead_letters
+                     WHERE source_id = ANY (message_ids) AND message_type NOT LIKE '%RefundPayment%'";
     assert_eq!(query_count(db, cut_short).await, 0);
 
     // Nothing offers to undo the replay that has run.
