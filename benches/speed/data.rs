@@ -166,7 +166,7 @@ impl Bench {
                 "migrations/whizbang/44_indexes.sql",
                 "tests/fixtures/era_d.sql",
             ],
-            "s" => &["tests/fixtures/era_s.sql"],
+            "s" => &["src/demo/sql/era_s.sql"],
             _ => &[],
         };
         for file in additions {

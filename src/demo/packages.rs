@@ -225,6 +225,10 @@ fn find_or_install_with<T>(
     })
 }
 
+/// What people without root can do about missing server programs.
+pub const ANY_SERVER_HINT: &str =
+    "or put any PostgreSQL 14 or later on PATH, such as the one from conda-forge";
+
 /// Whether [`INSTALL_VARIABLE`] allows every installation.
 pub fn is_preapproved() -> bool {
     env::var_os(INSTALL_VARIABLE).is_some_and(|value| value == "1")

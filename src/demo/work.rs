@@ -31,8 +31,13 @@ const PASSING_ERRORS: [&str; 8] = [
     "without a reported outcome",
 ];
 
-/// The generation that `sql/03_service.sql` gives the service.
-const GENERATION: &str = "whizbang/0.4630.0+8c1f2e7";
+/// Reads the generation that `sql/03_service.sql` has given the service. It differs in the demos of
+/// earlier releases.
+const READ_GENERATION: &str = "SELECT format('whizbang/%s+8c1f2e7', library_version) FROM wh_schema_versions WHERE notes = 'demo'";
+
+/// A worker of this shape sends by id, as Whizbang 0.4521.0 does. It also runs on the newer schema of
+/// earlier demos.
+const WORKER_SHAPE: SchemaShape = SchemaShape::E;
 
 /// How many rows an instance claims at a time. It finishes its batch before it stops.
 const BATCH_SIZE: i32 = 500;
@@ -181,14 +186,15 @@ async fn connect_workers(database: &DemoDatabase) -> Result<Vec<Worker>> {
         .await
         .map_err(worker_error)?;
 
+    let generation: String = sqlx::query_scalar(READ_GENERATION)
+        .fetch_one(&mut connection)
+        .await
+        .map_err(worker_error)?;
+
     let mut workers = Vec::new();
     for instance in instance_ids {
-        let mut worker = Worker::new(
-            connect(database).await?,
-            instance,
-            SchemaShape::NEWEST,
-            GENERATION,
-        );
+        let connection = connect(database).await?;
+        let mut worker = Worker::new(connection, instance, WORKER_SHAPE, &generation);
         worker.lease = LEASE;
         worker.batch_size = BATCH_SIZE;
         worker.run_length = BATCH_SIZE;

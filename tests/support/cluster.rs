@@ -206,6 +206,9 @@ pub fn require_postgres() {
 
     CHECKED.get_or_init(|| {
         if let Err(error) = find_or_install(&[Package::Server], Binaries::search) {
+            let error = error
+                .hint(packages::ANY_SERVER_HINT)
+                .hint("or set TEST_DATABASE_URL to a superuser's URL of a scratch server");
             // Bypass the harness's output capture.
             let _ = writeln!(std::io::stderr(), "\n{error}; {}", error.hints().join("; "));
             std::process::exit(1);

@@ -196,7 +196,10 @@ async fn create_era_schema(connection: &mut PgConnection, era: Era) {
         .await
         .unwrap();
 
-    let era_fixture = repo_path("tests/fixtures").join(format!("era_{}.sql", era.letter()));
+    let era_fixture = match era {
+        Era::S => repo_path("src/demo/sql/era_s.sql"),
+        _ => repo_path("tests/fixtures").join(format!("era_{}.sql", era.letter())),
+    };
     if era_fixture.exists() {
         execute(connection, &format!("SET search_path = {SCHEMA}, public")).await;
         execute_file(connection, &era_fixture).await;

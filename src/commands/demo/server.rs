@@ -77,7 +77,13 @@ fn ensure_installed(console: &mut Console) -> Result<()> {
         Ok(preapproved || confirm("Install it now?")?)
     };
 
-    packages::find_or_install(&[Package::Server], Binaries::search, confirm_install).map(drop)
+    let found = packages::find_or_install(&[Package::Server], Binaries::search, confirm_install);
+    found.map(drop).map_err(|error| {
+        let into = command!("demo --into URL");
+        error.hint(packages::ANY_SERVER_HINT).hint(format!(
+            "or load the demo into an empty database with {into}"
+        ))
+    })
 }
 
 fn server_spec(dir: &Path) -> ServerSpec {

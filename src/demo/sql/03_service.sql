@@ -5,10 +5,10 @@ UPDATE wh_service_config
 SET service_id = pg_temp.id_at('2026-01-12 09:00+00', 'service'), service_name = 'orders';
 
 INSERT INTO wh_schema_versions (library_version, application_version, notes)
-VALUES ('0.4630.0', 'Shop.Orders/1.42.0', 'demo');
+VALUES ('0.4521.0', 'Shop.Orders/1.42.0', 'demo');
 
 -- The service has the default generation, which is the version of the library.
-CREATE FUNCTION pg_temp.generation() RETURNS text LANGUAGE sql IMMUTABLE AS $$ SELECT 'whizbang/0.4630.0+8c1f2e7' $$;
+CREATE FUNCTION pg_temp.generation() RETURNS text LANGUAGE sql IMMUTABLE AS $$ SELECT 'whizbang/0.4521.0+8c1f2e7' $$;
 
 -- heartbeats.sql renews the heartbeats from now on.
 CREATE TEMP TABLE instance ON COMMIT DROP AS

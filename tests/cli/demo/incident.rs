@@ -106,7 +106,7 @@ async fn the_incident_is_realistic() {
 
     let halves_sql =
         "SELECT count(*) FROM wh_inbox FULL JOIN wh_inbox_state AS s USING (message_id)
-                  WHERE arrival_position IS NULL OR s.status IS NULL";
+                  WHERE event_data IS NULL OR s.status IS NULL";
     assert_eq!(query_count(db, halves_sql).await, 0);
 
     let other_sql = "SELECT count(*) FROM (

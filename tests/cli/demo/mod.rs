@@ -132,4 +132,16 @@ fn without_server_programs_it_says_what_to_install() {
         "{}",
         output.stderr
     );
+    output.assert_stderr_contains("--into URL");
+}
+
+#[suite::test]
+fn the_demo_runs_on_the_schema_of_a_release() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+
+    let doctor = demo.run_on_profile(&["doctor", "--wide"]);
+    doctor.assert_stdout_contains("like that of Whizbang 0.4521.0");
+    let generations = demo.run_on_profile(&["dlq", "histogram", "--by", "generation"]);
+    generations.assert_stdout_contains("whizbang/0.4521.0");
 }
