@@ -203,12 +203,16 @@ async fn a_missing_permission_gets_only_its_own_remedy(db: TestDatabase) {
     };
     let explain = format!("stream blocked {id}");
     let screens = ["overview", "stream blocked", &explain];
-    screens.into_iter().for_each(expect_only_permission);
+    for screen in screens {
+        expect_only_permission(screen);
+    }
     expect_only_permission("poison list --min-attempts 0");
     expect_only_permission(&format!("replay {letter} --dry-run"));
 
     confirm(&db, first_command(&run(&db, "overview")));
-    screens.into_iter().for_each(expect_only_permission);
+    for screen in screens {
+        expect_only_permission(screen);
+    }
     expect_only_permission(&format!("unpark {id} --dry-run"));
 }
 
