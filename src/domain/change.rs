@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::tables::WorkTable;
+use super::recorded::{Recorded, StoredName};
+use super::tables::{ItemTable, WorkTable};
 use crate::base::sentences::Sentences;
 use crate::domain::effect::{self, Effect};
 use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
@@ -230,11 +231,20 @@ impl ChangeAction {
     }
 }
 
+impl StoredName for ChangeAction {
+    fn stored_name(self) -> &'static str {
+        self.name()
+    }
+
+    fn from_stored_name(name: &str) -> Option<Self> {
+        name.parse().ok()
+    }
+}
+
 /// The row that an item of a change refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ItemTarget {
-    /// `outbox`, `inbox`, `perspective`, `broker`, or the stored text if it is none of these.
-    pub source_table: String,
+    pub source_table: Recorded<ItemTable>,
     /// The message id, or `event_work_id` for a projection item.
     pub message_id: Uuid,
     /// Set if the item is a dead letter.
@@ -250,7 +260,7 @@ impl ItemTarget {
         }
 
         let mut tables = WorkTable::ALL.into_iter();
-        let table = tables.find(|table| table.name() == self.source_table)?;
+        let table = tables.find(|table| self.source_table.is(*table))?;
         Some(ItemRow {
             table: Some(table),
             id: self.message_id,
@@ -387,7 +397,7 @@ impl<F> PlannedItem<F> {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum ItemResult {
     Done,
@@ -403,6 +413,16 @@ impl ItemResult {
     /// The name used in the audit log and in JSON.
     pub fn name(self) -> &'static str {
         self.into()
+    }
+}
+
+impl StoredName for ItemResult {
+    fn stored_name(self) -> &'static str {
+        self.name()
+    }
+
+    fn from_stored_name(name: &str) -> Option<Self> {
+        name.parse().ok()
     }
 }
 

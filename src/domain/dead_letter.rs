@@ -7,6 +7,7 @@ use super::failure_reason::FailureReason;
 use super::status::{Disposition, RecoveryStatus};
 use super::tables::{SourceTable, WorkTable};
 use crate::base::instant::Instant;
+use crate::domain::recorded::Recorded;
 
 /// The generation of a promoted message if nothing shows that of the service.
 pub const PLACEHOLDER_GENERATION: &str = "unknown";
@@ -28,7 +29,7 @@ pub struct DeadLetter {
     /// Usually a UUIDv7, but random if its stream refused the event (facts §1.9).
     pub dead_letter_id: Uuid,
     /// The text as stored, usually `wh_outbox`, `wh_inbox`, `wh_perspective_events` or `broker`.
-    pub source_table: String,
+    pub source_table: Recorded<SourceTable>,
     /// The message id, or `event_work_id` for a projection item.
     pub source_id: Uuid,
     pub stream_id: Option<Uuid>,
@@ -80,8 +81,8 @@ pub struct RecoveryRules {
 impl RecoveryRules {
     /// Whether the recovery sends the messages of this source table without their tenant, and with
     /// an envelope type that receivers can't read (facts §3.6).
-    pub fn damages(self, source_table: &str) -> bool {
-        !self.follows_message && source_table == WorkTable::Outbox.wh_name()
+    pub fn damages(self, source_table: &Recorded<SourceTable>) -> bool {
+        !self.follows_message && source_table.is(WorkTable::Outbox)
     }
 }
 
@@ -126,7 +127,7 @@ impl DeadLetter {
                 | FailureReason::RECEPTOR_DENIED
                 | FailureReason::RECEPTOR_QUARANTINED
         );
-        let source = SourceTable::from_wh_name(&self.source_table);
+        let source = self.source_table.known();
         is_refusal && source == Some(SourceTable::Inbox) && self.attempts > 0
     }
 

@@ -48,7 +48,7 @@ impl DeadLetter {
     /// Whether it shows that its service has no generation of its own. An import can have the
     /// default in any service (facts §15.5).
     pub fn shows_default_generation(&self) -> bool {
-        let is_import = SourceTable::from_wh_name(&self.source_table) == Some(SourceTable::Broker);
+        let is_import = self.source_table.is(SourceTable::Broker);
         !is_import && is_build(&self.generation) && is_default_generation(&self.generation)
     }
 

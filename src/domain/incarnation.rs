@@ -6,7 +6,6 @@ use uuid::Uuid;
 use super::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
 use super::postponement::Postponement;
 use super::recovery_policy::{SCAN_INTERVAL, next_step};
-use super::tables::SourceTable;
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_clause;
@@ -93,7 +92,7 @@ impl DeadLetter {
                     .to_owned()
             }
             NextRecovery::Service(_) => self.describe_policy(),
-            NextRecovery::Unknown if SourceTable::from_wh_name(&self.source_table).is_none() => {
+            NextRecovery::Unknown if self.source_table.known().is_none() => {
                 format!(
                     "unknown: whizbang doesn't recognize the source table '{}'; if the service \
                      doesn't either, the dead letter stays in the recovering state",

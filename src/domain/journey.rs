@@ -6,7 +6,7 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::incarnation::Incarnation;
-use super::tables::WorkTable;
+use super::tables::{SourceTable, WorkTable};
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
 use crate::domain::error_text::headline;
@@ -262,7 +262,7 @@ impl ServiceVisit<'_> {
 
     /// When the message was first dead-lettered from `table`. Shared dead letters do not name their
     /// service, so they do not count.
-    fn first_dead_lettered_from(&self, table: &str) -> Option<Instant> {
+    fn first_dead_lettered_from(&self, table: SourceTable) -> Option<Instant> {
         if !self.owns_dead_letters() {
             return None;
         }
@@ -271,7 +271,7 @@ impl ServiceVisit<'_> {
             .dead_letters
             .iter()
             .map(|row| &row.letter)
-            .filter(|letter| letter.source_id == self.id && letter.source_table == table)
+            .filter(|letter| letter.source_id == self.id && letter.source_table.is(table))
             .map(|letter| letter.dead_lettered_at)
             .min()
     }
@@ -294,8 +294,8 @@ impl ServiceVisit<'_> {
     fn arrived_by(&self) -> Option<Instant> {
         earliest([
             self.received_at(),
-            self.first_dead_lettered_from("wh_inbox"),
-            self.first_dead_lettered_from("broker"),
+            self.first_dead_lettered_from(SourceTable::Inbox),
+            self.first_dead_lettered_from(SourceTable::Broker),
         ])
     }
 
@@ -303,7 +303,7 @@ impl ServiceVisit<'_> {
     fn queued_by(&self) -> Option<Instant> {
         earliest([
             self.row(WorkTable::Outbox).map(|row| row.created_at),
-            self.first_dead_lettered_from("wh_outbox"),
+            self.first_dead_lettered_from(SourceTable::Outbox),
         ])
     }
 
@@ -327,7 +327,7 @@ impl ServiceVisit<'_> {
             return None;
         }
 
-        if self.first_dead_lettered_from("wh_outbox") == Some(first_seen_at) {
+        if self.first_dead_lettered_from(SourceTable::Outbox) == Some(first_seen_at) {
             // A dead letter does not record when its work row was created.
             return Some(self.step(JourneyStage::Made, first_seen_at).without_time());
         }
@@ -363,7 +363,7 @@ impl ServiceVisit<'_> {
     fn receipt_step(&self) -> Option<JourneyStep> {
         let first_seen_at = earliest([
             self.received_at(),
-            self.first_dead_lettered_from("wh_inbox"),
+            self.first_dead_lettered_from(SourceTable::Inbox),
         ])?;
 
         Some(JourneyStep {
@@ -418,7 +418,7 @@ impl ServiceVisit<'_> {
             let queue = letter
                 .perspective_name
                 .as_deref()
-                .unwrap_or(letter.source_table.trim_start_matches("wh_"));
+                .unwrap_or(letter.source_table.as_str().trim_start_matches("wh_"));
             let detail = format!("{queue}: {}", summarize_error(letter.error_text.as_deref()));
             steps.push(
                 step(JourneyStage::Died, letter.dead_lettered_at)

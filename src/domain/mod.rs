@@ -44,6 +44,7 @@ pub mod outcome;
 pub mod overtaking;
 pub mod partitions;
 pub mod postponement;
+pub mod recorded;
 pub mod recovery_policy;
 pub mod redact;
 pub mod rejection;

@@ -5,6 +5,8 @@ use std::fmt;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
+use super::recorded::{Recorded, StoredName};
+
 /// A table of work rows.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, Deserialize, Serialize,
@@ -45,14 +47,21 @@ impl WorkTable {
         }
     }
 
+    /// The name for people.
+    pub const fn queue_name(self) -> &'static str {
+        match self {
+            Self::Perspective => "projection",
+            _ => self.name(),
+        }
+    }
+
     /// The inverse of [`WorkTable::wh_name`].
     pub fn from_wh_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|table| table.wh_name() == name)
     }
 }
 
-/// Where a dead letter came from: the text of `source_table` (facts §1.9). A newer service may
-/// store a text that is not among these; keep such a text beside this type.
+/// Where a dead letter came from: the text of `source_table` (facts §1.9).
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, Deserialize, Serialize,
 )]
@@ -88,11 +97,6 @@ impl SourceTable {
             Some(table) => table.wh_name(),
             None => "broker",
         }
-    }
-
-    /// The inverse of [`SourceTable::wh_name`]; `None` for a text unknown here.
-    pub fn from_wh_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|table| table.wh_name() == name)
     }
 
     /// The work table that the message was taken from; `None` for the broker.
@@ -137,10 +141,65 @@ impl fmt::Display for SourceTable {
     }
 }
 
-/// The short name of a source table, or the stored text if it is unknown.
-pub fn short_table_name(source_table: &str) -> String {
-    SourceTable::from_wh_name(source_table)
-        .map_or_else(|| source_table.to_owned(), |table| table.name().to_owned())
+impl StoredName for SourceTable {
+    fn stored_name(self) -> &'static str {
+        self.wh_name()
+    }
+
+    fn from_stored_name(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|table| table.wh_name() == name)
+    }
+}
+
+impl Recorded<SourceTable> {
+    /// The short name, or the stored text if it is unknown.
+    pub fn short_name(&self) -> &str {
+        self.known().map_or(self.as_str(), |table| table.name())
+    }
+
+    pub fn work_table(&self) -> Option<WorkTable> {
+        self.known()?.work_table()
+    }
+
+    /// The name for people.
+    pub fn queue_name(&self) -> &str {
+        let table = self.work_table();
+        table.map_or(self.short_name(), |table| table.queue_name())
+    }
+
+    pub fn to_item_table(&self) -> Recorded<ItemTable> {
+        Recorded::decode(self.short_name())
+    }
+}
+
+/// Where an item of an operation is. The audit log stores the short name of a table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum ItemTable {
+    Source(SourceTable),
+    Finding,
+    Stream,
+}
+
+impl From<WorkTable> for ItemTable {
+    fn from(table: WorkTable) -> Self {
+        Self::Source(table.into())
+    }
+}
+
+impl StoredName for ItemTable {
+    fn stored_name(self) -> &'static str {
+        match self {
+            Self::Source(table) => table.name(),
+            Self::Finding => "finding",
+            Self::Stream => "stream",
+        }
+    }
+
+    fn from_stored_name(name: &str) -> Option<Self> {
+        let sources = SourceTable::ALL.into_iter().map(Self::Source);
+        let mut tables = sources.chain([Self::Finding, Self::Stream]);
+        tables.find(|table| table.stored_name() == name)
+    }
 }
 
 #[cfg(test)]
@@ -156,7 +215,7 @@ mod tests {
                 serde_json::to_string(&table).unwrap(),
                 format!("\"{table}\"")
             );
-            assert_eq!(SourceTable::from_wh_name(table.wh_name()), Some(table));
+            assert_eq!(Recorded::decode(table.wh_name()).known(), Some(table));
         }
 
         for table in WorkTable::ALL {
@@ -172,9 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn other_texts_are_unknown() {
-        assert_eq!(SourceTable::from_wh_name("wh_archive"), None);
-        assert_eq!(SourceTable::from_wh_name("outbox"), None);
+    fn the_broker_is_not_a_work_table() {
         assert!(WorkTable::from_str("broker", false).is_err());
     }
 

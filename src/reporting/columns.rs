@@ -2,7 +2,6 @@
 
 use crate::base::instant::Instant;
 use crate::domain::dead_letter_state::DeadLetterState;
-use crate::domain::tables::{WorkTable, short_table_name};
 use crate::output::format::{Cell, Column, TimedStatus, Tone};
 
 /// The message type, or the name of a projection.
@@ -22,14 +21,6 @@ pub fn decision_count_cell(count: i64) -> Cell {
         Tone::Muted
     };
     Cell::from(count).toned(tone)
-}
-
-/// The name of a queue for people, given the name of its table.
-pub fn queue_name(source_table: &str) -> String {
-    match WorkTable::from_wh_name(source_table) {
-        Some(WorkTable::Perspective) => "projection".to_owned(),
-        _ => short_table_name(source_table),
-    }
 }
 
 /// The state of a dead letter, such as `needs a decision` or `retry in 57m`.

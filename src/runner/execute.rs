@@ -279,7 +279,7 @@ async fn report_recorded(
 ) -> Result<Conclusion> {
     let tally = operation.tally();
     report::report_recorded(context, id, &operation.action, tally).await?;
-    if let Some(action) = operation.action() {
+    if let Some(action) = operation.action.known() {
         print_follow_up(context.console, action, id, tally);
     }
 
@@ -289,7 +289,10 @@ async fn report_recorded(
         }
         _ if operation.is_open() && invocation.has(Flag::PlanOnly) => ExitStatus::Ok,
         _ if operation.awaits => {
-            return Err(approver::awaiting_approval_error(id, &operation.action));
+            return Err(approver::awaiting_approval_error(
+                id,
+                operation.action.as_str(),
+            ));
         }
         _ if operation.is_open() => {
             let message = "the plan is approved, but not applied yet";

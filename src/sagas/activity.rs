@@ -246,5 +246,5 @@ impl MessageDetails {
 }
 
 pub(super) fn is_of_projection(letter: &DeadLetter) -> bool {
-    SourceTable::from_wh_name(&letter.source_table) == Some(SourceTable::Perspective)
+    letter.source_table.is(SourceTable::Perspective)
 }

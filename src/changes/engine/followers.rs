@@ -31,7 +31,7 @@ pub(super) async fn settle(tx: &mut AuditedTx<'_>, outcomes: &mut [ItemOutcome])
             if let Some(target) = &outcome.target
                 && let Some(stream) = target.stream_id
                 && outcome.result == ItemResult::Done
-                && target.source_table == table.name()
+                && target.source_table.is(table)
             {
                 first_outcomes.entry(stream).or_insert(outcome);
             }

@@ -318,7 +318,7 @@ fn identify_message<'s, F>(
     source: MessageSource<'s>,
 ) -> Option<MessageIdentity<'s>> {
     let target = item.target.as_ref()?;
-    if target.source_table == WorkTable::Perspective.name() {
+    if target.source_table.is(WorkTable::Perspective) {
         return None;
     }
 

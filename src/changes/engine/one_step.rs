@@ -93,7 +93,7 @@ impl OneStepChange {
         operation: &OperationProgress,
         flags: &ChangeArgs,
     ) -> Result<Self> {
-        let action = operation.action().ok_or_else(|| {
+        let action = operation.action.known().ok_or_else(|| {
             Error::schema(format!(
                 "this version of whizbang doesn't support the action '{}'",
                 operation.action
@@ -426,7 +426,7 @@ impl OneStepChange {
                     ("judged".to_owned(), forecast.checked_count.into()),
                     ("ready".to_owned(), forecast.ready_count.into()),
                 ]);
-                report::report_recorded_with(context, id, action.name(), *tally, fields).await?;
+                report::report_recorded_with(context, id, &action.into(), *tally, fields).await?;
                 PreviewCounts::ready(ready).into()
             }
         };

@@ -252,7 +252,7 @@ impl ChangeRun<'_> {
                 ..ItemTally::default()
             };
             let operation = self.spec.operation_id;
-            return report::report_recorded(context, operation, self.action().name(), tally).await;
+            return report::report_recorded(context, operation, &self.action().into(), tally).await;
         };
 
         let outcome = |id: &Uuid| {

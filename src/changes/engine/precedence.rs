@@ -99,6 +99,7 @@ mod tests {
     use super::*;
     use crate::domain::change::ItemTarget;
     use crate::domain::objection::ObjectionCode;
+    use crate::domain::recorded::Recorded;
 
     fn item(number: u128, waits_for: Option<u128>) -> PlannedItem<()> {
         let id = Uuid::from_u128(number);
@@ -110,7 +111,7 @@ mod tests {
         PlannedItem {
             requested_id: id,
             target: Some(ItemTarget {
-                source_table: String::new(),
+                source_table: Recorded::Unknown(String::new()),
                 message_id: id,
                 dead_letter_id: Some(id),
                 stream_id: None,

@@ -8,6 +8,7 @@ use crate::base::ids::IdSpace;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::objection::ObjectionCode;
+use crate::domain::recorded::Recorded;
 use crate::invocation::suggest::command;
 use crate::output::format::NextStep;
 use crate::output::terminal::Console;
@@ -41,7 +42,7 @@ impl Subtotals {
 /// Formats the totals as a sentence. Counts of zero are left out, except for the done items of a
 /// real run.
 pub(super) fn format_totals(
-    action: &str,
+    action: &Recorded<ChangeAction>,
     tally: ItemTally,
     subtotals: Subtotals,
     stage: ReportStage,

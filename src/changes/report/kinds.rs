@@ -40,7 +40,7 @@ const ITEM_COLUMNS: &[Field<ChangeItemRow>] = &[
         .with_cell(|item| item.action.name().into()),
     Column::new("table", "outbox, inbox, perspective or broker").with_cell(|item| {
         item.target()
-            .map(|target| target.source_table.clone())
+            .map(|target| target.source_table.as_str())
             .into()
     }),
     Column::new(
@@ -213,7 +213,7 @@ pub static RESULTS: ReportKind<ResultRow> = ReportKind {
             .wide_only()
             .with_cell(|row| row.operation.into()),
         Column::new("result", "done, skipped, failed or pending")
-            .with_cell(|row| row.group.result.clone().into()),
+            .with_cell(|row| row.group.result.as_str().into()),
         Column::new("code", "stable code for why the items were not changed")
             .with_cell(|row| row.group.code.clone().into()),
         Column::new("count", "number of items")

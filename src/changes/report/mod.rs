@@ -13,6 +13,7 @@ pub mod summary;
 pub mod totals;
 pub mod wording;
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
@@ -35,6 +36,7 @@ use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::effect::{self, Effect, EffectKind};
 use crate::domain::objection::ObjectionCode;
 use crate::domain::objection::{Warning, WarningKind};
+use crate::domain::recorded::Recorded;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
@@ -275,7 +277,7 @@ impl<'a> ItemReport<'a> {
             let codes = outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1));
             let subtotals = Subtotals::from_codes(codes);
             console.note(&format_totals(
-                self.action.name(),
+                &self.action.into(),
                 reported.tally(),
                 subtotals,
                 self.stage,
@@ -423,7 +425,7 @@ pub(super) fn report_run(
     let write_result = print_groups(
         context,
         operation,
-        action.name(),
+        &action.into(),
         groups,
         stored_tally,
         Some(remarks),
@@ -462,7 +464,7 @@ pub(super) fn report_run(
 pub async fn report_recorded(
     context: &mut Context<'_>,
     operation: Uuid,
-    action: &str,
+    action: &Recorded<ChangeAction>,
     tally: ItemTally,
 ) -> Result<()> {
     report_recorded_with(context, operation, action, tally, Summary::new()).await
@@ -472,7 +474,7 @@ pub async fn report_recorded(
 pub async fn report_recorded_with(
     context: &mut Context<'_>,
     operation: Uuid,
-    action: &str,
+    action: &Recorded<ChangeAction>,
     tally: ItemTally,
     more_fields: Summary,
 ) -> Result<()> {
@@ -492,9 +494,9 @@ pub async fn report_recorded_with(
 }
 
 /// Counts the items of a recorded operation that were not changed, with the reasons.
-pub fn draw_unchanged(action: &str, groups: &[ResultGroup]) -> Screen {
+pub fn draw_unchanged(action: &Recorded<ChangeAction>, groups: &[ResultGroup]) -> Screen {
     let mut groups = groups.to_vec();
-    groups.retain(|group| group.result != ItemResult::Done.name());
+    groups.retain(|group| !group.result.is(ItemResult::Done));
     if groups.is_empty() {
         return Screen::default();
     }
@@ -506,7 +508,7 @@ pub fn draw_unchanged(action: &str, groups: &[ResultGroup]) -> Screen {
 fn print_groups(
     context: &mut Context<'_>,
     operation: Option<Uuid>,
-    action: &str,
+    action: &Recorded<ChangeAction>,
     mut groups: Vec<ResultGroup>,
     stored_tally: ItemTally,
     remarks: Option<&RunRemarks>,
@@ -549,7 +551,7 @@ fn count_handed_over_as_pending(groups: &mut [ResultGroup], tally: ItemTally) ->
     let mut handed_over = 0;
     for group in groups {
         if group.code.as_deref() == Some(HANDED_OVER) {
-            group.result = ItemResult::Pending.name().to_owned();
+            group.result = ItemResult::Pending.into();
             handed_over += group.count.unsigned_abs();
         }
     }
@@ -594,7 +596,7 @@ fn group_outcomes(outcomes: &[ItemOutcome]) -> Vec<ResultGroup> {
         let message = outcome.message();
         let group = by_key.entry((result, &outcome.code));
         let group = group.or_insert_with(|| ResultGroup {
-            result: result.to_owned(),
+            result: outcome.result.into(),
             code: outcome.code.clone(),
             count: 0,
             message: Some(message.clone()),
@@ -605,14 +607,14 @@ fn group_outcomes(outcomes: &[ItemOutcome]) -> Vec<ResultGroup> {
     }
 
     let mut groups = Vec::from_iter(by_key.into_values());
-    groups.sort_by(|a, b| a.result.cmp(&b.result).then(b.count.cmp(&a.count)));
+    groups.sort_by_key(|group| (group.result.to_string(), Reverse(group.count)));
     groups
 }
 
 fn emit_groups(
     context: &mut Context<'_>,
     operation: Option<Uuid>,
-    action: &str,
+    action: &Recorded<ChangeAction>,
     mut groups: Vec<ResultGroup>,
     tally: ItemTally,
     warnings: Option<&ItemSummary>,
@@ -630,7 +632,7 @@ fn emit_groups(
 
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(operation));
-    summary.insert("action".to_owned(), json!(action));
+    summary.insert("action".to_owned(), json!(action.as_str()));
     for (key, value) in tally.summary_fields() {
         summary.insert(key.to_owned(), value);
     }

@@ -56,7 +56,11 @@ pub(super) fn draw_for_many(preview: &Preview, layout: &Layout) -> Screen {
         "will be requeued, but the service may reorder them"
     } else if preview.has_late_types {
         "are in order, or of types that may arrive late"
-    } else if !preview.ready_tables.contains(WorkTable::Outbox.name()) {
+    } else if !preview
+        .ready_tables
+        .iter()
+        .any(|table| table.is(WorkTable::Outbox))
+    {
         "will run in order"
     } else if preview.ready_tables.len() == 1 {
         // A receiver can reorder a burst (facts §18.10).

@@ -28,19 +28,15 @@ enum ResultSection {
 impl ResultSection {
     const ALL: &[Self] = <Self as strum::VariantArray>::VARIANTS;
 
-    fn of(result: &str, code: Option<&str>) -> Self {
-        match code {
-            Some(HANDED_OVER) => Self::HandedOver,
-            Some(code)
-                if code == ObjectionCode::NotFound.name()
-                    && result == ItemResult::Failed.name() =>
-            {
-                Self::NotFound
-            }
-            _ if result == ItemResult::Done.name() => Self::Done,
-            _ if result == ItemResult::Pending.name() => Self::Pending,
-            _ if result == ItemResult::Skipped.name() => Self::Skipped,
-            _ => Self::Failed,
+    fn of(result: Option<ItemResult>, code: Option<&str>) -> Self {
+        let is_missing = code == Some(ObjectionCode::NotFound.name());
+        match result {
+            _ if code == Some(HANDED_OVER) => Self::HandedOver,
+            Some(ItemResult::Failed) if is_missing => Self::NotFound,
+            Some(ItemResult::Done) => Self::Done,
+            Some(ItemResult::Pending) => Self::Pending,
+            Some(ItemResult::Skipped) => Self::Skipped,
+            Some(ItemResult::Failed) | None => Self::Failed,
         }
     }
 
@@ -75,7 +71,7 @@ pub(super) fn draw_items(
     for &section in ResultSection::ALL {
         let items: Vec<&ItemOutcome> = outcomes
             .iter()
-            .filter(|item| ResultSection::of(item.result.name(), item.code.as_deref()) == section)
+            .filter(|item| ResultSection::of(Some(item.result), item.code.as_deref()) == section)
             .collect();
 
         match items[..] {
@@ -137,7 +133,7 @@ pub(super) fn draw_groups(
 ) -> Screen {
     let groups_in = |section| {
         let is_in = move |group: &&ResultGroup| {
-            ResultSection::of(&group.result, group.code.as_deref()) == section
+            ResultSection::of(group.result.known(), group.code.as_deref()) == section
         };
         groups.iter().filter(is_in)
     };

@@ -27,7 +27,7 @@ pub fn groups_from_totals(tally: ItemTally, handed_over_count: u64) -> Vec<Resul
     let groups = counts.into_iter().filter(|(.., count)| *count > 0);
     groups
         .map(|(result, code, count)| ResultGroup {
-            result: result.name().to_owned(),
+            result: result.into(),
             code: code.map(str::to_owned),
             count: count.cast_signed(),
             message: None,

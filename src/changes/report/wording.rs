@@ -2,6 +2,7 @@
 
 use crate::base::text::counted;
 use crate::domain::change::{ChangeAction, ItemOutcome};
+use crate::domain::recorded::Recorded;
 
 /// The parts of a sentence such as "Move 3 messages to the dead letters".
 #[derive(Clone, Copy, Debug)]
@@ -32,9 +33,9 @@ impl ActionWording {
         Self::new("Confirm the repair of", "Confirmed the repair of", SAGA).labelled("confirmed");
 
     /// The wording for an action in the audit log, which may be from a newer version.
-    pub fn of_recorded(action: &str) -> Self {
+    pub fn of_recorded(action: &Recorded<ChangeAction>) -> Self {
         let unknown = Self::new("Change", "Changed", "item");
-        action.parse().map_or(unknown, Self::of)
+        action.known().map_or(unknown, Self::of)
     }
 
     const fn new(imperative: &'static str, past: &'static str, noun: &'static str) -> Self {

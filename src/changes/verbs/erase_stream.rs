@@ -9,6 +9,7 @@ use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::tables::ItemTable;
 use crate::error::Result;
 use crate::store::operator::erasure::{self, StreamLeftovers};
 use crate::store::service::writes::purges;
@@ -104,7 +105,7 @@ fn plan_stream(
     let mut item = PlannedItem {
         requested_id: stream,
         target: Some(ItemTarget {
-            source_table: "stream".to_owned(),
+            source_table: ItemTable::Stream.into(),
             message_id: stream,
             dead_letter_id: None,
             stream_id: Some(stream),

@@ -11,6 +11,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::finding::InvariantFinding;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::tables::ItemTable;
 use crate::error::Result;
 use crate::store::operator::findings;
 use crate::store::{AuditedTx, ReadTx};
@@ -93,7 +94,7 @@ impl ResolveFindingVerb {
         PlannedItem {
             requested_id: id,
             target: Some(ItemTarget {
-                source_table: "finding".to_owned(),
+                source_table: ItemTable::Finding.into(),
                 message_id: finding.finding_id,
                 dead_letter_id: None,
                 stream_id: None,

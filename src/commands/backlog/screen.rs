@@ -6,7 +6,6 @@ use crate::domain::histogram::future_bucket_name;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Cell, Column, Entry, Field, InService, Layout, Screen, Text, Tone};
-use crate::reporting::columns::queue_name;
 use crate::reporting::histogram::ratio;
 use crate::store::service::work_rows::backlog::WaitReason;
 use crate::store::service::work_rows::overview::{WorkCounts, WorkCountsByTable};
@@ -122,7 +121,7 @@ fn to_entry(reason: &str, count_in: impl Fn(WorkTable) -> i64) -> Option<Entry> 
     let queues: Vec<String> = counts
         .into_iter()
         .filter(|(_, count)| *count > 0)
-        .map(|(table, count)| format!("{} {count}", queue_name(table.wh_name())))
+        .map(|(table, count)| format!("{} {count}", table.queue_name()))
         .collect();
 
     (total > 0).then(|| Entry::counted(total, reason).cell(Text::muted(queues.join(", "))))

@@ -20,7 +20,6 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{
     CircuitBreaker, FailureCase, Judge, Judgement, JudgementLimits, TriedRule,
 };
-use crate::domain::tables::short_table_name;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -397,7 +396,7 @@ impl ClassifyArgs {
         let mut classified = Vec::new();
         for (location, subject) in locations.into_iter().zip(subjects) {
             let earlier_attempts = failure_history.earlier_tries(
-                subject.table,
+                &subject.table,
                 subject.message_id,
                 subject.dead_letter_id,
                 subject.case.signature,
@@ -410,7 +409,7 @@ impl ClassifyArgs {
             };
             let classification = ClassificationRow {
                 service: Some(location.service().to_owned()),
-                table: Some(short_table_name(subject.table)),
+                table: Some(subject.table.short_name().to_owned()),
                 message_id: Some(subject.message_id),
                 dead_letter_id: subject.dead_letter_id,
                 observation_count,

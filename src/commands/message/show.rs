@@ -403,7 +403,7 @@ async fn describe_lost_parks(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Resul
     if !trace
         .operations
         .iter()
-        .any(|item| item.action == ChangeAction::Park.name())
+        .any(|item| item.action.is(ChangeAction::Park))
     {
         return Ok(Vec::new());
     }

@@ -281,7 +281,7 @@ fn expose_operations(
         }
 
         let action = actions()
-            .find(|name| *name == group.action)
+            .find(|name| *name == group.action.as_str())
             .unwrap_or(OTHER_LABEL);
         *ended.entry((action, group.state.name())).or_default() += group.operations;
         let counts = [group.done, group.skipped, group.failed];

@@ -111,7 +111,7 @@ async fn cancel_runbook(
     }
 
     if !context.console.layout().shows_screen() {
-        report::report_recorded(context, id, spec.action.name(), ItemTally::default()).await?;
+        report::report_recorded(context, id, &spec.action.into(), ItemTally::default()).await?;
     }
     context.suggest(
         &command!("operation show {id}"),
@@ -141,7 +141,7 @@ async fn cancel(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Concl
             .await?;
     };
 
-    let reported = report::report_recorded(context, id, spec.action.name(), tally).await;
+    let reported = report::report_recorded(context, id, &spec.action.into(), tally).await;
     print_follow_up(context.console, spec.action, id, tally);
     if spec.action.is_repair() {
         hold::warn_about_holds(context, id).await?;

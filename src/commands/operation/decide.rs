@@ -279,7 +279,7 @@ async fn record_decision(
         screen.entries([Entry::marked(Mark::Done, sentence)]);
         context.console.show(&screen)?;
     } else {
-        report::report_recorded(context, id, spec.action.name(), operation.tally()).await?;
+        report::report_recorded(context, id, &spec.action.into(), operation.tally()).await?;
         context.console.note(&sentence);
     }
 

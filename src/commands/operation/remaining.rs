@@ -33,7 +33,7 @@ pub(super) async fn draw(
     operation: &OperationProgress,
     style: fn(ChangeAction) -> PreviewScreen,
 ) -> Option<RemainingItems> {
-    let action = operation.action()?;
+    let action = operation.action.known()?;
     if action.is_repair() {
         return Some(RemainingItems {
             screen: draw_repair(operation, context.console.layout())?,
@@ -86,7 +86,7 @@ pub(super) async fn forecast(
 ) -> Forecast {
     let has_preview =
         |action: &ChangeAction| !action.is_repair() && *action != ChangeAction::Import;
-    if let Some(action) = operation.action().filter(has_preview)
+    if let Some(action) = operation.action.known().filter(has_preview)
         && let Ok(preview) = read_preview(context, id, action, operation).await
     {
         return Forecast {

@@ -6,6 +6,7 @@ use super::describe::terms::OperationTerms;
 use super::describe::{OperationFacts, approval_line, format_when};
 use crate::base::text::counted;
 use crate::commands::saga::repair_screen;
+use crate::domain::change::ItemResult;
 use crate::error::ExitStatus;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
@@ -80,10 +81,10 @@ pub(super) fn draw_steps(steps: &[AuditedItem]) -> Screen {
             .as_ref()
             .and_then(|after| after["exit_code"].as_u64());
         let is = |status: ExitStatus| exit_code == Some(status as u64);
-        let (mark, result) = match (step.result.as_str(), exit_code) {
-            ("done", _) => (Mark::Done, "done".to_owned()),
-            ("skipped", _) => (Mark::Bullet, "skipped".to_owned()),
-            ("pending", _) => (Mark::Bullet, "not run".to_owned()),
+        let (mark, result) = match (step.result.known(), exit_code) {
+            (Some(ItemResult::Done), _) => (Mark::Done, "done".to_owned()),
+            (Some(ItemResult::Skipped), _) => (Mark::Bullet, "skipped".to_owned()),
+            (Some(ItemResult::Pending), _) => (Mark::Bullet, "not run".to_owned()),
             _ if is(ExitStatus::Interrupted) => (Mark::Failed, "interrupted".to_owned()),
             _ if is(ExitStatus::Timeout) => (Mark::Failed, "timed out".to_owned()),
             (_, Some(code)) => (Mark::Failed, format!("exit code {code}")),

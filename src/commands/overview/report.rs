@@ -5,7 +5,8 @@ use serde_json::json;
 use crate::base::instant::Instant;
 use crate::commands::stream::blocked::{SURVEY_FIELDS, survey_fields};
 use crate::domain::diagnosis::{LaneSurvey, SurveyScope, WaitCause};
-use crate::domain::tables::{WorkTable, short_table_name};
+use crate::domain::recorded::Recorded;
+use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::health::attention;
@@ -203,8 +204,11 @@ const DEAD_LETTER_COLUMNS: &[Field<StatusCount>] = &[
 const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &[
     Column::new("stream_id", "the stream; null if the row has none")
         .with_cell(|row| row.lane.stream_id().into()),
-    Column::new("table", "the work table: outbox, inbox or perspective")
-        .with_cell(|row| short_table_name(&row.lane.position.table).into()),
+    Column::new("table", "the work table: outbox, inbox or perspective").with_cell(|row| {
+        Recorded::decode(&row.lane.position.table)
+            .short_name()
+            .into()
+    }),
     Column::new(
         "perspective_name",
         "which perspective, for perspective events",

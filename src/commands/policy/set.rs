@@ -1,13 +1,14 @@
 //! `whizbang policy set`: sets the thresholds for approvals and for logging payload views.
 
 use clap::Args;
-use clap::builder::PossibleValuesParser;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use serde_json::json;
 
 use crate::base::text::counted;
 use crate::changes::OneStepChange;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
+use crate::domain::recorded::StoredName;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::input::audit_text::AuditText;
@@ -15,9 +16,9 @@ use crate::invocation::suggest::{command, quote};
 use crate::session::context::Context;
 use crate::settings::environment_name;
 use crate::store::AuditedTx;
-use crate::store::operator::approvals::{self, ApprovalRule};
+use crate::store::operator::approvals::{self, ApprovalRule, RuleAction};
 
-/// Matches every action or every environment.
+/// Matches every environment.
 const ANY: &str = "any";
 
 #[derive(Args, Clone, Debug)]
@@ -32,8 +33,8 @@ const ANY: &str = "any";
 pub struct PolicySetArgs {
     /// Action, such as `replay`; use `any` for all message changes, `reconcile` for a job's
     /// repairs, or `look` for payload views
-    #[arg(value_name = "ACTION", value_parser = PossibleValuesParser::new(actions_with_rules()))]
-    action: String,
+    #[arg(value_name = "ACTION", value_parser = action_parser())]
+    action: RuleAction,
     /// Require approval for changes to more than N items, or log views of more than N messages; 0
     /// means always
     #[arg(
@@ -53,16 +54,18 @@ pub struct PolicySetArgs {
     change: ChangeArgs,
 }
 
-/// The actions that can have a rule.
-fn actions_with_rules() -> impl Iterator<Item = &'static str> {
-    ChangeAction::ALL
+/// Accepts the actions that can have a rule.
+fn action_parser() -> impl TypedValueParser<Value = RuleAction> {
+    let names = ChangeAction::ALL
         .iter()
         .filter(|action| {
             action.can_be_planned()
                 || matches!(action, ChangeAction::Look | ChangeAction::Reconcile)
         })
         .map(|action| action.name())
-        .chain([ANY])
+        .chain([RuleAction::Any.stored_name()]);
+    PossibleValuesParser::new(names)
+        .try_map(|name| RuleAction::from_stored_name(&name).ok_or("unknown action"))
 }
 
 impl PolicySetArgs {
@@ -71,8 +74,8 @@ impl PolicySetArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         AuditText::Environment.check_length(&self.environment)?;
 
-        let action = self.action;
-        let is_repair = action.parse().is_ok_and(ChangeAction::is_repair);
+        let action = self.action.stored_name();
+        let is_repair = matches!(self.action, RuleAction::Only(action) if action.is_repair());
         if is_repair && self.over.is_some_and(|over| over > 0) {
             context.console.warn(
                 "each repair is a change of one item, so only `--over 0` makes it need approval",
@@ -80,12 +83,12 @@ impl PolicySetArgs {
         }
 
         let environment = environment_name(&self.environment);
-        if action == ANY && self.over == Some(0) {
+        if self.action == RuleAction::Any && self.over == Some(0) {
             warn_about_freeze(context, &environment);
         }
 
         let message = match self.over {
-            Some(over) if action == ChangeAction::Look.name() => {
+            Some(over) if self.action == ChangeAction::Look.into() => {
                 format!(
                     "views of more than {} are logged",
                     counted(over, "message", "messages")
@@ -99,7 +102,7 @@ impl PolicySetArgs {
             None => "the rule no longer applies".to_owned(),
         };
         let name = if environment == ANY {
-            action.clone()
+            action.to_owned()
         } else {
             format!("{action} in {environment}")
         };
@@ -112,13 +115,13 @@ impl PolicySetArgs {
         let write_rule = async |tx: &mut AuditedTx<'_>| match self.over {
             Some(over_items) => {
                 let rule = ApprovalRule {
-                    action: action.clone(),
+                    action: self.action.into(),
                     environment: environment.clone(),
                     over_items,
                 };
                 approvals::set_rule(tx, &rule).await
             }
-            None => approvals::drop_rule(tx, &action, &environment).await,
+            None => approvals::drop_rule(tx, self.action, &environment).await,
         };
 
         OneStepChange::new(context, ChangeAction::Policy, &self.change)?

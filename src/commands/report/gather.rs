@@ -395,8 +395,8 @@ impl IncidentReader<'_> {
     async fn read_changes(&mut self) -> Option<Vec<ReportedChange>> {
         let actions = ChangeAction::ALL
             .iter()
-            .map(|action| action.name())
-            .filter(|name| *name != ChangeAction::Look.name());
+            .filter(|action| **action != ChangeAction::Look)
+            .map(|action| action.name());
         let filter = OperationFilter {
             // A change of the whole database may name no service.
             services: vec![self.service.to_owned(), String::new()],
@@ -432,7 +432,7 @@ impl IncidentReader<'_> {
 
         operations.sort_by_key(|operation| (operation.ran_at(), operation.operation_id));
         let changes = operations.into_iter().map(|operation| ReportedChange {
-            result: format_item_counts(&operation),
+            item_counts: format_item_counts(&operation),
             command: command!("audit show {}", operation.operation_id)
                 .for_service(self.service)
                 .line(),

@@ -8,6 +8,7 @@ use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::domain::change::ChangeAction;
 use crate::domain::dead_letter_state::DeadLetterTotals;
 use crate::domain::operation::OperationState;
+use crate::domain::recorded::Recorded;
 use crate::domain::redact::Redactor;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::SuggestedCommand;
@@ -93,10 +94,10 @@ pub struct ReportedChange {
     pub operation_id: Uuid,
     pub started_at: Instant,
     pub actor: String,
-    pub action: String,
+    pub action: Recorded<ChangeAction>,
     pub state: OperationState,
-    /// A summary of its items, such as `5 replayed, 3 skipped`.
-    pub result: String,
+    /// Such as `5 replayed, 3 skipped`.
+    pub item_counts: String,
     pub done: i64,
     pub undone: Option<i64>,
     pub approval_skipped: bool,
@@ -113,7 +114,7 @@ impl ReportedChange {
     /// The number of items changed. This is zero for a runbook, whose items are its steps: each
     /// step that changes something has its own record.
     pub fn items_changed(&self) -> i64 {
-        if self.action == ChangeAction::Runbook.name() {
+        if self.action.is(ChangeAction::Runbook) {
             0
         } else {
             self.done

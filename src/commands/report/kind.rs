@@ -194,9 +194,10 @@ const CHANGE_COLUMNS: &[Field<ReportedChange>] = &[
     Column::new("operation_id", "the operation").with_cell(|row| row.operation_id.into()),
     Column::new("started_at", "when it started").with_cell(|row| row.started_at.into()),
     Column::new("actor", "who did it").with_cell(|row| row.actor.clone().into()),
-    Column::new("action", "what was done").with_cell(|row| row.action.clone().into()),
+    Column::new("action", "what was done").with_cell(|row| row.action.as_str().into()),
     Column::new("state", "its state, as in `audit list`").with_cell(|row| row.state.name().into()),
-    Column::new("result", "the results for its items").with_cell(|row| row.result.clone().into()),
+    Column::new("result", "the results for its items")
+        .with_cell(|row| row.item_counts.clone().into()),
     Column::new("done", "how many items were changed").with_cell(|row| row.done.into()),
     Column::new(
         "undone",

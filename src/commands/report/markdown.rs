@@ -132,7 +132,7 @@ fn render_changes(incident: &Incident, zone: ReportZone) -> String {
 }
 
 fn change_row(change: &ReportedChange, zone: ReportZone) -> Vec<String> {
-    let mut remarks = vec![change.result.clone()];
+    let mut remarks = vec![change.item_counts.clone()];
     if change.state != OperationState::Settled {
         remarks.push(change.state.to_string());
     }
@@ -143,7 +143,7 @@ fn change_row(change: &ReportedChange, zone: ReportZone) -> Vec<String> {
         remarks.push(format!("{undone} since undone"));
     }
 
-    let mut action = text(&change.action);
+    let mut action = text(change.action.as_str());
     if let Some(filter) = &change.filter {
         action = format!("{action} {}", code(filter));
     }

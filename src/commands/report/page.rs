@@ -543,10 +543,10 @@ fn change_row(change: &ReportedChange, zone: ReportZone) -> Html {
          <blockquote dir='auto'>{}</blockquote>\
          <code class='command quiet'>{}</code></div></li>\n",
         zone.format_short(change.started_at),
-        change.action,
+        change.action.as_str(),
         Html::from_iter(filter),
         change.actor,
-        change.result,
+        change.item_counts,
         Html::from_iter(tags),
         change.reason,
         change.command,

@@ -16,7 +16,6 @@ use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
 use crate::domain::diagnosis::{
     ServiceCircumstances, WaitCause, WaitLabel, diagnose_row, is_blocking,
 };
-use crate::domain::tables::short_table_name;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::with_tenant;
@@ -26,7 +25,7 @@ use crate::output::format::{
     Cell, Column, ColumnSelection, Field, InService, PayloadSource, ReportKind, ReportShape,
     TimedStatus, Tone,
 };
-use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell, queue_name};
+use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell};
 use crate::reporting::error_cells::{error_cell, first_line_cell};
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
@@ -318,7 +317,7 @@ impl ExplainedEntry {
     /// The queue that holds the entry now.
     fn queue(&self) -> Option<String> {
         self.map_content(
-            |work_row| queue_name(work_row.table.wh_name()),
+            |work_row| work_row.table.queue_name().to_owned(),
             |_| "dead letter".to_owned(),
         )
     }
@@ -351,7 +350,7 @@ impl ExplainedEntry {
     fn table(&self) -> Option<String> {
         self.map_content(
             |work_row| work_row.table.name().to_owned(),
-            |dead_letter| short_table_name(&dead_letter.source_table),
+            |dead_letter| dead_letter.source_table.short_name().to_owned(),
         )
     }
 

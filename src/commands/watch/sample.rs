@@ -243,7 +243,7 @@ const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &[
 const OPERATION_COLUMNS: &[Field<OpenOperation>] = &[
     Column::new("operation_id", "the operation")
         .with_cell(|operation| operation.operation_id.into()),
-    Column::new("action", "what it does").with_cell(|operation| operation.action.clone().into()),
+    Column::new("action", "what it does").with_cell(|operation| operation.action.as_str().into()),
     Column::new("state", "awaiting-approval, planned or running")
         .with_cell(|operation| operation.state.name().into()),
     Column::new("actor", "who planned it").with_cell(|operation| operation.actor.clone().into()),

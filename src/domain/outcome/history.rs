@@ -10,6 +10,7 @@ use crate::base::message_type::MessageType;
 use crate::domain::change::ChangeAction;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::incarnation::NEVER_RAN;
+use crate::domain::recorded::Recorded;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 
@@ -18,7 +19,7 @@ const DAMAGED: &str = "The retry by this version of the service damaged its enve
 /// What the audit log says about a done item.
 pub struct ChangedMessage {
     pub ordinal: i32,
-    pub action: String,
+    pub action: Recorded<ChangeAction>,
     pub started_at: Instant,
     /// The service's name for the work table in which the message runs.
     pub queue: Option<String>,
@@ -112,10 +113,6 @@ impl ChangedMessage {
     pub fn table(&self) -> Option<WorkTable> {
         self.queue.as_deref().and_then(WorkTable::from_wh_name)
     }
-
-    fn action(&self) -> Option<ChangeAction> {
-        self.action.parse().ok()
-    }
 }
 
 impl MessageHistory {
@@ -130,7 +127,7 @@ impl MessageHistory {
         let outcome = Outcome {
             place: self.place(),
             run: self.run(rules),
-            was_let_run: self.change.action().is_some_and(lets_run),
+            was_let_run: self.change.action.known().is_some_and(lets_run),
         };
 
         let never_ran = self.letters.never_ran.then(|| NEVER_RAN.to_owned());
@@ -238,7 +235,7 @@ impl MessageHistory {
     /// A new row has no failed bit. Other changes leave it, so it counts only if an attempt has
     /// ended since. A claim raises the count before its attempt has run.
     fn has_failed_in_queue(&self) -> bool {
-        let is_new_row = self.change.is_copy || self.change.action() == Some(ChangeAction::Replay);
+        let is_new_row = self.change.is_copy || self.change.action.is(ChangeAction::Replay);
         let ended_count = self.row.attempts.unwrap_or_default() - i32::from(self.row.is_leased);
         self.row.has_failed && (is_new_row || ended_count > self.change.attempts)
     }
@@ -271,7 +268,10 @@ impl MessageHistory {
         };
         let is_received = change.table() == Some(WorkTable::Inbox);
         let was_left_dead = change.dead_letter_id.is_some()
-            && !change.action().is_some_and(ChangeAction::runs_messages);
+            && !change
+                .action
+                .known()
+                .is_some_and(ChangeAction::runs_messages);
 
         if self.letters.lacks_purged_letter {
             Some(Doubt::PrunedPurge)

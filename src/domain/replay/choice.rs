@@ -74,7 +74,7 @@ pub fn can_be_resent(letter: &DeadLetter) -> bool {
 
 /// The work table that a replay writes to, or `None` if the source table is unknown.
 pub fn replay_table(letter: &DeadLetter) -> Option<WorkTable> {
-    SourceTable::from_wh_name(&letter.source_table).map(SourceTable::replay_table)
+    letter.source_table.known().map(SourceTable::replay_table)
 }
 
 /// Whether only the service can requeue the message (facts §3.1, era E).
@@ -123,9 +123,9 @@ pub fn choose(
     table: Option<SourceTable>,
     candidates: &[DeadLetterCandidate],
 ) -> Option<DeadLetterChoice> {
-    let in_table = candidates.iter().filter(|candidate| {
-        table.is_none_or(|table| candidate.letter.source_table == table.wh_name())
-    });
+    let in_table = candidates
+        .iter()
+        .filter(|candidate| table.is_none_or(|table| candidate.letter.source_table.is(table)));
     if let Some(exact) = in_table
         .clone()
         .find(|candidate| candidate.letter.dead_letter_id == id)
@@ -188,7 +188,7 @@ fn choice_with_siblings(
     for sibling in siblings {
         // A broker import that was requeued fails again as an inbox message.
         let may_be_successor = sibling.letter.source_table == letter.source_table
-            || SourceTable::from_wh_name(&letter.source_table) == Some(SourceTable::Broker);
+            || letter.source_table.is(SourceTable::Broker);
         if may_be_successor && is_newer(sibling) {
             newer = Some(sibling.letter.dead_letter_id);
         } else if !sibling.is_closed() {

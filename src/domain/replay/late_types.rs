@@ -21,7 +21,7 @@ impl LateTypes {
         let name = MessageType::new(&letter.message_type);
         let mut patterns = self.0.iter().flat_map(Glob::with_qualified_variants);
         let is_listed = patterns.any(|pattern| name.matches(&pattern));
-        if !is_listed || letter.source_table == WorkTable::Perspective.wh_name() {
+        if !is_listed || letter.source_table.is(WorkTable::Perspective) {
             return None;
         }
 

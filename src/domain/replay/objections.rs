@@ -18,7 +18,7 @@ use crate::domain::rerun::{
     RerunRoute, at_most_once_objection,
 };
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::tables::{SourceTable, WorkTable};
+use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 
 /// The flag that allows a dead letter that may belong to another service.
@@ -129,10 +129,7 @@ fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
 
 /// Formats a dead letter as `ID (outbox, held)`.
 pub(super) fn describe_dead_letter(letter: &DeadLetter) -> String {
-    let table = match SourceTable::from_wh_name(&letter.source_table) {
-        Some(table) => table.name(),
-        None => &letter.source_table,
-    };
+    let table = letter.source_table.short_name();
     format!(
         "{} ({table}, {})",
         letter.dead_letter_id, letter.recovery_status

@@ -14,6 +14,7 @@ use super::row_wait::RowWait;
 use super::tables::WorkTable;
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
+use crate::domain::recorded::Recorded;
 
 pub use outlook::QueueOutlook;
 pub use timeline::{TimelineEntry, TimelineRemark};
@@ -108,10 +109,8 @@ pub struct TracedCursor {
 pub struct OperationItem {
     pub operation_id: Uuid,
     pub ordinal: i64,
-    /// The operation's action, such as `park` or `promote`.
-    pub action: String,
-    /// One of `done`, `skipped`, `failed` and `pending`.
-    pub result: String,
+    pub action: Recorded<ChangeAction>,
+    pub result: Recorded<ItemResult>,
     /// A description of the change, or of why it was not made.
     pub message: Option<String>,
     pub actor: String,
@@ -177,8 +176,8 @@ impl MessageTrace {
     pub fn final_purge(&self) -> Option<&OperationItem> {
         self.operations
             .iter()
-            .rfind(|item| item.result == ItemResult::Done.name())
-            .filter(|item| item.action == ChangeAction::Purge.name())
+            .rfind(|item| item.result.is(ItemResult::Done))
+            .filter(|item| item.action.is(ChangeAction::Purge))
     }
 
     /// Whether there is any trace besides dead letters, which all services share in era B.

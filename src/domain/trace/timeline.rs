@@ -10,11 +10,13 @@ use super::{
 };
 use crate::base::instant::Instant;
 use crate::base::text::counted;
+use crate::domain::change::ItemResult;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::error_text::headline;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
-use crate::domain::tables::{WorkTable, short_table_name};
+use crate::domain::recorded::Recorded;
+use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 
 /// The `status` of a paused schedule (facts §1.13).
@@ -205,10 +207,10 @@ fn caption_event(event: &StoredEvent, needs_sequence: bool) -> String {
 }
 
 fn dead_lettered_entry(letter: &DeadLetter) -> TimelineEntry {
-    let table = short_table_name(&letter.source_table);
+    let table = letter.source_table.short_name();
     let source = match &letter.perspective_name {
         Some(perspective) => format!("{table} of {perspective}"),
-        None => table,
+        None => table.to_owned(),
     };
     let by_instance = match letter.dead_lettered_by {
         Some(instance) => format!(" by instance {instance}"),
@@ -223,7 +225,7 @@ fn dead_lettered_entry(letter: &DeadLetter) -> TimelineEntry {
         "from {source}, {} (attempts: {}){by_instance}, generation {}: {error}",
         letter.failure_reason, letter.attempts, letter.generation
     );
-    let queue = match WorkTable::from_wh_name(&letter.source_table) {
+    let queue = match letter.source_table.work_table() {
         Some(table) => describe_queue(table, letter.perspective_name.as_deref()),
         None => format!("the {source}"),
     };
@@ -326,8 +328,13 @@ fn operation_entries(items: &[OperationItem]) -> Vec<TimelineEntry> {
     let mut entries = Vec::from_iter(items.iter().map(operation_entry));
     let mut repeats: BTreeMap<_, Vec<usize>> = BTreeMap::new();
     for (index, item) in items.iter().enumerate() {
-        if item.result == "skipped" {
-            let skip = (&item.action, &item.actor, &item.reason, &item.message);
+        if item.result.is(ItemResult::Skipped) {
+            let skip = (
+                item.action.as_str(),
+                &item.actor,
+                &item.reason,
+                &item.message,
+            );
             repeats.entry(skip).or_default().push(index);
         }
     }
@@ -364,8 +371,8 @@ fn operation_entry(item: &OperationItem) -> TimelineEntry {
         Some(ticket) => format!(" for {ticket}"),
         None => String::new(),
     };
-    let outcome = match (item.result.as_str(), &item.message) {
-        ("done", _) => String::new(),
+    let outcome = match (&item.result, &item.message) {
+        (Recorded::Known(ItemResult::Done), _) => String::new(),
         (result, Some(message)) => format!(", {result} ({message})"),
         (result, None) => format!(", {result}"),
     };

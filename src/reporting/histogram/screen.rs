@@ -5,7 +5,7 @@ use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::text::counted;
 use crate::domain::tables::WorkTable;
 use crate::output::format::{Cell, Column, Field, InService, Layout, Screen};
-use crate::reporting::columns::{ERROR, MESSAGE, TO_DECIDE, decision_count_cell, queue_name};
+use crate::reporting::columns::{ERROR, MESSAGE, TO_DECIDE, decision_count_cell};
 use crate::reporting::error_cells::group_error_cell;
 
 type HistogramField = Field<InService<HistogramBar>>;
@@ -100,7 +100,7 @@ fn key_cell(bar: &HistogramBar, if_missing: &'static str) -> Cell {
 fn queue_cell(bar: &HistogramBar) -> Cell {
     let is_key = |table: &WorkTable| bar.group.key.as_deref() == Some(table.name());
     match WorkTable::ALL.into_iter().find(is_key) {
-        Some(table) => queue_name(table.wh_name()).into(),
+        Some(table) => table.queue_name().into(),
         None => key_cell(bar, "(none)"),
     }
 }

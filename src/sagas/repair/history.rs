@@ -80,7 +80,7 @@ impl RepairHistory {
             for row in rows {
                 open_operations.push(RepairOperation {
                     id: row.operation_id,
-                    action: row.action.parse().unwrap_or(ChangeAction::Reconcile),
+                    action: row.action.known().unwrap_or(ChangeAction::Reconcile),
                     options: recorded::parse_options(&row.parameters)?,
                     planned_at: row.started_at,
                     has_begun: row.has_begun,

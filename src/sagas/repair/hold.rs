@@ -226,10 +226,7 @@ pub async fn load_held(context: &mut Context<'_>, operation: Uuid) -> Result<Hel
 
     let mut held = HeldSagaMessages::default();
     for hold in recorded {
-        if let Some(&action) = ChangeAction::ALL
-            .iter()
-            .find(|action| action.name() == hold.action)
-        {
+        if let Some(action) = hold.action.known() {
             held.holds.push(HoldOperation {
                 operation: hold.operation_id,
                 parent: hold.parent_id,

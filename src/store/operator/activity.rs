@@ -4,7 +4,9 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::change::ChangeAction;
 use crate::domain::operation::OperationState;
+use crate::domain::recorded::Recorded;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -26,7 +28,7 @@ queries! {
 /// Operations with the same action and state, and the totals of their items.
 #[derive(Clone, Debug, FromRow)]
 pub struct OperationCount {
-    pub action: String,
+    pub action: Recorded<ChangeAction>,
     pub state: OperationState,
     pub operations: i64,
     pub done: i64,
@@ -49,7 +51,7 @@ pub async fn count_operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<Operatio
 #[derive(Clone, Debug, FromRow)]
 pub struct OpenOperation {
     pub operation_id: Uuid,
-    pub action: String,
+    pub action: Recorded<ChangeAction>,
     pub state: OperationState,
     pub actor: String,
     pub started_at: Instant,

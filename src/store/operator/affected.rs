@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use crate::domain::change::ItemResult;
+use crate::domain::recorded::Recorded;
+use crate::domain::tables::{ItemTable, SourceTable, WorkTable};
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -18,14 +21,14 @@ queries! {
 #[derive(Clone, Debug, FromRow)]
 pub struct RecordedMessage {
     pub ordinal: i32,
-    /// `outbox`, `inbox`, `perspective` or `broker`. A pending member has none.
-    pub source_table: Option<String>,
+    /// A pending member has none.
+    pub source_table: Option<Recorded<ItemTable>>,
     pub message_id: Uuid,
     pub dead_letter_id: Option<Uuid>,
     /// The event of a projection item.
     pub event_id: Option<Uuid>,
     pub stream_id: Option<Uuid>,
-    pub result: String,
+    pub result: Recorded<ItemResult>,
     /// A description of the change, or of why it was not made.
     pub message: Option<String>,
     /// The message type, or the name of the projection. Only a changed item has a saved row.
@@ -45,9 +48,11 @@ impl RecordedMessage {
 
     /// Whether a row of this table can be the same message. A service that receives its own
     /// message has it in the outbox and in the inbox.
-    pub fn can_be_in(&self, table: &str) -> bool {
-        let is_received = |table: &str| matches!(table, "inbox" | "broker");
-        let own = self.source_table.as_deref();
+    pub fn can_be_in(&self, table: &Recorded<ItemTable>) -> bool {
+        let is_received = |table: &Recorded<ItemTable>| {
+            table.is(WorkTable::Inbox) || table.is(ItemTable::Source(SourceTable::Broker))
+        };
+        let own = self.source_table.as_ref();
         own.is_none_or(|own| own == table || is_received(own) && is_received(table))
     }
 }
@@ -57,15 +62,21 @@ impl RecordedMessage {
 pub async fn fetch_messages(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
-    results: &[String],
+    results: &[ItemResult],
     limit: i64,
 ) -> Result<Vec<RecordedMessage>> {
     let messages = statement(MESSAGES)
         .param("operation", operation)
-        .param("results", (!results.is_empty()).then(|| results.to_vec()))
+        .param("results", result_names(results))
         .param("limit", limit);
     tx.fetch_all("read the operation's messages", messages)
         .await
+}
+
+/// The parameter that selects items by result. It is NULL to select all.
+pub(super) fn result_names(results: &[ItemResult]) -> Option<Vec<String>> {
+    let names = results.iter().map(|result| result.name().to_owned());
+    (!results.is_empty()).then(|| names.collect())
 }
 
 /// Fetches the unredacted payloads that changes have saved, by message id.

@@ -12,6 +12,7 @@ use super::bulk::{self, Attribution, SavedPlan};
 use super::operations;
 use crate::domain::change::ChangeAction;
 use crate::domain::operation::ApprovalDecision;
+use crate::domain::recorded::{Recorded, StoredName};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::operator::bulk::STOP;
@@ -69,11 +70,40 @@ queries! {
             AS sequence"];
 }
 
+/// The operations to which a rule applies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RuleAction {
+    /// Every action on messages.
+    Any,
+    Only(ChangeAction),
+}
+
+impl From<ChangeAction> for RuleAction {
+    fn from(action: ChangeAction) -> Self {
+        Self::Only(action)
+    }
+}
+
+impl StoredName for RuleAction {
+    fn stored_name(self) -> &'static str {
+        match self {
+            Self::Any => "any",
+            Self::Only(action) => action.name(),
+        }
+    }
+
+    fn from_stored_name(name: &str) -> Option<Self> {
+        match name {
+            "any" => Some(Self::Any),
+            _ => name.parse().ok().map(Self::Only),
+        }
+    }
+}
+
 /// A rule that makes operations need approval. Only the policy's owner may change rules.
 #[derive(Clone, Debug, FromRow, PartialEq, Eq)]
 pub struct ApprovalRule {
-    /// `any` matches every action on messages.
-    pub action: String,
+    pub action: Recorded<RuleAction>,
     /// The environment as named in the operator's profile, or `any`.
     pub environment: String,
     /// The rule applies above this number of items.
@@ -96,7 +126,7 @@ pub async fn find_limit(
     }
 
     let applies = |rule: &ApprovalRule| {
-        [action.name(), "any"].contains(&rule.action.as_str())
+        (rule.action.is(action) || rule.action.is(RuleAction::Any))
             && [environment, Some("any")].contains(&Some(&rule.environment))
     };
     let rules = list_rules(tx).await?.into_iter().filter(applies);
@@ -149,15 +179,19 @@ pub async fn is_required_for_repair(
 /// Adds a rule, replacing any for the same action and environment.
 pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &ApprovalRule) -> Result<()> {
     let upsert = statement(SET_RULE)
-        .param("action", rule.action.clone())
+        .param("action", rule.action.to_string())
         .param("environment", rule.environment.clone())
         .param("over_items", rule.over_items);
     tx.execute("set the rule", upsert).await.map(drop)
 }
 
-pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) -> Result<()> {
+pub async fn drop_rule(
+    tx: &mut AuditedTx<'_>,
+    action: RuleAction,
+    environment: &str,
+) -> Result<()> {
     let delete = statement(DROP_RULE)
-        .param("action", action.to_owned())
+        .param("action", action.stored_name())
         .param("environment", environment.to_owned());
     tx.execute("remove the rule", delete).await.map(drop)
 }

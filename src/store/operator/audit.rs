@@ -12,8 +12,11 @@ use crate::base::glob::Glob;
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
 use crate::domain::audit_chain::AuditLink;
+use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::operation::{Contributor, OperationState, OperationWait};
+use crate::domain::recorded::Recorded;
 use crate::domain::sort_order::TimeOrder;
+use crate::domain::tables::ItemTable;
 use crate::error::Result;
 use crate::store::postgres::prefetch::OPTIONAL_QUERY_TIMEOUT;
 use crate::store::postgres::read::{ReadTx, read};
@@ -97,7 +100,7 @@ pub struct OperationFilter {
 #[derive(Clone, Debug, FromRow)]
 pub struct AuditedOperation {
     pub operation_id: Uuid,
-    pub action: String,
+    pub action: Recorded<ChangeAction>,
     /// The service's schema.
     pub service: String,
     pub state: OperationState,
@@ -247,11 +250,11 @@ pub async fn find_common_types(
 pub struct AuditedItem {
     /// The id as the user gave it.
     pub requested_id: String,
-    pub source_table: Option<String>,
+    pub source_table: Option<Recorded<ItemTable>>,
     pub message_id: Option<Uuid>,
     pub dead_letter_id: Option<Uuid>,
     pub stream_id: Option<Uuid>,
-    pub result: String,
+    pub result: Recorded<ItemResult>,
     /// The code of the reason why the item was not done.
     pub code: Option<String>,
     /// A description of the change, or of why it was not made.
@@ -291,13 +294,13 @@ pub async fn fetch_items(
     operation: Uuid,
     limit: i64,
     include_bodies: bool,
-    results: &[String],
+    results: &[ItemResult],
 ) -> Result<Vec<AuditedItem>> {
     let items = statement(ITEMS)
         .param("operation", operation)
         .param("limit", limit)
         .param("include_bodies", include_bodies)
-        .param("results", non_empty(results.to_vec()));
+        .param("results", super::affected::result_names(results));
     tx.fetch_all("read the operation's items", items).await
 }
 

@@ -6,7 +6,9 @@ use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::change::ChangeAction;
 use crate::domain::operation::OLD_PLAN_AGE;
+use crate::domain::recorded::Recorded;
 use crate::error::{Error, Result};
 use crate::store::postgres::query::{NOTHING, Query};
 use crate::store::postgres::read::{ReadTx, read};
@@ -116,7 +118,7 @@ pub fn approvals_query(tx: &ReadTx<'_>, outdated_plans: Vec<Uuid>) -> Statement 
 #[derive(Clone, Debug, FromRow)]
 pub struct InterruptedOperation {
     pub operation_id: Uuid,
-    pub action: String,
+    pub action: Recorded<ChangeAction>,
     pub pending: i64,
     /// When the operation last made progress.
     pub last_at: Instant,

@@ -4,7 +4,8 @@
 use uuid::Uuid;
 
 use crate::domain::change::ChangeAction;
-use crate::domain::tables::{SourceTable, WorkTable};
+use crate::domain::recorded::{Recorded, StoredName};
+use crate::domain::tables::{ItemTable, WorkTable};
 use crate::error::Result;
 use crate::store::column;
 use crate::store::postgres::change::AuditedTx;
@@ -58,7 +59,7 @@ pub async fn save_work_rows(
 /// source table name.
 pub async fn save_dead_letters(
     tx: &mut AuditedTx<'_>,
-    items: &[(i32, Uuid, String)],
+    items: &[(i32, Uuid, Recorded<ItemTable>)],
 ) -> Result<()> {
     let record = statement(DEAD_LETTERS)
         .param("operation", tx.operation_id())
@@ -66,19 +67,13 @@ pub async fn save_dead_letters(
         .param("ids", column(items, |&(_, id, _)| id))
         .param(
             "source_tables",
-            column(items, |(.., table)| static_table_name(table)),
+            // Static names can be inlined into the statement, which saves a round trip.
+            column(items, |(.., table)| {
+                table.known().map(ItemTable::stored_name)
+            }),
         );
 
     tx.execute("save the dead letters' previous state", record)
         .await
         .map(drop)
-}
-
-/// Returns a table's name as a `'static` string. That can be inlined into the statement, which
-/// saves a round trip.
-fn static_table_name(table: &str) -> Option<&'static str> {
-    SourceTable::ALL
-        .into_iter()
-        .map(SourceTable::name)
-        .find(|name| *name == table)
 }

@@ -76,7 +76,7 @@ pub async fn find(
         )
         .param(
             "source_tables",
-            column(targets, |&target| Some(target?.source_table.clone())),
+            column(targets, |&target| Some(target?.source_table.to_string())),
         )
         .param(
             "dead_letters",

@@ -262,7 +262,7 @@ fn source_table(outcome: &ItemOutcome) -> Option<String> {
     outcome
         .target
         .as_ref()
-        .map(|target| target.source_table.clone())
+        .map(|target| target.source_table.to_string())
 }
 
 /// Fully records done items, with their dead letters as before-images. Call this before changing

@@ -4,6 +4,8 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::bulk::Attribution;
+use crate::domain::change::ChangeAction;
+use crate::domain::recorded::Recorded;
 use crate::error::Result;
 use crate::store::postgres::change::OperationSpec;
 use crate::store::postgres::read::ReadTx;
@@ -19,7 +21,7 @@ queries! {
 #[derive(FromRow)]
 pub struct RunbookLeftover {
     pub operation_id: Uuid,
-    action: String,
+    action: Recorded<ChangeAction>,
 }
 
 /// Lists what one run of a runbook, or else any, has left open.
@@ -70,7 +72,7 @@ impl Store {
     ) -> Result<()> {
         let spec = OperationSpec {
             operation_id: leftover.operation_id,
-            action: leftover.action.parse().unwrap_or(spec.action),
+            action: leftover.action.known().unwrap_or(spec.action),
             ..spec.clone()
         };
         self.cancel_operation(&spec, attribution).await.map(drop)

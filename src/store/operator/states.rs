@@ -1,10 +1,11 @@
-//! Decodes the states that our schema stores as text.
+//! Decodes the states and names that are stored as text.
 
 use sqlx::error::BoxDynError;
 use sqlx::postgres::{PgTypeInfo, PgValueRef};
 use sqlx::{Decode, Postgres, Type};
 
 use crate::domain::operation::{ApprovalDecision, OperationState, OperationWait};
+use crate::domain::recorded::{Recorded, StoredName};
 use crate::domain::request::RequestState;
 
 /// Lets a column of type `text` be read as an enum that implements `FromStr`.
@@ -30,3 +31,19 @@ decode_from_text!(
     OperationWait,
     RequestState
 );
+
+impl<T> Type<Postgres> for Recorded<T> {
+    fn type_info() -> PgTypeInfo {
+        <str as Type<Postgres>>::type_info()
+    }
+
+    fn compatible(column: &PgTypeInfo) -> bool {
+        <str as Type<Postgres>>::compatible(column)
+    }
+}
+
+impl<T: StoredName> Decode<'_, Postgres> for Recorded<T> {
+    fn decode(value: PgValueRef<'_>) -> Result<Self, BoxDynError> {
+        Ok(Self::decode(<&str as Decode<Postgres>>::decode(value)?))
+    }
+}

@@ -9,7 +9,8 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::change::Actor;
-use crate::domain::tables::WorkTable;
+use crate::domain::recorded::Recorded;
+use crate::domain::tables::{ItemTable, WorkTable};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
@@ -33,8 +34,7 @@ queries! {
 #[derive(Clone, Debug)]
 pub struct DoneItem {
     pub ordinal: i32,
-    /// The recorded source table: `outbox`, `inbox`, `perspective` or `broker`.
-    pub source_table: String,
+    pub source_table: Recorded<ItemTable>,
     /// The work table that the message is or was in.
     pub work_table: Option<WorkTable>,
     pub message_id: Uuid,

@@ -12,6 +12,7 @@ use crate::base::instant::Instant;
 use crate::domain::backoff;
 use crate::domain::error_activity::{ErrorEvidence, LaterRun, Receiver, RecentErrors};
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::recorded::Recorded;
 use crate::domain::signature::SignatureCache;
 use crate::domain::tables::SourceTable;
 use crate::error::Result;
@@ -48,7 +49,7 @@ struct DeadLetterError {
     #[sqlx(try_from = "LossyText")]
     error: Option<String>,
     receiver: Option<String>,
-    source_table: String,
+    source_table: Recorded<SourceTable>,
     failure_reason: Option<i32>,
     count: i64,
     has_open_letters: bool,
@@ -150,7 +151,7 @@ impl EvidenceReader {
             let receiver = Receiver::new(row.receiver.as_deref(), &error);
             let receiver = evidence.receivers.entry(receiver).or_default();
             receiver.needs_run |= row.has_open_letters;
-            if let Some(table) = SourceTable::from_wh_name(&row.source_table) {
+            if let Some(table) = row.source_table.known() {
                 let reason = row
                     .failure_reason
                     .map_or(FailureReason::UNKNOWN, FailureReason::from_i32);

@@ -7,7 +7,6 @@ use super::{ObjectionKey, Preview};
 use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::ErrorGroupKey;
-use crate::domain::tables::short_table_name;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::bulk::{self, GroupSpan, MemberKinds, MemberList};
@@ -154,7 +153,7 @@ fn group_by_kind(kinds: &MemberKinds, member_count: u64) -> Vec<PlanGroup> {
         let message_type = kind.message_type.clone().unwrap_or_default();
         let values = [
             String::new(),
-            short_table_name(&kind.source_table),
+            kind.source_table.short_name().to_owned(),
             reason.unwrap_or_default(),
             message_type,
         ];

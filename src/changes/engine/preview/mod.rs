@@ -12,7 +12,7 @@ mod offer;
 mod remaining;
 mod skips;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -32,8 +32,9 @@ use crate::changes::report::summary::{CountBasis, ItemSummary};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemRow, PlannedItem};
 use crate::domain::judgement::Judge;
 use crate::domain::objection::{Objection, Warning, WarningKind};
+use crate::domain::recorded::Recorded;
 use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, ALLOW_UNKNOWN_ORDER};
-use crate::domain::tables::WorkTable;
+use crate::domain::tables::{ItemTable, WorkTable};
 use crate::error::Result;
 use crate::output::terminal::ProgressIndicator;
 use crate::settings::Settings;
@@ -84,7 +85,7 @@ pub struct Preview {
     /// The items that the operator can include at the prompt.
     pub offer: RiskOffer,
     /// The tables of the items that are ready.
-    pub ready_tables: BTreeSet<String>,
+    pub ready_tables: HashSet<Recorded<ItemTable>>,
     /// Whether some of them may be late, because the configuration allows that for their types.
     pub has_late_types: bool,
     /// Whether the service may reorder some of them, because it sends by id.

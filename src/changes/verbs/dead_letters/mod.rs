@@ -12,7 +12,7 @@ mod rule;
 pub mod sweep;
 pub mod unhold;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use serde_json::json;
 use uuid::Uuid;
@@ -27,7 +27,7 @@ use crate::domain::other_id::{OtherId, not_found_message};
 use crate::domain::postponement::Operator;
 use crate::domain::replay::choice::replay_table;
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::tables::{WorkTable, short_table_name};
+use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::invocation::suggest::command;
@@ -208,7 +208,7 @@ fn is_recovered(letter: &DeadLetter) -> bool {
 ///
 /// A message id never refers to those. `candidates` must be sorted newest first.
 fn drop_superseded(candidates: &mut Vec<ResolvedLetter>) {
-    let mut seen_tables = BTreeSet::new();
+    let mut seen_tables = HashSet::new();
     candidates.retain(|candidate| {
         let letter = &candidate.letter;
         let is_newest = seen_tables.insert(letter.source_table.clone());
@@ -253,7 +253,7 @@ fn choose_dead_letter(
     PlannedItem {
         requested_id: id,
         target: Some(ItemTarget {
-            source_table: short_table_name(&letter.source_table),
+            source_table: letter.source_table.to_item_table(),
             message_id: letter.source_id,
             dead_letter_id: Some(letter.dead_letter_id),
             stream_id: letter.stream_id,
@@ -269,7 +269,7 @@ fn ambiguous_item(id: Uuid, letters: &[&DeadLetter]) -> PlannedItem<ResolvedLett
     let candidates: Vec<String> = letters
         .iter()
         .map(|letter| {
-            let table = short_table_name(&letter.source_table);
+            let table = letter.source_table.short_name();
             let status = letter.recovery_status;
             format!("{} ({table}, {status})", letter.dead_letter_id)
         })
@@ -282,7 +282,7 @@ fn ambiguous_item(id: Uuid, letters: &[&DeadLetter]) -> PlannedItem<ResolvedLett
 /// Builds a refused item for an id that matches an unreadable dead letter.
 pub fn unreadable_item<F>(requested_id: Uuid, letter: &UnreadableLetter) -> PlannedItem<F> {
     let target = ItemTarget {
-        source_table: short_table_name(&letter.source_table),
+        source_table: letter.source_table.to_item_table(),
         message_id: letter.source_id,
         dead_letter_id: Some(letter.dead_letter_id),
         stream_id: None,
@@ -441,7 +441,7 @@ pub async fn save_before_images<F>(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &PlannedItem<F>)],
 ) -> Result<()> {
-    let rows: Vec<(i32, Uuid, String)> = items
+    let rows: Vec<_> = items
         .iter()
         .filter_map(|(ordinal, item)| {
             let target = item.target.as_ref()?;

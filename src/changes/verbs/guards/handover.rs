@@ -459,7 +459,7 @@ fn describe_recovery_risk(
                                 waiting messages by id.";
 
     let letter = &resolved.letter;
-    let risk = match SourceTable::from_wh_name(&letter.source_table) {
+    let risk = match letter.source_table.known() {
         Some(_) if rules.follows_message && resolved.has_scope_only_in_hops => {
             "sends a command from before its upgrade without its tenant, user and priority, and \
              loses its position in the stream"

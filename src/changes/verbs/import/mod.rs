@@ -21,7 +21,6 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::rerun::{MessageSource, RerunRoute};
-use crate::domain::tables::{SourceTable, short_table_name};
 use crate::error::{Error, Result};
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
@@ -126,7 +125,7 @@ impl ImportVerb {
         };
 
         let mut objections = Vec::new();
-        if SourceTable::from_wh_name(&candidate.source_table).is_none() {
+        if candidate.source_table.known().is_none() {
             let message = format!(
                 "Its source table, '{}', is unknown.",
                 candidate.source_table
@@ -170,7 +169,7 @@ impl ImportVerb {
         PlannedItem {
             requested_id: id,
             target: Some(ItemTarget {
-                source_table: short_table_name(&candidate.source_table),
+                source_table: candidate.source_table.to_item_table(),
                 message_id: candidate.source_id,
                 dead_letter_id: Some(candidate.dead_letter_id),
                 stream_id: candidate.stream_id,

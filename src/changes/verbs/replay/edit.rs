@@ -14,7 +14,7 @@ use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::facts::DeadLetterBody;
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::tables::{WorkTable, short_table_name};
+use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::store::operator::images;
 use crate::store::service::work_rows;
@@ -167,7 +167,7 @@ impl EditVerb {
         let image = (
             ordinal,
             letter.dead_letter_id,
-            short_table_name(&letter.source_table),
+            letter.source_table.to_item_table(),
         );
         images::save_dead_letters(tx, &[image]).await?;
 

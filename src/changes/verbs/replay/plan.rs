@@ -33,7 +33,7 @@ use crate::domain::replay::restore::{ColumnRestoration, plan_restoration};
 use crate::domain::replay::warnings::warnings;
 use crate::domain::rerun::LikelyLoss;
 use crate::domain::status::RecoveryStatus;
-use crate::domain::tables::{WorkTable, short_table_name};
+use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::replay_facts::IdenticalFailures;
@@ -189,7 +189,7 @@ fn ambiguous_item(requested_id: Uuid, letters: &[Rc<DeadLetter>]) -> PlannedItem
             format!(
                 "{} ({}, {})",
                 letter.dead_letter_id,
-                short_table_name(&letter.source_table),
+                letter.source_table.short_name(),
                 letter.recovery_status
             )
         })
@@ -205,7 +205,7 @@ fn ambiguous_item(requested_id: Uuid, letters: &[Rc<DeadLetter>]) -> PlannedItem
 
 fn item_target(letter: &DeadLetter) -> ItemTarget {
     ItemTarget {
-        source_table: short_table_name(&letter.source_table),
+        source_table: letter.source_table.to_item_table(),
         message_id: letter.source_id,
         dead_letter_id: Some(letter.dead_letter_id),
         stream_id: letter.stream(),

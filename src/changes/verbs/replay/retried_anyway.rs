@@ -36,7 +36,7 @@ impl RetriedAnyway {
             if item.remaining_objections(overrides).any(applies_to_retry)
                 && letter.automatic_retry_at().is_some()
                 && !letter.is_handed_over()
-                && let Some(table) = SourceTable::from_wh_name(&letter.source_table)
+                && let Some(table) = letter.source_table.known()
             {
                 letters.insert(letter.dead_letter_id, table);
             } else {

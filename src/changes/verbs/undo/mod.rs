@@ -48,7 +48,7 @@ pub fn check_undoable(
             )));
     }
 
-    let action = operation.action().ok_or_else(|| {
+    let action = operation.action.known().ok_or_else(|| {
         Error::new(
             ExitStatus::Schema,
             format!("this version of whizbang can't undo '{}'", operation.action),

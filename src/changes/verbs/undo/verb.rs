@@ -160,7 +160,7 @@ impl UndoVerb {
             return Ok(());
         }
 
-        let letters: Vec<(i32, Uuid, String)> = dead_letter_items
+        let letters: Vec<_> = dead_letter_items
             .iter()
             .filter_map(|(ordinal, item)| {
                 Some((

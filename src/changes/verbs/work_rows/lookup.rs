@@ -10,6 +10,7 @@ use crate::changes::Locks;
 use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::other_id::{OtherId, not_found_message};
+use crate::domain::recorded::Recorded;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -186,7 +187,7 @@ fn plan_row(
     }
 
     let target = |stream_id| ItemTarget {
-        source_table: table.name().to_owned(),
+        source_table: Recorded::Known(table.into()),
         message_id: id,
         dead_letter_id: None,
         stream_id,

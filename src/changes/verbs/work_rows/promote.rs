@@ -27,7 +27,7 @@ use crate::domain::postponement::{ChangeEffect, Postponement, PostponementKind};
 use crate::domain::recovery_policy::next_step;
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::Disposition;
-use crate::domain::tables::{SourceTable, WorkTable};
+use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
@@ -318,7 +318,7 @@ fn earlier_dead_letter_warnings(row: &WorkRow, earlier: &LetterMatches) -> Vec<W
     }
 
     for letter in earlier.resolved.iter().map(|found| &found.letter) {
-        let source = SourceTable::from_wh_name(&letter.source_table);
+        let source = letter.source_table.known();
         let may_be_requeued = letter.source_id == row.message_id
             && source.is_some_and(|source| source.replay_table() == row.table)
             && letter.may_be_requeued();

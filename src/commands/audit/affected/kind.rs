@@ -66,7 +66,7 @@ pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
         .with_cell(|row| row.recorded.message_type.clone().into()),
         Column::new("tenant", "tenant").with_cell(|row| row.recorded.tenant.clone().into()),
         Column::new("result", "done, skipped, failed or pending")
-            .with_cell(|row| row.recorded.result.clone().into()),
+            .with_cell(|row| row.recorded.result.as_str().into()),
         Column::new(
             "outcome",
             "ran (it was sent, handed to its receptors or applied), failed again, waiting, parked, \

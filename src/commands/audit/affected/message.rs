@@ -6,7 +6,6 @@ use uuid::Uuid;
 
 use crate::domain::change::ItemResult;
 use crate::domain::outcome::{MessageOutcome, OutcomeLabel};
-use crate::domain::tables::short_table_name;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::affected::RecordedMessage;
@@ -37,7 +36,7 @@ impl AffectedMessage {
     }
 
     pub(super) fn is_done(&self) -> bool {
-        self.recorded.result == ItemResult::Done.name()
+        self.recorded.result.is(ItemResult::Done)
     }
 
     pub(super) fn is_in_effect(&self) -> bool {
@@ -56,7 +55,7 @@ impl AffectedMessage {
     pub(super) fn outcome(&self) -> &str {
         match self.label() {
             Some(label) => label.words(),
-            None if !self.is_done() => &self.recorded.result,
+            None if !self.is_done() => self.recorded.result.as_str(),
             None if self.recorded.was_undone => "undone",
             None => "unknown",
         }
@@ -128,7 +127,7 @@ pub(super) async fn look_up(tx: &mut ReadTx<'_>, messages: &mut [AffectedMessage
         let newest = own
             .flat_map(|matches| &matches.resolved)
             .map(|resolved| &resolved.letter)
-            .find(|letter| recorded.can_be_in(&short_table_name(&letter.source_table)));
+            .find(|letter| recorded.can_be_in(&letter.source_table.to_item_table()));
 
         related_ids.push([
             Some(recorded.message_id),

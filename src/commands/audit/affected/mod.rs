@@ -15,7 +15,7 @@ use self::message::AffectedMessage;
 use crate::base::ids::IdSpace;
 use crate::changes::report::wording::ActionWording;
 use crate::commands::operation::outcomes::suggest_steps;
-use crate::domain::change::ItemResult;
+use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::outcome::{MessageOutcome, OutcomeLabel};
 use crate::error::Result;
 use crate::invocation::suggest::command;
@@ -53,10 +53,10 @@ pub fn parse_outcome(value: &str) -> Result<String, String> {
 #[derive(Clone, Copy)]
 pub struct MessageQuery<'a> {
     pub operation: Uuid,
-    pub action: &'a str,
+    pub action: Option<ChangeAction>,
     pub service: &'a str,
     /// The results to include. Empty means all.
-    pub results: &'a [String],
+    pub results: &'a [ItemResult],
     /// How many items have those results.
     pub item_count: u64,
     /// How many messages will be listed.
@@ -79,7 +79,7 @@ impl AffectedMessages {
     ///
     /// If the service can't be read, this warns, and has only what the audit log knows.
     pub async fn fetch(context: &mut Context<'_>, query: MessageQuery<'_>) -> Result<Self> {
-        let action = query.action.parse().ok();
+        let action = query.action;
         if !action.is_some_and(|it| ActionWording::of(it).is_about_messages()) {
             return Ok(Self::default());
         }
@@ -241,9 +241,9 @@ async fn show(
     let query = MessageQuery {
         needs_outcomes: false,
         operation: id,
-        action: &operation.action,
+        action: operation.action.known(),
         service: &operation.service,
-        results: &[ItemResult::Done.name().to_owned()],
+        results: &[ItemResult::Done],
         item_count: operation.tally().done,
         max_rows,
     };

@@ -77,12 +77,12 @@ fn find_row<'r>(
 }
 
 fn is_ended_run(operation: &AuditedOperation) -> bool {
-    operation.action == ChangeAction::Runbook.name() && operation.settled_at.is_some()
+    operation.action.is(ChangeAction::Runbook) && operation.settled_at.is_some()
 }
 
 /// Whether a job has made this repair, and there is nothing else to say about it.
 fn is_plain_repair(operation: &AuditedOperation) -> bool {
-    operation.action == ChangeAction::Reconcile.name()
+    operation.action.is(ChangeAction::Reconcile)
         && operation.state == OperationState::Settled
         && operation.done == operation.matched
         && operation.glass_broken_at.is_none()

@@ -202,10 +202,13 @@ pub async fn list_operations_in_states(
         context.suggest(&command!("operation show {id}"), "review it");
 
         // The list doesn't know whether a repair that has begun can still be cancelled.
-        let is_repair = unfinished.action.parse().is_ok_and(ChangeAction::is_repair);
+        let is_repair = unfinished
+            .action
+            .known()
+            .is_some_and(ChangeAction::is_repair);
         let can_cancel = !(is_repair && unfinished.state == OperationState::Running);
         // Nor does it know whether a runbook is still running.
-        if unfinished.action != ChangeAction::Runbook.name() {
+        if !unfinished.action.is(ChangeAction::Runbook) {
             let steps = steps_to_finish(id, &unfinished.state, is_active, can_cancel);
             context.console.suggest(steps);
         }
@@ -292,7 +295,7 @@ fn format_result(row: &AuditedOperation) -> String {
 
 /// Formats an operation's item counts, such as `5 replayed, 3 skipped`.
 pub(in crate::commands) fn format_item_counts(row: &AuditedOperation) -> String {
-    if row.action == ChangeAction::Look.name() {
+    if row.action.is(ChangeAction::Look) {
         return view_log::describe_count(&row.selection);
     }
 
@@ -323,7 +326,7 @@ fn detail_lines(row: &AuditedOperation) -> Vec<String> {
         None => row.reason.clone(),
     }];
 
-    if row.action == ChangeAction::Reconcile.name()
+    if row.action.is(ChangeAction::Reconcile)
         && let Some(repair) = row.parameters["repair"].as_str()
     {
         lines.push(format!("repair: {repair}"));
@@ -334,7 +337,7 @@ fn detail_lines(row: &AuditedOperation) -> Vec<String> {
     if let Some(error) = &row.error {
         lines.push(format!("error: {}", first_line(error)));
     }
-    if row.action == ChangeAction::Undo.name()
+    if row.action.is(ChangeAction::Undo)
         && let Some(operation) = row.parameters["operation"].as_str()
     {
         lines.push(format!("undoes {operation}"));
@@ -403,10 +406,10 @@ impl listing::PagedList for OperationListing {
         if listed.count == 1 {
             self.first_shown.get_or_insert(row.operation_id);
         }
-        self.has_folded_rows |= listed.count > 1
-            || (self.filter.hides_steps && row.action == ChangeAction::Runbook.name());
+        self.has_folded_rows |=
+            listed.count > 1 || (self.filter.hides_steps && row.action.is(ChangeAction::Runbook));
 
-        let action = row.action.parse().ok();
+        let action = row.action.known();
         if self.undo_targets.contains(&row.operation_id) {
             self.shown_undo_target.get_or_insert_with(|| row.clone());
         }
@@ -480,7 +483,7 @@ pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
                     .into()
             }),
         Column::new("action", "the action performed")
-            .with_cell(|line| line.operation.action.clone().into()),
+            .with_cell(|line| line.operation.action.as_str().into()),
         Column::new("result", "summary of the item results")
             .table_only()
             .with_cell(|line| format_result(&line.operation).into()),

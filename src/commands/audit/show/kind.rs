@@ -3,6 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::{AuditItemRow, OperationRow, format_command_line};
+use crate::domain::recorded::Recorded;
 use crate::output::format::{Cell, Column, Field, NestedRows, ReportKind, ReportShape};
 
 fn json_cell(value: &Value) -> Cell {
@@ -22,7 +23,7 @@ const ITEM_COLUMNS: &[Field<AuditItemRow>] = &[
         .no_truncate()
         .with_cell(|row| row.item.requested_id.clone().into()),
     Column::new("result", "done, skipped, failed or pending")
-        .with_cell(|row| row.item.result.clone().into()),
+        .with_cell(|row| row.item.result.as_str().into()),
     Column::new(
         "code",
         "machine-readable reason why the item was not changed",
@@ -35,7 +36,7 @@ const ITEM_COLUMNS: &[Field<AuditItemRow>] = &[
         .no_truncate()
         .with_cell(|row| row.changes.clone().into()),
     Column::new("table", "outbox, inbox, perspective or broker")
-        .with_cell(|row| row.item.source_table.clone().into()),
+        .with_cell(|row| row.item.source_table.as_ref().map(Recorded::as_str).into()),
     Column::new(
         "message_id",
         "message ID (event_work_id for a perspective event)",
@@ -67,7 +68,7 @@ pub static KIND: ReportKind<OperationRow> = ReportKind {
         Column::new("operation_id", "operation ID")
             .with_cell(|row| row.operation.operation_id.into()),
         Column::new("action", "the action performed")
-            .with_cell(|row| row.operation.action.clone().into()),
+            .with_cell(|row| row.operation.action.as_str().into()),
         Column::new(
             "state",
             "settled (finished), refused (nothing was changed), failed or running",

@@ -6,6 +6,7 @@ mod screen;
 use std::collections::BTreeSet;
 
 use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -69,9 +70,10 @@ pub struct AuditShowArgs {
         long = "result",
         value_name = "RESULT",
         value_delimiter = ',',
-        value_parser = ["done", "skipped", "failed", "pending"]
+        value_parser = PossibleValuesParser::new(["done", "skipped", "failed", "pending"])
+            .try_map(|name| name.parse::<ItemResult>())
     )]
-    results: Vec<String>,
+    results: Vec<ItemResult>,
     /// Show rows as stored, including message bodies and secrets
     #[arg(long)]
     raw: bool,
@@ -135,10 +137,10 @@ impl AuditShowArgs {
 
     /// People take `--result failed` for the messages that have failed since the change.
     fn point_to_later_failures(&self, context: &mut Context<'_>, operations: &[RecordedOperation]) {
-        let asks_for_failures = self.results == [ItemResult::Failed.name()];
+        let asks_for_failures = self.results == [ItemResult::Failed];
         for operation in operations.iter().map(|it| &it.operation) {
-            let action = operation.action.parse();
-            if asks_for_failures && action.is_ok_and(ChangeAction::runs_messages) {
+            let action = operation.action.known();
+            if asks_for_failures && action.is_some_and(ChangeAction::runs_messages) {
                 let id = operation.operation_id;
                 let list = command!("audit show {id} --outcome failed-again");
                 let step = NextStep::new(&list, "list those that failed afterwards");
@@ -187,7 +189,7 @@ impl AuditShowArgs {
         MessageQuery {
             needs_outcomes: !self.outcomes.is_empty(),
             operation: operation.operation_id,
-            action: &operation.action,
+            action: operation.action.known(),
             service: &operation.service,
             results: &self.results,
             item_count: self.count_matching(operation).unsigned_abs(),
@@ -312,8 +314,9 @@ impl AuditShowArgs {
                 let mut results = Vec::new();
                 if shows_screen && operation.done < operation.matched {
                     results = bulk::fetch_results(tx, id).await?;
-                    results
-                        .retain(|it| self.results.is_empty() || self.results.contains(&it.result));
+                    results.retain(|it| {
+                        self.results.is_empty() || self.results.iter().any(|r| it.result.is(*r))
+                    });
                 }
 
                 recorded_operations.push(RecordedOperation {
@@ -349,14 +352,14 @@ impl AuditShowArgs {
         }
 
         let counts = [
-            ("done", operation.done),
-            ("skipped", operation.skipped),
-            ("failed", operation.failed),
-            ("pending", operation.pending),
+            (ItemResult::Done, operation.done),
+            (ItemResult::Skipped, operation.skipped),
+            (ItemResult::Failed, operation.failed),
+            (ItemResult::Pending, operation.pending),
         ];
         counts
             .iter()
-            .filter(|(name, _)| self.results.iter().any(|result| result == name))
+            .filter(|(result, _)| self.results.contains(result))
             .map(|(_, count)| count)
             .sum()
     }
@@ -429,7 +432,7 @@ async fn fetch_progress(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Operatio
 
 /// Leads to the operations that `audit list` folds into this one's row.
 fn related_operations(operation: &AuditedOperation) -> Option<NextStep> {
-    let (command, purpose) = match operation.action.parse().ok()? {
+    let (command, purpose) = match operation.action.known()? {
         ChangeAction::Runbook => (
             command!("operation show {}", operation.operation_id),
             "see what its steps changed",
@@ -445,9 +448,8 @@ fn related_operations(operation: &AuditedOperation) -> Option<NextStep> {
 
 /// Returns the id to suggest for `undo`, if exactly one change is shown and it can be undone.
 async fn find_undoable_change(context: &mut Context<'_>, rows: &[OperationRow]) -> Option<Uuid> {
-    let is_change = |row: &&OperationRow| {
-        !row.items.is_empty() && row.operation.action != ChangeAction::Look.name()
-    };
+    let is_change =
+        |row: &&OperationRow| !row.items.is_empty() && !row.operation.action.is(ChangeAction::Look);
     let [row] = Vec::from_iter(rows.iter().filter(is_change))[..] else {
         return None;
     };
@@ -460,7 +462,7 @@ fn print_message_ids(context: &mut Context<'_>, operations: &[RecordedOperation]
     let ids: BTreeSet<Uuid> = operations
         .iter()
         .flat_map(|recorded| &recorded.items)
-        .filter(|item| item.result == "done")
+        .filter(|item| item.result.is(ItemResult::Done))
         .filter_map(|item| item.message_id)
         .collect();
 

@@ -8,7 +8,8 @@ use crate::commands::audit::list::format_item_counts;
 use crate::commands::operation::describe::terms::OperationTerms;
 use crate::commands::operation::describe::{OperationFacts, approval_line};
 use crate::commands::saga::repair_screen;
-use crate::domain::change::ChangeAction;
+use crate::domain::change::{ChangeAction, ItemResult};
+use crate::domain::recorded::Recorded;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
 use crate::store::operator::audit::AuditedOperation;
 
@@ -103,7 +104,7 @@ fn fields(
     ];
 
     // The command line says what was selected, unless whizbang worked that out.
-    let terms = if facts.is_view() || operation.action == ChangeAction::Undo.name() {
+    let terms = if facts.is_view() || operation.action.is(ChangeAction::Undo) {
         OperationTerms::new(&operation.selection, &operation.parameters)
     } else {
         OperationTerms::overrides(&operation.parameters)
@@ -159,10 +160,10 @@ fn item_entries<'r>(
         }
     }
 
-    groups.sort_by_key(|(first, _)| match first.item.result.as_str() {
-        "failed" => 0,
-        "skipped" => 1,
-        "done" => 3,
+    groups.sort_by_key(|(first, _)| match first.item.result.known() {
+        Some(ItemResult::Failed) => 0,
+        Some(ItemResult::Skipped) => 1,
+        Some(ItemResult::Done) => 3,
         _ => 2,
     });
 
@@ -189,11 +190,11 @@ fn is_alike(a: &AuditItemRow, b: &AuditItemRow) -> bool {
         && a.changes == b.changes
 }
 
-fn mark(result: &str) -> Mark {
-    match result {
-        "done" => Mark::Done,
-        "failed" => Mark::Failed,
-        "skipped" => Mark::Warning,
+fn mark(result: &Recorded<ItemResult>) -> Mark {
+    match result.known() {
+        Some(ItemResult::Done) => Mark::Done,
+        Some(ItemResult::Failed) => Mark::Failed,
+        Some(ItemResult::Skipped) => Mark::Warning,
         _ => Mark::Bullet,
     }
 }

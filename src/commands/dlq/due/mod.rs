@@ -17,7 +17,6 @@ use crate::domain::judgement::Judgement;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::status_filter::StatusFilter;
-use crate::domain::tables::short_table_name;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
@@ -335,7 +334,7 @@ pub static KIND: ReportKind<InService<DueDeadLetterRow>> = ReportKind {
         Column::new("failure_reason", "why the message was dead-lettered")
             .with_cell(|due| due.letter.failure_reason.to_string().into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
-            .with_cell(|due| short_table_name(&due.letter.source_table).into()),
+            .with_cell(|due| due.letter.source_table.short_name().into()),
         Column::new(
             "message_type",
             "message type; perspective_event for a projection",

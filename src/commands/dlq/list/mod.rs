@@ -18,7 +18,6 @@ use crate::domain::judgement::Judgement;
 use crate::domain::sort_order::{DeadLetterPosition, TimeOrder, TimePosition};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::status_filter::StatusFilter;
-use crate::domain::tables::short_table_name;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::suggested_filter::SuggestedFilter;
@@ -381,7 +380,7 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
             .locates_payload(PayloadSource::Service)
             .with_cell(|row| row.letter.dead_letter_id.into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
-            .with_cell(|row| short_table_name(&row.letter.source_table).into()),
+            .with_cell(|row| row.letter.source_table.short_name().into()),
         Column::new(
             "message_type",
             "message type; perspective_event for a projection",

@@ -7,7 +7,6 @@ use crate::commands::dlq::list::{next_at, next_cell};
 use crate::domain::error_activity::ActivitySummary;
 use crate::domain::incarnation::NEVER_RAN;
 use crate::domain::judgement::ErrorCause;
-use crate::domain::tables::short_table_name;
 use crate::output::format::{
     Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, short_type,
 };
@@ -98,7 +97,7 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
         )
         .with_cell(|row| row.letter().source_id.into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
-            .with_cell(|row| short_table_name(&row.letter().source_table).into()),
+            .with_cell(|row| row.letter().source_table.short_name().into()),
         Column::new(
             "message_type",
             "message type; perspective_event for a projection",

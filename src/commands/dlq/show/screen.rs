@@ -18,7 +18,7 @@ use crate::domain::recovery_policy::{AT_NEXT_SCAN, PolicyStep, RecoveryEndState,
 use crate::domain::rerun::LikelyLoss;
 use crate::domain::signature::{ErrorGroupKey, signature};
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
-use crate::reporting::columns::{ERROR, dead_letter_state_cell, queue_name};
+use crate::reporting::columns::{ERROR, dead_letter_state_cell};
 use crate::reporting::error_cells::{activity_text, error_cell, group_selector};
 use crate::reporting::error_excerpt;
 use crate::store::DecodedRow;
@@ -316,10 +316,10 @@ fn facts(
         .as_ref()
         .filter(|(cohort, _)| cohort.campaign.is_some() && !is_settled)
         .map(|(cohort, is_probe)| describe_campaign(cohort, *is_probe));
-    let queue = queue_name(&letter.source_table);
+    let queue = letter.source_table.queue_name();
     let origin = match &letter.destination {
         Some(destination) => format!("{queue}, to {destination}"),
-        None => queue,
+        None => queue.to_owned(),
     };
     let copies = details.describe_copies().map(|copies| copies.join(", "));
     let signature = letter.error_text.as_deref().and_then(signature);

@@ -13,6 +13,7 @@ use crate::base::text::counted;
 use crate::changes::report::wording::ActionWording;
 use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::operation::{Contributor, OperationState, OperationWait};
+use crate::domain::recorded::Recorded;
 use crate::output::format::{Layout, Text, Tone};
 use crate::store::operator::audit::AuditedOperation;
 use crate::store::operator::bulk::OperationProgress;
@@ -54,7 +55,7 @@ impl RepairProgress {
 
 /// Who did what and when, from either of the two forms in which an operation is read.
 pub struct OperationFacts<'a> {
-    action: &'a str,
+    action: &'a Recorded<ChangeAction>,
     /// The state, which is `awaiting-approval` whenever an approver has to act next.
     pub state: &'a OperationState,
     wait: Option<OperationWait>,
@@ -143,7 +144,7 @@ impl OperationFacts<'_> {
                 words.count_if_known(self.viewed_count())
             ),
             // A runbook can change things without finishing a step.
-            (0, _) if self.action == ChangeAction::Runbook.name() => "started a runbook".to_owned(),
+            (0, _) if self.action.is(ChangeAction::Runbook) => "started a runbook".to_owned(),
             (
                 0,
                 OperationState::AwaitingApproval
@@ -164,7 +165,7 @@ impl OperationFacts<'_> {
     /// The names of those who made the change. Whoever resumes a repair usually only confirms it.
     pub fn actors(&self) -> Vec<&str> {
         let mut actors = vec![self.ran_by];
-        if !self.action.parse().is_ok_and(ChangeAction::is_repair) {
+        if !self.action.known().is_some_and(ChangeAction::is_repair) {
             for resumer in self.resumers {
                 if !actors.contains(&resumer.actor.as_str()) {
                     actors.push(&resumer.actor);
@@ -198,12 +199,10 @@ impl OperationFacts<'_> {
         let words = self.words();
         let (verb, count) = match self.tally.done {
             _ if self.is_view() => (words.label(), self.viewed_count()),
-            0 if self.action == ChangeAction::Reconcile.name() => (words.infinitive(), Some(1)),
-            0 => (self.action.to_owned(), Some(self.tally.matched())),
+            0 if self.action.is(ChangeAction::Reconcile) => (words.infinitive(), Some(1)),
+            0 => (self.action.to_string(), Some(self.tally.matched())),
             // A newer version may have recorded it.
-            done if self.action.parse::<ChangeAction>().is_err() => {
-                (self.action.to_owned(), Some(done))
-            }
+            done if self.action.known().is_none() => (self.action.to_string(), Some(done)),
             done => (words.label(), Some(done)),
         };
 
@@ -271,7 +270,7 @@ impl OperationFacts<'_> {
     }
 
     pub fn is_view(&self) -> bool {
-        self.action == ChangeAction::Look.name()
+        self.action.is(ChangeAction::Look)
     }
 
     fn viewed_count(&self) -> Option<u64> {
@@ -285,7 +284,7 @@ impl OperationFacts<'_> {
 
         // `reconcile` records the repair that it chose.
         let action = match self.parameters["repair"].as_str() {
-            Some(repair) if self.action == ChangeAction::Reconcile.name() => repair,
+            Some(repair) if self.action.is(ChangeAction::Reconcile) => &Recorded::decode(repair),
             _ => self.action,
         };
         ActionWording::of_recorded(action).in_log()

@@ -15,7 +15,6 @@ use crate::base::ids::IdSpace;
 use crate::base::text::{escape_terminal, truncate_width};
 use crate::changes::verbs::undo;
 use crate::commands::audit::affected;
-use crate::domain::change::ChangeAction;
 use crate::domain::outcome::{MessageFate, MessageOutcome, Outcome, OutcomeLabel};
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
@@ -113,7 +112,7 @@ pub fn suggest_steps<'i>(
 
 /// Whether to suggest undoing an operation. If its rows can't be read quickly, `undo` decides.
 pub async fn is_worth_undoing(context: &mut Context<'_>, operation: &AuditedOperation) -> bool {
-    let Ok(action) = operation.action.parse::<ChangeAction>() else {
+    let Some(action) = operation.action.known() else {
         return false;
     };
     let has_effect =

@@ -8,7 +8,7 @@ use crate::base::ids::IdSpace;
 use crate::base::text::counted;
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Cell, Column, Field, InService, Tone};
-use crate::reporting::columns::{ERROR, MESSAGE, queue_name};
+use crate::reporting::columns::{ERROR, MESSAGE};
 use crate::reporting::error_cells::error_cell;
 
 pub(super) const TABLE: &[Field<InService<PoisonRow>>] = &[
@@ -19,7 +19,7 @@ pub(super) const TABLE: &[Field<InService<PoisonRow>>] = &[
     Column::titled("Queue")
         .showing("table")
         .low_priority()
-        .with_cell(|row| queue_name(row.work.table.wh_name()).into()),
+        .with_cell(|row| row.work.table.queue_name().into()),
     MESSAGE.with_cell(|row| row.work.subject_name().into()),
     Column::titled("Attempts")
         .align_right()

@@ -14,7 +14,7 @@ use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::store::operator::approvals::{self, ApprovalRule};
 
-/// Matches every action on messages, or every environment.
+/// Matches every environment.
 const ANY: &str = "any";
 
 #[derive(Args, Clone, Debug)]
@@ -34,7 +34,7 @@ impl PolicyShowArgs {
 
         context.suggest(&command!("operation list"), "see what is waiting");
         if let Some(rule) = job_gap {
-            let command = rule_command(ChangeAction::Reconcile.name(), rule);
+            let command = rule_command(ChangeAction::Reconcile, rule);
             context.suggest(&command, "require approval for the job too");
         }
         match gap.as_ref().and_then(ReplayGap::closing_command) {
@@ -49,7 +49,7 @@ impl PolicyShowArgs {
 fn find_job_gap(rules: &[ApprovalRule]) -> Option<&ApprovalRule> {
     let always = |action: ChangeAction| {
         let rules = rules.iter();
-        rules.filter(move |rule| rule.action == action.name() && rule.over_items == 0)
+        rules.filter(move |rule| rule.action.is(action) && rule.over_items == 0)
     };
     always(ChangeAction::Compensate).find(|manual| {
         !always(ChangeAction::Reconcile)
@@ -58,8 +58,8 @@ fn find_job_gap(rules: &[ApprovalRule]) -> Option<&ApprovalRule> {
 }
 
 /// The command that gives `action` the same limit and environment as `model`.
-fn rule_command(action: &str, model: &ApprovalRule) -> SuggestedCommand {
-    let limit = model.over_items;
+fn rule_command(action: ChangeAction, model: &ApprovalRule) -> SuggestedCommand {
+    let (action, limit) = (action.name(), model.over_items);
     match model.environment.as_str() {
         ANY => command!("policy set {action} --over {limit}"),
         environment => command!(

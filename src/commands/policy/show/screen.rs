@@ -6,7 +6,7 @@ use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::change::ChangeAction;
 use crate::output::format::{Entry, Screen, Text};
-use crate::store::operator::approvals::ApprovalRule;
+use crate::store::operator::approvals::{ApprovalRule, RuleAction};
 
 pub(super) fn draw(
     rules: &[ApprovalRule],
@@ -15,7 +15,7 @@ pub(super) fn draw(
 ) -> Screen {
     let (view_rules, change_rules): (Vec<_>, Vec<_>) = rules
         .iter()
-        .partition(|rule| rule.action == ChangeAction::Look.name());
+        .partition(|rule| rule.action.is(ChangeAction::Look));
     let fixed_rules = [
         Entry::new("saga complete").cell("always"),
         Entry::new("finding resolve").cell("always, if money is at risk"),
@@ -33,7 +33,9 @@ pub(super) fn draw(
     if let Some(gap) = gap {
         screen.line(format!(
             "The rule for replay doesn't cover {}, which can also make dead letters run again.",
-            list_in_prose(&gap.actions)
+            list_in_prose(&Vec::from_iter(
+                gap.actions.iter().map(|action| action.name())
+            ))
         ));
     }
     if job_gap.is_some() {
@@ -49,13 +51,16 @@ pub(super) fn draw(
 }
 
 fn change_entry(rule: &ApprovalRule) -> Entry {
-    let action = rule.action.parse().ok();
+    let action = ChangeAction::ALL
+        .iter()
+        .copied()
+        .find(|action| rule.action.is(*action));
     let change = match action {
         Some(ChangeAction::Compensate) => "saga compensate",
         Some(ChangeAction::Complete) => "saga complete",
         Some(ChangeAction::Reconcile) => "reconcile --apply",
-        _ if rule.action == ANY => "any change to messages",
-        _ => &rule.action,
+        _ if rule.action.is(RuleAction::Any) => "any change to messages",
+        _ => rule.action.as_str(),
     };
     let size = match rule.over_items {
         0 => "always".to_owned(),

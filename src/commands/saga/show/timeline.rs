@@ -14,11 +14,9 @@ use crate::domain::replay::choice::is_unrecovered;
 use crate::domain::saga::Saga;
 use crate::domain::saga::repair::RecordedRepair;
 use crate::domain::saga::steps::SagaStep;
-use crate::domain::tables::short_table_name;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
 use crate::output::format::{Column, Field, NextStep, short_type};
-use crate::reporting::columns::queue_name;
 use crate::reporting::error_cells::short_headline;
 use crate::store::DecodedRow;
 use crate::store::service::sagas::messages::{SagaEvent, SagaMessages};
@@ -302,7 +300,7 @@ fn work_row_entry(row: &WorkRow, state: &str) -> SagaTimelineEntry {
     let description = format!(
         "{} entered the {} queue ({}, {})",
         short_type(name),
-        queue_name(row.table.wh_name()),
+        row.table.queue_name(),
         state.replace('-', " "),
         counted(row.attempts, "attempt", "attempts"),
     );
@@ -319,7 +317,7 @@ fn dead_letter_entry(dead_letter: &DeadLetter, state: &str) -> SagaTimelineEntry
     let detail = format!(
         "{} from the {}, {state}{}",
         short_type(name),
-        short_table_name(&dead_letter.source_table),
+        dead_letter.source_table.short_name(),
         error_suffix(dead_letter.error_text.as_deref())
     );
     let status = match dead_letter.state {

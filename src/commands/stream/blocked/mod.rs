@@ -31,8 +31,9 @@ use crate::domain::diagnosis::{
 };
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::Judgement;
+use crate::domain::recorded::Recorded;
 use crate::domain::rejection::{BrokerFault, RejectedMessages};
-use crate::domain::tables::{WorkTable, short_table_name};
+use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::classes::ClassFilterArgs;
@@ -557,7 +558,7 @@ impl listing::PagedList for BlockedStreams {
 
         vec![
             ("stream_id", row.stream_id.into()),
-            ("table", short_table_name(table).into()),
+            ("table", Recorded::decode(table).short_name().into()),
             ("perspective_name", perspective.into()),
             ("since", (*since).into()),
         ]

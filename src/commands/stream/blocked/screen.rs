@@ -14,7 +14,6 @@ use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 use crate::output::format::{Layout, NextStep, Screen, Text};
 use crate::reporting::answer::interleave_steps;
-use crate::reporting::columns::queue_name;
 
 /// The diagnosis of a stream in one service, arranged for people.
 pub(super) struct StreamScreen<'a> {
@@ -187,7 +186,7 @@ impl<'a> StreamScreen<'a> {
 
     fn describe_empty_stream(&self, name: &str) -> String {
         let tables = self.filter.tables.iter();
-        let tables: Vec<String> = tables.map(|table| queue_name(table.wh_name())).collect();
+        let tables: Vec<&str> = tables.map(|table| table.queue_name()).collect();
 
         if self.is_flowing_everywhere() {
             format!("{name} is not blocked. No messages are waiting.")
@@ -214,7 +213,7 @@ impl<'a> StreamScreen<'a> {
             (Some(dead_letter_id), _) if dead_letter_id == self.id => "a dead letter".to_owned(),
             (Some(_), _) => "a dead-lettered message".to_owned(),
             (None, "wh_event_store") => "an event".to_owned(),
-            (None, source) => match WorkTable::from_wh_name(source) {
+            (None, _) => match source.work_table() {
                 Some(WorkTable::Perspective) => "an event queued for a projection".to_owned(),
                 Some(table) => format!("a message in the {}", table.name()),
                 None => format!("a row in {source}"),

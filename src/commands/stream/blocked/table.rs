@@ -4,7 +4,6 @@ use super::BlockedHead;
 use crate::base::ids::IdSpace;
 use crate::commands::stream::wait_cell::wait_cell;
 use crate::output::format::{Cell, Column, Field, InService, Tone};
-use crate::reporting::columns::queue_name;
 use crate::reporting::error_cells::error_cell;
 
 pub(super) const COLUMNS: &[Field<InService<BlockedHead>>] = &[
@@ -22,7 +21,7 @@ pub(super) const COLUMNS: &[Field<InService<BlockedHead>>] = &[
     Column::titled("Queue")
         .showing("table")
         .medium_priority()
-        .with_cell(|head| head.mute_unless_stuck(queue_name(head.facts.row.table.wh_name()))),
+        .with_cell(|head| head.mute_unless_stuck(head.facts.row.table.queue_name())),
     Column::titled("Blocked by")
         .strip_namespace()
         .with_cell(|head| head.mute_unless_stuck(head.subject_name())),

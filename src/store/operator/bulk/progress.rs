@@ -6,8 +6,9 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::change::{ChangeAction, ItemTally};
+use crate::domain::change::{ChangeAction, ItemResult, ItemTally};
 use crate::domain::operation::{ApprovalDecision, Contributor, OperationState, OperationWait};
+use crate::domain::recorded::Recorded;
 use crate::error::Result;
 use crate::store::operator::operations::OperationTotals;
 use crate::store::operator::repairs;
@@ -113,7 +114,7 @@ impl Store {
 /// The items of an operation that share a result and code.
 #[derive(Clone, Debug, FromRow)]
 pub struct ResultGroup {
-    pub result: String,
+    pub result: Recorded<ItemResult>,
     /// The code of the reason why the items were not done.
     pub code: Option<String>,
     pub count: i64,
@@ -132,7 +133,7 @@ pub async fn fetch_results(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<R
 /// An operation with its progress and approval state.
 #[derive(Clone, Debug, FromRow)]
 pub struct OperationProgress {
-    pub action: String,
+    pub action: Recorded<ChangeAction>,
     /// The service's schema.
     pub service: String,
     pub state: OperationState,
@@ -196,7 +197,7 @@ impl OperationProgress {
     }
 
     pub fn is_repair(&self) -> bool {
-        self.action().is_some_and(ChangeAction::is_repair)
+        self.action.known().is_some_and(ChangeAction::is_repair)
     }
 
     /// Who has approved or rejected it.
@@ -217,7 +218,7 @@ impl OperationProgress {
     }
 
     pub fn is_runbook(&self) -> bool {
-        self.action() == Some(ChangeAction::Runbook)
+        self.action.is(ChangeAction::Runbook)
     }
 
     /// Whether it is the run of a runbook whose process is gone, and that has no result.
@@ -238,11 +239,6 @@ impl OperationProgress {
             }
             _ => 0.0,
         }
-    }
-
-    /// The action, if this version knows it.
-    pub fn action(&self) -> Option<ChangeAction> {
-        self.action.parse().ok()
     }
 
     pub fn tally(&self) -> ItemTally {

@@ -10,8 +10,9 @@ use super::MemberList;
 use crate::base::instant::Instant;
 use crate::domain::change::ItemRow;
 use crate::domain::filter::WorkFilter;
+use crate::domain::recorded::Recorded;
 use crate::domain::signature::{ErrorSignature, SignatureCache};
-use crate::domain::tables::WorkTable;
+use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -47,8 +48,7 @@ pub type MemberKinds = HashMap<MemberKind, GroupSpan>;
 /// The attributes by which members are grouped.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, FromRow)]
 pub struct MemberKind {
-    /// The table's name in the service's schema.
-    pub source_table: String,
+    pub source_table: Recorded<SourceTable>,
     /// The service's numeric reason code.
     pub failure_reason: Option<i32>,
     /// The message type, or the projection's name for a projection work row.

@@ -13,7 +13,9 @@ use uuid::Uuid;
 
 pub use self::attempt::{RepairAttempt, RepairEnding, RepairUpdate};
 use crate::base::instant::Instant;
+use crate::domain::change::ChangeAction;
 use crate::domain::operation::Contributor;
+use crate::domain::recorded::Recorded;
 use crate::domain::saga::aftermath::ConfirmedCompensation;
 use crate::domain::saga::closed::{MessageIdentity, RecordedCompensation};
 use crate::domain::saga::repair::{
@@ -266,7 +268,7 @@ pub struct RepairHold {
     /// The repair's operation, of which this one is a step.
     pub parent_id: Uuid,
     /// `promote`, `park` or `hold`.
-    pub action: String,
+    pub action: Recorded<ChangeAction>,
     /// The ids that the operation was given.
     pub ids: Vec<Uuid>,
 }
@@ -281,7 +283,7 @@ pub async fn list_holds(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Repa
 #[derive(Clone, Debug, FromRow)]
 pub struct OpenRepairOperation {
     pub operation_id: Uuid,
-    pub action: String,
+    pub action: Recorded<ChangeAction>,
     pub saga_id: String,
     pub started_at: Instant,
     /// Whether it belongs to the role that is asking.

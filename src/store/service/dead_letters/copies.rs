@@ -7,6 +7,8 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::domain::filter::DeadLetterFilter;
+use crate::domain::recorded::Recorded;
+use crate::domain::tables::SourceTable;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -239,7 +241,7 @@ fn next_limit(row_count: i64, bytes: usize) -> i64 {
 #[derive(Clone, Debug, FromRow)]
 pub struct ImportCandidate {
     pub dead_letter_id: Uuid,
-    pub source_table: String,
+    pub source_table: Recorded<SourceTable>,
     pub source_id: Uuid,
     pub stream_id: Option<Uuid>,
     /// Whether it is neither recovered nor given up.

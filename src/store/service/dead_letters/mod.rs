@@ -32,8 +32,10 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::message;
 use crate::domain::postponement::Postponement;
+use crate::domain::recorded::Recorded;
 use crate::domain::sort_order::{DeadLetterPosition, TimeOrder};
 use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::tables::SourceTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::lenient::{DeepJson, LossyText};
@@ -167,8 +169,7 @@ impl AsRef<ResolvedLetter> for ResolvedLetter {
 pub struct UnreadableLetter {
     pub dead_letter_id: Uuid,
     pub source_id: Uuid,
-    /// The table that the message came from, as stored.
-    pub source_table: String,
+    pub source_table: Recorded<SourceTable>,
     /// The column and what is wrong with it.
     pub reason: String,
 }
@@ -195,7 +196,7 @@ impl UnreadableLetter {
 #[derive(FromRow)]
 struct LetterSource {
     source_id: Uuid,
-    source_table: String,
+    source_table: Recorded<SourceTable>,
 }
 
 /// The dead letters that one id refers to.

@@ -13,6 +13,7 @@ use crate::base::message_type::MessageType;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::message;
 use crate::domain::postponement::Postponement;
+use crate::domain::recorded::Recorded;
 use crate::domain::replay::facts::{
     BeforeImage, DeadLetterBody, EventFacts, ReplayDetails, TypicalColumns,
 };
@@ -20,6 +21,7 @@ use crate::domain::replay::order::{CursorPosition, LaterMessages};
 use crate::domain::replay::ownership::DeadLetterOwner;
 use crate::domain::replay::placement::WaitingNeighbours;
 use crate::domain::signature::{ErrorSignature, signature};
+use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{DecodedRow, ReadTx};
@@ -347,7 +349,7 @@ pub async fn fetch_neighbours(
         ..StreamNeighbours::default()
     };
 
-    let outbox = letters_from(candidates, "wh_outbox", &requested);
+    let outbox = letters_from(candidates, WorkTable::Outbox, &requested);
     if !outbox.is_empty() {
         let query = bind_outbox_line(tx, OUTBOX_NEIGHBOURS, &outbox, &candidates.awaiting_resend)
             .param("live_instances", live_instances.clone());
@@ -366,7 +368,7 @@ pub async fn fetch_neighbours(
 
     let projections = dead_letter_ids(&letters_from(
         candidates,
-        "wh_perspective_events",
+        WorkTable::Perspective,
         &requested,
     ));
     if !projections.is_empty() {
@@ -411,14 +413,16 @@ pub(super) fn bind_outbox_line(
 /// The `requested` dead letters that came from `table`.
 fn letters_from<'c>(
     candidates: &'c ReplayCandidates,
-    table: &str,
+    table: WorkTable,
     requested: &BTreeSet<Uuid>,
 ) -> Vec<&'c DeadLetter> {
     candidates
         .candidates
         .iter()
         .map(|candidate| candidate.letter.as_ref())
-        .filter(|letter| letter.source_table == table && requested.contains(&letter.dead_letter_id))
+        .filter(|letter| {
+            letter.source_table.is(table) && requested.contains(&letter.dead_letter_id)
+        })
         .collect()
 }
 
@@ -493,7 +497,7 @@ struct ReplayedLetterRow {
     message_id: Uuid,
     dead_letter_id: Option<Uuid>,
     is_deleted: bool,
-    source_table: Option<String>,
+    source_table: Option<Recorded<SourceTable>>,
     generation: Option<String>,
     error_text: Option<String>,
 }
@@ -595,7 +599,7 @@ fn count_repeats(
     });
     let deleted = replayed.iter().filter(|row| {
         row.is_deleted
-            && row.source_table.as_deref() == Some(letter.source_table.as_str())
+            && row.source_table.as_ref() == Some(&letter.source_table)
             && row.generation.as_deref() == Some(letter.generation.as_str())
             && row.error_text.as_deref().and_then(signature) == Some(*own_signature)
     });

@@ -10,6 +10,7 @@ use super::replay_facts::bind_outbox_line;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::recorded::Recorded;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::replay::arrival::{ArrivalGap, ReceivedEvent, WaitingEvent};
 use crate::domain::replay::choice::replay_table;
@@ -37,7 +38,7 @@ const MAX_WAITING_EVENTS: usize = 10_000;
 #[derive(FromRow)]
 struct StreamLetterRow {
     dead_letter_id: Uuid,
-    source_table: String,
+    source_table: Recorded<SourceTable>,
     source_id: Uuid,
     stream_id: Option<Uuid>,
     message_type: String,
@@ -61,7 +62,7 @@ struct StreamLetterRow {
 impl StreamLetterRow {
     /// Returns `None` for a dead letter that has no place in a stream.
     fn into_letter(self) -> Option<StreamDeadLetter> {
-        let table = SourceTable::from_wh_name(&self.source_table)?.replay_table();
+        let table = self.source_table.known()?.replay_table();
         let step = next_step(
             FailureReason::from_i32(self.failure_reason),
             self.recovery_attempts,

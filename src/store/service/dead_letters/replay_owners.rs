@@ -12,7 +12,7 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::replay::choice::{DeadLetterCandidate, replay_table};
 use crate::domain::replay::ownership::OwnershipEvidence;
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::tables::WorkTable;
+use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, decode_ids, read};
@@ -360,11 +360,11 @@ async fn gather_evidence_in_schema(
 
     if schema.service && schema.traces {
         let inbox_message_id = |letter: &DeadLetter| {
-            matches!(letter.source_table.as_str(), "wh_inbox" | "broker")
-                .then_some(letter.source_id)
+            let table = letter.source_table.known()?.replay_table();
+            (table == WorkTable::Inbox).then_some(letter.source_id)
         };
-        let event_id = |letter: &DeadLetter| match letter.source_table.as_str() {
-            "wh_perspective_events" => events.get(&letter.dead_letter_id).copied(),
+        let event_id = |letter: &DeadLetter| match letter.source_table.known() {
+            Some(SourceTable::Perspective) => events.get(&letter.dead_letter_id).copied(),
             _ => Some(letter.source_id),
         };
         let dead_lettering_instances: Vec<Option<Uuid>> = letters

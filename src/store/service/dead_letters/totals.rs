@@ -12,6 +12,7 @@ use crate::base::instant::Instant;
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::recorded::Recorded;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::SourceTable;
 use crate::error::Result;
@@ -35,7 +36,7 @@ struct TotalsBucket {
     could_run_again: bool,
     status: RecoveryStatus,
     reason: FailureReason,
-    source_table: String,
+    source_table: Recorded<SourceTable>,
     hours_ago: Option<usize>,
     count: i64,
     /// How many of them an ordinary deploy wouldn't retry.
@@ -169,7 +170,7 @@ impl DeadLetterVitals {
     /// Counts the dead letters that the service will recover into its outbox.
     pub fn outbox_retry_count(&self) -> i64 {
         self.sum(|bucket| {
-            let table = SourceTable::from_wh_name(&bucket.source_table);
+            let table = bucket.source_table.known();
             bucket.will_be_retried() && table == Some(SourceTable::Outbox)
         })
     }

@@ -9,7 +9,9 @@ use uuid::Uuid;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::judgement::{FailureCase, Judge, Judgement};
 use crate::domain::message::at_most_once_schedule;
+use crate::domain::recorded::Recorded;
 use crate::domain::signature::{ErrorSignature, SignatureCache};
+use crate::domain::tables::SourceTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::lenient::{DeepJson, LossyText};
@@ -56,7 +58,7 @@ impl OccurrenceRow {
 
 #[derive(FromRow)]
 struct PastFailureRow {
-    source_table: Option<String>,
+    source_table: Option<Recorded<SourceTable>>,
     message_id: Uuid,
     dead_letter_id: Option<Uuid>,
     #[sqlx(try_from = "LossyText")]
@@ -74,7 +76,7 @@ pub struct PastFailures(HashMap<Uuid, Vec<PastFailure>>);
 
 #[derive(Debug)]
 struct PastFailure {
-    table: String,
+    table: Option<Recorded<SourceTable>>,
     dead_letter_id: Option<Uuid>,
     signature: Option<ErrorSignature>,
     tries: i64,
@@ -85,7 +87,7 @@ impl PastFailures {
     /// excluding the dead letter `excluded`.
     pub fn earlier_tries(
         &self,
-        table: &str,
+        table: &Recorded<SourceTable>,
         message_id: Uuid,
         excluded: Option<Uuid>,
         signature: Option<ErrorSignature>,
@@ -95,7 +97,8 @@ impl PastFailures {
             .into_iter()
             .flatten()
             .filter(|failure| {
-                failure.table == table && (excluded.is_none() || failure.dead_letter_id != excluded)
+                failure.table.as_ref() == Some(table)
+                    && (excluded.is_none() || failure.dead_letter_id != excluded)
             })
             .filter(|failure| signature.is_some() && failure.signature == signature)
             .map(|failure| failure.tries)
@@ -128,7 +131,7 @@ pub async fn fetch_past_failures(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Resu
             }
 
             let failure = PastFailure {
-                table: row.source_table.unwrap_or_default(),
+                table: row.source_table,
                 dead_letter_id: row.dead_letter_id,
                 signature: signatures.get(row.error_text.as_deref()),
                 tries: i64::from(row.attempts.unwrap_or(1).max(1)),
@@ -150,7 +153,7 @@ pub struct JudgedRow<'r> {
     /// The row's own facts. [`judge`] adds those of other incarnations.
     pub case: FailureCase<'r>,
     /// The work table, or the source table of a dead letter.
-    pub table: &'r str,
+    pub table: Recorded<SourceTable>,
     pub message_id: Uuid,
     pub dead_letter_id: Option<Uuid>,
 }
@@ -168,7 +171,7 @@ impl<'r> JudgedRow<'r> {
                 is_dead_lettered: true,
                 ..FailureCase::from_error(letter.error_text.as_deref(), tx.now())
             },
-            table: &letter.source_table,
+            table: letter.source_table.clone(),
             message_id: letter.source_id,
             dead_letter_id: Some(letter.dead_letter_id),
         }
@@ -183,7 +186,7 @@ impl<'r> JudgedRow<'r> {
                 is_at_most_once: row.at_most_once_schedule.is_some() && row.is_parked(),
                 ..FailureCase::from_error(row.error.as_deref(), tx.now())
             },
-            table: row.table.wh_name(),
+            table: Recorded::Known(row.table.into()),
             message_id: row.message_id,
             dead_letter_id: None,
         }
@@ -249,7 +252,7 @@ pub async fn judge(
     let mut judgements = Vec::new();
     for row in rows {
         row.case.earlier_attempts = past_failures.earlier_tries(
-            row.table,
+            &row.table,
             row.message_id,
             row.dead_letter_id,
             row.case.signature,

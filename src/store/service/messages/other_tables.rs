@@ -6,6 +6,7 @@ use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::recorded::Recorded;
 use crate::domain::trace::{
     DeduplicationRecord, MessageTrace, OperationItem, ReceptorRun, ScheduleRun, StoredEvent,
 };
@@ -205,8 +206,8 @@ fn add_row(trace: &mut MessageTrace, row: TraceRow) {
             trace.operations.push(OperationItem {
                 operation_id,
                 ordinal: row.number.unwrap_or_default(),
-                action: row.name.unwrap_or_default(),
-                result: next_field().unwrap_or_default(),
+                action: Recorded::decode(&row.name.unwrap_or_default()),
+                result: Recorded::decode(&next_field().unwrap_or_default()),
                 actor: next_field().unwrap_or_default(),
                 reason: next_field().unwrap_or_default(),
                 ticket: next_field(),

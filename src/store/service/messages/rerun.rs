@@ -9,6 +9,7 @@ use uuid::Uuid;
 use super::rejections;
 use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::recorded::Recorded;
 use crate::domain::rejection::Rejection;
 use crate::domain::rerun::{
     LikelyLoss, MessageSource, RerunEvidence, StreamLifecycle, StreamPurge, StreamRestore,
@@ -189,7 +190,7 @@ async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<Evidence
 #[derive(FromRow)]
 struct RerunEvidenceRow {
     id: Uuid,
-    source_table: String,
+    source_table: Recorded<SourceTable>,
     failure_reason: Option<i32>,
     is_event: bool,
     is_stored: bool,
@@ -248,7 +249,7 @@ impl RerunEvidenceRow {
         };
 
         RerunEvidence {
-            table: SourceTable::from_wh_name(&self.source_table).map(SourceTable::replay_table),
+            table: self.source_table.known().map(SourceTable::replay_table),
             is_event: self.is_event,
             is_stored: self.is_stored,
             likely_loss,

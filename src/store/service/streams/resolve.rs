@@ -3,6 +3,8 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use crate::domain::recorded::Recorded;
+use crate::domain::tables::SourceTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -17,7 +19,7 @@ queries! {
 pub struct ResolvedStream {
     pub is_stream: bool,
     /// Where the id was found as a message or dead letter (`source_table`, or wh_event_store).
-    pub source_table: Option<String>,
+    pub source_table: Option<Recorded<SourceTable>>,
     /// The stream of that message.
     pub stream_id: Option<Uuid>,
     pub message_id: Option<Uuid>,
@@ -36,7 +38,7 @@ pub enum DiagnosisSubject {
 
 #[derive(FromRow)]
 struct DeadSourceRow {
-    source_table: String,
+    source_table: Recorded<SourceTable>,
     stream_id: Option<Uuid>,
     message_id: Uuid,
     dead_letter_id: Option<Uuid>,

@@ -10,6 +10,8 @@ use crate::domain::backoff::MAX_DELAY;
 use crate::domain::circuit_breaker::renewal::is_renewed;
 use crate::domain::diagnosis::ParkedBy;
 use crate::domain::postponement::{Operator, OperatorRole, Postponement, PostponementKind};
+use crate::domain::recorded::Recorded;
+use crate::domain::tables::ItemTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, read};
@@ -28,8 +30,7 @@ queries! {
 #[derive(Clone, Debug, FromRow)]
 pub struct RecordedSchedule {
     pub message_id: Uuid,
-    /// The table, by its short name.
-    pub source_table: String,
+    pub source_table: Recorded<ItemTable>,
     pub operation_id: Uuid,
     pub actor: String,
     role: String,
@@ -69,7 +70,7 @@ impl RecordedSchedule {
     }
 
     pub fn is_about(&self, row: &WorkRow) -> bool {
-        self.message_id == row.message_id && self.source_table == row.table.name()
+        self.message_id == row.message_id && self.source_table.is(row.table)
     }
 
     /// Whether the park should still last, but its row is due, is backing off, or is gone

@@ -10,6 +10,8 @@ use uuid::Uuid;
 use super::progress::CollectiveProgress;
 use super::rows::{self, InsertColumns};
 use super::{linked, result_check};
+use crate::domain::recorded::Recorded;
+use crate::domain::tables::ItemTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
@@ -43,7 +45,7 @@ queries! {
 pub struct PurgedLetter {
     pub ordinal: i32,
     pub dead_letter_id: Uuid,
-    pub source_table: String,
+    pub source_table: Recorded<ItemTable>,
     pub message_id: Uuid,
     pub stream_id: Option<Uuid>,
     /// Whether the record still has the row.

@@ -6,8 +6,9 @@ use super::action::{ActionKey, KeyCommand, KeyResult};
 use super::job::{Job, JobId};
 use crate::base::instant::Instant;
 use crate::base::sentences::{as_sentence, capitalize};
-use crate::domain::change::ItemTally;
+use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::operation::OperationState;
+use crate::domain::recorded::Recorded;
 use crate::error::ExitStatus;
 use crate::invocation::suggest::command;
 use crate::output::format::{Mark, Screen};
@@ -22,7 +23,7 @@ pub enum RecordStatus {
 /// What the audit log and the queues say about a change.
 pub struct ChangeRecord {
     pub operation: Uuid,
-    pub action: String,
+    pub action: Recorded<ChangeAction>,
     pub state: OperationState,
     pub tally: ItemTally,
     /// Why it can't be undone, if it can't.

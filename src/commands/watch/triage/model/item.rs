@@ -371,7 +371,9 @@ impl Item {
             Self::Finding(finding) => [&finding.invariant, &finding.key, &finding.severity]
                 .map(String::clone)
                 .into(),
-            Self::Operation(operation) => vec![operation.action.clone(), operation.actor.clone()],
+            Self::Operation(operation) => {
+                vec![operation.action.to_string(), operation.actor.clone()]
+            }
             Self::Change(change) => vec![change.sentence.clone()],
         }
     }

@@ -25,7 +25,7 @@ use crate::domain::judgement::{ErrorClass, Verdict};
 use crate::domain::signature::signature;
 use crate::domain::status::{Disposition, MessageStatus, RecoveryStatus};
 use crate::domain::status_filter::StatusFilter;
-use crate::domain::tables::WorkTable;
+use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::work_row::WorkRow;
 use crate::invocation::short_ids::IdAbbreviations;
 use crate::output::format::Layout;
@@ -178,7 +178,7 @@ fn failing_message(number: u128) -> Item {
 fn member(number: u128, message_type: &str, error: Option<&str>) -> ListedLetter {
     let letter = DeadLetter {
         dead_letter_id: id(0x200 + number),
-        source_table: "wh_outbox".to_owned(),
+        source_table: SourceTable::Outbox.into(),
         source_id: id(0x300 + number),
         stream_id: None,
         message_type: format!("Shop.{message_type}, Shop"),

@@ -14,7 +14,7 @@ use crate::commands::watch::triage::model::item::{Item, ListSource};
 use crate::commands::watch::triage::model::job::JobId;
 use crate::commands::watch::triage::model::problem::{ProblemFigure, ProblemId, add_operations};
 use crate::commands::watch::triage::read::{ReadResult, ReadTask};
-use crate::domain::change::ItemTally;
+use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::operation::OperationState;
@@ -26,7 +26,7 @@ use crate::store::operator::activity::OpenOperation;
 fn record(operation: u128, state: OperationState, done: u64) -> ChangeRecord {
     ChangeRecord {
         operation: id(operation),
-        action: "promote".to_owned(),
+        action: ChangeAction::Promote.into(),
         undo_refusal: (state.is_open() || done == 0).then(|| "It can't be undone.".to_owned()),
         state,
         tally: ItemTally {
@@ -613,9 +613,9 @@ fn marking_a_mixed_list_says_that_some_items_were_left_out() {
 
 #[test]
 fn a_repair_without_a_confirmed_result_needs_attention() {
-    let running = |action: &str| OpenOperation {
+    let running = |action: ChangeAction| OpenOperation {
         operation_id: id(0x901),
-        action: action.to_owned(),
+        action: action.into(),
         state: OperationState::Running,
         actor: "ada".to_owned(),
         started_at: Instant::from_unix_micros(0),
@@ -626,7 +626,13 @@ fn a_repair_without_a_confirmed_result_needs_attention() {
         pending: 1,
     };
     let mut problems = Vec::new();
-    add_operations(&mut problems, &[running("compensate"), running("replay")]);
+    add_operations(
+        &mut problems,
+        &[
+            running(ChangeAction::Compensate),
+            running(ChangeAction::Replay),
+        ],
+    );
 
     let standings = problems
         .iter()

@@ -18,7 +18,7 @@ use crate::domain::judgement::ErrorCause;
 use crate::domain::operation::OperationState;
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Cell, Column, Field, Layout, Mark, NestedRows, Tone, short_type};
-use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell, queue_name};
+use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell};
 use crate::store::operator::activity::OpenOperation;
 
 pub fn of_items(
@@ -136,7 +136,7 @@ const MESSAGE_NAME: Field<Item> = MESSAGE.with_cell(|item| item.message_name().i
 const QUEUE: Field<Item> = Column::titled("Queue")
     .low_priority()
     .with_cell(|item| match item {
-        Item::Message(message) => queue_name(message.row.table.wh_name()).into(),
+        Item::Message(message) => message.row.table.queue_name().into(),
         _ => "dead letter".into(),
     });
 

@@ -19,7 +19,9 @@ use crate::base::instant::Instant;
 use crate::domain::change::ItemRow;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::judgement::ErrorClass;
+use crate::domain::recorded::Recorded;
 use crate::domain::signature::ErrorSignature;
+use crate::domain::tables::SourceTable;
 use crate::error::Result;
 use crate::store::postgres::lenient::{DeepJson, LossyText};
 use crate::store::postgres::read::ReadTx;
@@ -106,7 +108,7 @@ pub enum VerdictCounting {
 #[derive(FromRow)]
 pub(in crate::store) struct FailureRow {
     pub id: Uuid,
-    source_table: String,
+    source_table: Recorded<SourceTable>,
     message_id: Uuid,
     #[sqlx(try_from = "LossyText")]
     pub error: Option<String>,

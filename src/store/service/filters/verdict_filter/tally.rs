@@ -8,8 +8,9 @@ use crate::base::instant::Instant;
 use crate::domain::change::ItemRow;
 use crate::domain::judgement::ErrorClass;
 use crate::domain::message::at_most_once_schedule;
+use crate::domain::recorded::Recorded;
 use crate::domain::signature::ErrorSignature;
-use crate::domain::tables::WorkTable;
+use crate::domain::tables::SourceTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::service::filters::row_verdicts::fetch_past_failures;
@@ -35,7 +36,7 @@ struct RowVerdict {
 /// A row whose verdict differs if its message has failed with the same error often enough before.
 struct PossibleRepeat {
     verdict: RowVerdict,
-    source_table: String,
+    source_table: Recorded<SourceTable>,
     message_id: Uuid,
     /// How many earlier tries change the verdict.
     decisive_tries: i64,
@@ -116,7 +117,7 @@ impl<'o> VerdictTally<'o> {
         let table = if self.options.is_dead_lettered {
             None
         } else {
-            WorkTable::from_wh_name(&failure.source_table)
+            failure.source_table.work_table()
         };
         ItemRow {
             table,

@@ -10,7 +10,6 @@ use crate::commands::watch::triage::model::item::{Item, ListedGroup, ListedLette
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::recovery_policy::AT_NEXT_SCAN;
 use crate::output::format::{Layout, Text, Tone, short_type};
-use crate::reporting::columns::queue_name;
 use crate::reporting::error_cells::short_headline;
 
 /// The number of bars in the chart of when a group's dead letters failed.
@@ -61,7 +60,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
         details.advice = advice::on_errors(input);
     }
     details.appendix.fields([
-        ("From", Some(Text::data(queue_name(&letter.source_table)))),
+        ("From", Some(Text::data(letter.source_table.queue_name()))),
         ("To", letter.destination.as_ref().map(Text::data)),
         ("Version", Some(Text::data(&letter.generation))),
         ("Message", Some(Text::data(letter.source_id))),

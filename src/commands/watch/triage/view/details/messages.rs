@@ -11,7 +11,6 @@ use crate::commands::watch::triage::model::item::QueuedMessage;
 use crate::commands::watch::triage::model::problem::ProblemId;
 use crate::domain::diagnosis::LaneDiagnosis;
 use crate::output::format::{Entry, Screen, Text, short_type};
-use crate::reporting::columns::queue_name;
 
 pub(super) fn describe_one(input: &DetailsInput<'_>, message: &QueuedMessage) -> Details {
     let row = &message.row;
@@ -24,7 +23,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, message: &QueuedMessage) ->
     let mut details = Details {
         title: vec![
             format!("{} {}", short_type(message.name()), row.message_id),
-            queue_name(row.table.wh_name()),
+            row.table.queue_name().to_owned(),
         ],
         ..Details::default()
     };
