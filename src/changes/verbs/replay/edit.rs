@@ -103,8 +103,8 @@ impl Verb for EditVerb {
         self.replay.makes_runnable(item)
     }
 
-    fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], _: &[&'static str]) {
-        ReplayVerb::name_holders(planned);
+    fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], overrides: &[&'static str]) {
+        ReplayVerb::name_holders(planned, overrides);
     }
 
     fn affects_followers(&self, _: &PlannedItem<ReplayItem>) -> bool {

@@ -148,7 +148,7 @@ pub async fn preview_replays(
             let verb = ReplayVerb::new(options, &context.settings)?;
             let batch = ItemBatch::from_ids(&dead_letter_ids);
             let mut planned = guards::plan(tx, &verb, batch, Some(&guards)).await?;
-            ReplayVerb::name_holders(&mut planned);
+            ReplayVerb::name_holders(&mut planned, &[]);
 
             let to_preview = |item: &PlannedItem<ReplayItem>| {
                 let due_at = verb.happens_anyway_at(item);

@@ -121,7 +121,10 @@ impl ReplayVerb {
 
     /// Says in an objection who holds the dead letter. A skipped item shows no warnings, and
     /// whoever adds the suggested flag must know of a hold.
-    pub(super) fn name_holders(planned: &mut [PlannedItem<ReplayItem>]) {
+    pub(super) fn name_holders(
+        planned: &mut [PlannedItem<ReplayItem>],
+        overrides: &[&'static str],
+    ) {
         for item in planned {
             let Some(replay) = &item.facts else { continue };
             let details = &replay.message.details;
@@ -135,9 +138,10 @@ impl ReplayVerb {
                 _ => item.has_objection(ObjectionCode::Held),
             };
 
+            let mut objections = item.objections.iter_mut();
             if !is_explained
                 && let Some(hold) = postponement_warning(details)
-                && let Some(last) = item.objections.last_mut()
+                && let Some(last) = objections.rfind(|it| it.applies_despite(overrides))
             {
                 last.about_one.extend(hold.about_one.iter());
             }
@@ -233,7 +237,7 @@ impl Verb for ReplayVerb {
     /// Names the holders of refused messages, and warns how long the service may take to pick up
     /// the messages that are handed to it.
     fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], overrides: &[&'static str]) {
-        Self::name_holders(planned);
+        Self::name_holders(planned, overrides);
         self.retried_anyway.update(planned, overrides);
 
         let handed_over = |item: &PlannedItem<ReplayItem>| {
