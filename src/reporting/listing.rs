@@ -158,9 +158,9 @@ pub trait PagedList {
         Summary::new()
     }
 
-    /// Whether an operator has to act on a row.
-    fn needs_attention(&self, _row: &Self::Row) -> bool {
-        false
+    /// How much a row needs an operator. The next steps are about the first of the most urgent.
+    fn urgency(&self, _row: &Self::Row) -> u8 {
+        0
     }
 
     /// A tip for someone who has more rows than a page, and hasn't chosen the columns.
@@ -321,7 +321,7 @@ async fn print_page<L: PagedList>(
     let mut next = None;
     let mut warnings = Vec::new();
     let mut steps = Vec::new();
-    let mut are_steps_final = false;
+    let mut highest_urgency = None;
     let mut first = None;
     let mut has_one_service = true;
     'chunks: loop {
@@ -339,9 +339,10 @@ async fn print_page<L: PagedList>(
             if !is_match {
                 continue;
             }
-            if count == 0 || (!are_steps_final && list.needs_attention(&row)) {
+            let urgency = Some(list.urgency(&row));
+            if urgency > highest_urgency {
                 steps = list.next_steps(&row, &service);
-                are_steps_final = list.needs_attention(&row);
+                highest_urgency = urgency;
             }
 
             let (_, first_service) = first.get_or_insert_with(|| (key.clone(), service.clone()));

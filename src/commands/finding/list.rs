@@ -304,8 +304,15 @@ impl listing::PagedList for FindingListing {
         }
     }
 
-    fn needs_attention(&self, row: &InvariantFinding) -> bool {
-        row.is_open() && !row.follows_from(&self.postponed_sagas)
+    /// Those that the overview counts come first, because it suggests this list for them.
+    fn urgency(&self, row: &InvariantFinding) -> u8 {
+        if !row.is_open() || row.follows_from(&self.postponed_sagas) {
+            0
+        } else if row.is_past_deadline() || row.follows_from(&self.reported_sagas) {
+            1
+        } else {
+            2
+        }
     }
 
     fn headline(&self) -> Option<String> {

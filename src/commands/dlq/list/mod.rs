@@ -284,9 +284,9 @@ impl listing::PagedList for DeadLetterListing {
         self.filter.messages.local_time_notes()
     }
 
-    fn needs_attention(&self, (_, row): &Self::Row) -> bool {
-        row.as_read()
-            .is_some_and(|row| row.letter.state == DeadLetterState::NeedsDecision)
+    fn urgency(&self, (_, row): &Self::Row) -> u8 {
+        let state = row.as_read().map(|row| row.letter.state);
+        u8::from(state == Some(DeadLetterState::NeedsDecision))
     }
 
     fn next_steps(&self, (_, first): &Self::Row, service: &str) -> Vec<NextStep> {
