@@ -195,6 +195,14 @@ impl SagaActivity {
             .filter(|message| !message.is_finished())
     }
 
+    /// Whether a message may run without anyone's help, or may just have run.
+    pub fn is_under_way(&self, definition: &SagaDefinition, now: Instant) -> bool {
+        let will_run = |message: &SagaMessage| {
+            message.dead_letter_id.is_none() || message.state == SagaMessageState::WillBeRetried
+        };
+        self.unfinished().any(will_run) || self.describe_recent_release(definition, now).is_some()
+    }
+
     /// Says that a message was requeued or released within the quiet period, if one was.
     pub fn describe_recent_release(
         &self,

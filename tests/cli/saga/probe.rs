@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 
 use super::{CONFIG, checkout, database, repair, rows, saga, saga_with};
-use crate::support::command::Output;
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
@@ -45,6 +46,24 @@ async fn a_refund_is_offered_only_for_money_that_nobody_is_refunding() {
 
     assert!(offers_refund(&failed));
     assert!(!offers_refund(&running) && !offers_refund(&refunded));
+
+    let retried = repair::insert_captured_checkout(&db, 4, "COMPENSATION_FAILED").await;
+    let stream = retried.parse().unwrap();
+    let letter = db
+        .insert(DeadLetter::outbox().stream(stream).status(2))
+        .await;
+    assert!(offers_refund(&retried));
+    let replay = [
+        "replay",
+        &letter.to_string(),
+        "--include-closed-sagas",
+        "--allow-unknown-order",
+        "--reason",
+        "r",
+        "--yes",
+    ];
+    Whizbang::new(&db).args(replay).run().expect_status(0);
+    assert!(!offers_refund(&retried));
 
     let compensate = ["compensate", &failed, "--reason", "r", "--yes"];
     saga_with(&db, &config, &compensate);

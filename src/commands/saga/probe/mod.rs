@@ -15,6 +15,7 @@ use crate::flags::at_least::at_least;
 use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::sagas::activity;
 use crate::sagas::probe::{ProbeReply, Prober};
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -130,7 +131,13 @@ async fn suggest_refund(
         let repairs = repairs::fetch_for_sagas(tx, &definition.name, Some(ids)).await?;
         Ok(repairs.is_empty())
     };
-    if context.store.read(is_unrepaired).await? {
+    if !context.store.read(is_unrepaired).await? {
+        return Ok(());
+    }
+
+    // The provider can't show a refund that it hasn't received yet.
+    let activity = activity::fetch_one(context, definition, saga).await;
+    if activity.is_ok_and(|activity| !activity.is_under_way(definition, context.now())) {
         context.suggest(
             &command!("saga compensate {}", quote(&saga.saga_id)),
             "refund it, but first check the provider for a pending refund",

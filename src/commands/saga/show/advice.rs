@@ -67,15 +67,9 @@ pub(super) async fn find(
     }
 
     // A refund also counts as failed if it is merely slow.
-    if need.status == SagaStatus::CompensationFailed
-        && need.message.is_none()
-        && !definition.probes.is_empty()
-    {
+    if need.status == SagaStatus::CompensationFailed && !definition.probes.is_empty() {
         let probe = command!("saga probe {}", quote(&saga.saga_id));
-        steps.push(NextStep::new(
-            &probe,
-            "see whether it has taken effect since",
-        ));
+        steps.push(NextStep::new(&probe, "see whether a refund is still owed"));
     }
     steps.extend(needs::suggest_step(definition, saga, &need, policy));
     steps.extend(needs::suggest_decisions(&need));
