@@ -108,6 +108,19 @@ impl RejectedMessages {
         after_dead_letters(&lanes, steps)
     }
 
+    /// Counts the streams that [`Self::way_back`] doesn't send, if there are any.
+    pub fn describe_left_out(&self) -> Option<String> {
+        let rows = self.parked.iter().filter(|row| !self.awaits_only_fix(row));
+        let count = BTreeSet::from_iter(rows.map(ParkedRejection::lane_id)).len();
+        let streams = counted(count, "stream", "streams");
+        (count > 0).then(|| {
+            format!(
+                "The steps leave out {streams} with another park, hold or schedule. \
+                 `stream blocked ID` says how to send one."
+            )
+        })
+    }
+
     fn awaits_only_fix(&self, row: &ParkedRejection) -> bool {
         let lane = self.lanes.get(&row.lane_id());
         row.protected_by.is_some() && lane.is_some_and(ParkedLane::awaits_only_fix)
@@ -168,15 +181,23 @@ fn choose_trial(mut lanes: Vec<&ParkedLane>) -> Vec<&ParkedLane> {
 
 /// The steps for a row that someone may want to keep waiting after the fix.
 fn send_after_asking(row: &ParkedRejection, lane: &ParkedLane) -> Vec<Step> {
-    let send = |purpose: &str| (unpark(&[row]), purpose.to_owned());
+    let receivers = name_receivers(lane.destinations.iter());
+    let send = |purpose: &str| {
+        let purpose = format!("{purpose}, and check that it arrives at {receivers}");
+        (unpark(&[row]), purpose)
+    };
     let Some(letter) = lane.withheld_letter_id else {
-        return after_dead_letters(&[lane], vec![send("after the fix, send it, but ask first")]);
+        let step = send(match row.protected_by {
+            Some(_) => "after the fix, send it",
+            None => "after the fix, send it if whoever parked it agrees",
+        });
+        return after_dead_letters(&[lane], vec![step]);
     };
 
     let purpose = "see who is holding back a dead letter of this stream";
     vec![
         (command!("dlq show {letter}"), purpose.to_owned()),
-        send("after the fix, send the stream without it, but ask first"),
+        send("after the fix, send the stream without it if they agree"),
     ]
 }
 
@@ -197,8 +218,7 @@ fn after_dead_letters(lanes: &[&ParkedLane], mut steps: Vec<Step>) -> Vec<Step> 
 
     let receivers = name_receivers(lanes.iter().flat_map(|lane| &lane.dead_letter_destinations));
     let purpose = format!(
-        "after the fix, replay all these first to keep the order, and check that they arrive at \
-         {receivers}"
+        "after the fix, replay these first, and go on only when all have arrived at {receivers}"
     );
     steps.insert(0, (replay, purpose));
     steps
@@ -311,7 +331,9 @@ mod tests {
 
         assert!(messages.way_back(None).is_empty());
         let (_, purpose) = &messages.way_back(Some(Uuid::nil()))[0];
-        assert!(purpose.contains("ask first"));
+        assert!(purpose.ends_with("parked it agrees, and check that it arrives at a"));
+        assert!(messages.describe_left_out().unwrap().contains("1 stream"));
+        assert_eq!(parked(&["a"]).describe_left_out(), None);
     }
 
     #[test]
@@ -341,7 +363,7 @@ mod tests {
         lane(&mut messages, 0).dead_letter_ids = vec![Uuid::nil()];
         lane(&mut messages, 0).dead_letter_destinations = vec!["b".to_owned()];
 
-        assert!(messages.way_back(None)[0].1.ends_with("arrive at b"));
+        assert!(messages.way_back(None)[0].1.ends_with("arrived at b"));
     }
 
     #[test]

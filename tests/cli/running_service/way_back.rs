@@ -109,6 +109,19 @@ async fn a_broker_that_is_half_fixed_loses_only_the_trial(db: TestDatabase) {
     assert_eq!(service.ran, [mixed, long].concat());
 }
 
+#[suite::test(era(S))]
+async fn the_park_on_the_screen_of_one_stream_leads_to_the_trial_too(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let long = queue_rejected(&db, &["parcels"; 4]).await;
+    let short = queue_rejected(&db, &["parcels"]).await;
+
+    let explain = format!("stream blocked {}", long[0]);
+    confirm(&db, run(&db, &explain).next_steps()[0]);
+
+    let trial = format!("unpark {} --table outbox", short[0]);
+    assert_eq!(run(&db, &explain).next_steps()[0], trial);
+}
+
 #[suite::test(quick, era(S))]
 async fn the_way_back_follows_the_park_of_later_failures(db: TestDatabase) {
     let mut screens = Screens::new();
@@ -183,7 +196,9 @@ async fn a_stream_with_a_colleagues_park_is_left_out(db: TestDatabase) {
 
     assert_eq!(service.ran, free);
     run(&db, "check rejected-publishes").expect_status(0);
-    run(&db, &format!("stream blocked {}", ahead[0])).assert_stderr_contains("but ask first");
+    blocked.assert_stderr_contains("leave out 2 streams");
+    let explained = run(&db, &format!("stream blocked {}", ahead[0]));
+    explained.assert_stderr_contains("send it, and check that it arrives at orders and parcels");
 }
 
 #[suite::test(era(S))]

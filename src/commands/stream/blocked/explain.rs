@@ -95,10 +95,8 @@ pub async fn run(
         let mut heads = diagnosis.lanes.iter().filter_map(|it| it.0.subject_row());
         if let Some(head) = heads.find(|head| head.is_rejected_by_broker()) {
             let messages = rejections::fetch_messages(tx).await?;
-            if !messages.parked.is_empty() {
-                diagnosis.rejection_steps =
-                    rejection_steps(&messages, Some(head.message_id), &diagnosis.service);
-            }
+            diagnosis.rejection_steps =
+                rejection_steps(&messages, Some(head.message_id), &diagnosis.service);
         }
         if filter.fail_if_found {
             diagnosis.is_listed = diagnosis.find_in_list(tx, id, search).await?;

@@ -250,6 +250,9 @@ impl BlockedStreams {
             let parked = messages.parked.iter().map(|row| row.message_id);
             console.abbreviate(IdSpace::Messages, parked);
             self.warn_about(name, &warning, console);
+            if let Some(omission) = messages.describe_left_out() {
+                self.warn_about(name, &omission, console);
+            }
 
             let steps = queue::rejection_steps(messages, None, name);
             console.make_room_for_steps(steps.len());
