@@ -1,17 +1,14 @@
 //! Finds traces of a message outside the work tables and dead letters, in whichever tables the
 //! schema has.
 
-use sqlx::FromRow;
 use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
-use crate::base::instant::Instant;
-use crate::domain::recorded::Recorded;
 use crate::domain::trace::{
     DeduplicationRecord, MessageTrace, OperationItem, ReceptorRun, ScheduleRun, StoredEvent,
 };
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::read::{ReadTx, columns, read};
 use crate::store::postgres::statement::{Statement, statement, statement_if};
 
 queries! {
@@ -37,26 +34,48 @@ queries! {
 
 const ERROR_CONTEXT: &str = "look for the message";
 
-/// The row type shared by all queries of this module. The meaning of the fields depends on
-/// `source`.
-#[derive(FromRow)]
-struct TraceRow {
-    source: String,
-    id: Option<Uuid>,
-    stream_id: Option<Uuid>,
-    name: Option<String>,
-    started_at: Option<Instant>,
-    ended_at: Option<Instant>,
-    number: Option<i64>,
-    version: Option<i32>,
-    flags: Option<i32>,
-    has_body: Option<bool>,
-    status: Option<i32>,
-    count: Option<i32>,
-    error: Option<String>,
-    dead_letter_id: Option<Uuid>,
-    words: Option<Vec<Option<String>>>,
-}
+columns!(StoredEvent {
+    event_id,
+    stream_id,
+    event_type,
+    version,
+    created_at,
+    commit_sequence,
+    flags,
+    has_body
+});
+columns!(DeduplicationRecord {
+    first_seen_at,
+    observation_count
+});
+columns!(ReceptorRun {
+    receptor_name,
+    status,
+    attempts,
+    error,
+    started_at,
+    completed_at
+});
+columns!(ScheduleRun {
+    run_id,
+    schedule_id,
+    fired_at,
+    status,
+    error
+});
+columns!(OperationItem {
+    operation_id,
+    ordinal,
+    action,
+    result,
+    message,
+    actor,
+    reason,
+    ticket,
+    started_at,
+    dead_letter_id,
+    was_only_requested
+});
 
 /// The queries behind [`search`], for batching.
 pub(super) fn search_queries(tx: &ReadTx<'_>, event: Uuid, message: Uuid) -> [Statement; 5] {
@@ -81,7 +100,7 @@ pub(super) fn changed_query(tx: &ReadTx<'_>, id: Uuid) -> Statement {
 pub(super) async fn add_results(
     tx: &mut ReadTx<'_>,
     trace: &mut MessageTrace,
-    results: &[Vec<PgRow>],
+    results: &[Vec<PgRow>; 5],
     changed: &[PgRow],
 ) -> Result<()> {
     add_rows(trace, results)?;
@@ -104,11 +123,17 @@ pub(super) async fn search(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id: Uu
     Ok(())
 }
 
-fn add_rows(trace: &mut MessageTrace, results: &[Vec<PgRow>]) -> Result<()> {
-    for rows in results {
-        for row in read(ERROR_CONTEXT, rows)? {
-            add_row(trace, row);
-        }
+fn add_rows(trace: &mut MessageTrace, results: &[Vec<PgRow>; 5]) -> Result<()> {
+    let [event, deduplication, receptors, runs, unsearched] = results;
+    trace.event = read(ERROR_CONTEXT, event)?.pop();
+    trace.deduplication = read(ERROR_CONTEXT, deduplication)?.pop();
+    trace.receptors = read(ERROR_CONTEXT, receptors)?;
+    trace.schedule_runs = read(ERROR_CONTEXT, runs)?;
+
+    for (table,) in read::<(String,)>(ERROR_CONTEXT, unsearched)? {
+        trace.not_searched.push(format!(
+            "{table} was not searched because it is large and has no index on the message id"
+        ));
     }
     Ok(())
 }
@@ -147,9 +172,8 @@ pub(super) async fn load_operations(
         .param("messages", messages)
         .param("dead_letters", dead)
         .param("service", tx.service());
-    for row in tx.fetch_all(ERROR_CONTEXT, find).await? {
-        add_row(trace, row);
-    }
+    let items: Vec<OperationItem> = tx.fetch_all(ERROR_CONTEXT, find).await?;
+    trace.operations.extend(items);
 
     // Two searches may find the same operation.
     trace
@@ -160,70 +184,4 @@ pub(super) async fn load_operations(
         .dedup_by_key(|item| (item.operation_id, item.ordinal));
 
     Ok(())
-}
-
-/// Adds a row to the part of the trace that its `source` names.
-fn add_row(trace: &mut MessageTrace, row: TraceRow) {
-    if row.source == "unsearched" {
-        let table = row.name.unwrap_or_default();
-        trace.not_searched.push(format!(
-            "{table} was not searched because it is large and has no index on the message id"
-        ));
-        return;
-    }
-
-    match (row.source.as_str(), row.id, row.started_at) {
-        ("event", Some(event_id), Some(created_at)) => {
-            trace.event = Some(StoredEvent {
-                event_id,
-                stream_id: row.stream_id.unwrap_or_default(),
-                event_type: row.name.unwrap_or_default(),
-                version: row.version,
-                created_at,
-                commit_sequence: row.number,
-                flags: row.flags,
-                has_body: row.has_body.unwrap_or(false),
-            });
-        }
-        ("deduplication", _, Some(first_seen_at)) => {
-            trace.deduplication = Some(DeduplicationRecord {
-                first_seen_at,
-                observation_count: row.count,
-            });
-        }
-        ("receptor", _, started_at) => trace.receptors.push(ReceptorRun {
-            receptor_name: row.name.unwrap_or_default(),
-            status: row.status.unwrap_or_default(),
-            attempts: row.count.unwrap_or_default(),
-            error: row.error,
-            started_at,
-            completed_at: row.ended_at,
-        }),
-        ("operation", Some(operation_id), Some(started_at)) => {
-            // The column holds the result, actor, reason and ticket, in this order.
-            let mut fields = row.words.unwrap_or_default().into_iter();
-            let mut next_field = || fields.next().flatten();
-            trace.operations.push(OperationItem {
-                operation_id,
-                ordinal: row.number.unwrap_or_default(),
-                action: Recorded::decode(&row.name.unwrap_or_default()),
-                result: Recorded::decode(&next_field().unwrap_or_default()),
-                actor: next_field().unwrap_or_default(),
-                reason: next_field().unwrap_or_default(),
-                ticket: next_field(),
-                message: row.error,
-                started_at,
-                dead_letter_id: row.dead_letter_id,
-                was_only_requested: row.flags == Some(1),
-            });
-        }
-        ("run", Some(schedule_id), Some(fired_at)) => trace.schedule_runs.push(ScheduleRun {
-            run_id: row.number.unwrap_or_default(),
-            schedule_id,
-            fired_at,
-            status: row.status.unwrap_or_default(),
-            error: row.error,
-        }),
-        _ => {}
-    }
 }
