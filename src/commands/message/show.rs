@@ -189,13 +189,12 @@ async fn advise_replay(
         return Ok(ReplayAdvice::default());
     };
 
-    // This screen has the history and the contents.
-    let is_other_screen = |step: &NextStep| !step.line.contains(" show ");
     let show = command!("dlq show {id}").for_service(service);
-    let step = advice.steps.into_iter().find(is_other_screen);
     let sentences = Sentences::from_iter(advice.sentence.into_iter().chain(advice.obstacle));
     Ok(ReplayAdvice {
-        step: step.or_else(|| Some(NextStep::new(&show, "look at its dead letter"))),
+        step: advice
+            .step
+            .or_else(|| Some(NextStep::new(&show, "look at its dead letter"))),
         caveat: Some(sentences.to_string()).filter(|text| !text.is_empty()),
     })
 }

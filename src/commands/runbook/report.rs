@@ -18,6 +18,8 @@ pub struct StepReport {
     pub elapsed: Option<Duration>,
     /// Why the step was not done, or its output if that is not a report.
     pub message: Option<String>,
+    /// Whether a dry run has shown that the step would stop the job.
+    pub would_stop: bool,
 }
 
 impl StepReport {

@@ -295,8 +295,9 @@ impl RunbookRun<'_> {
         };
 
         let status = step_exit_status(step, &output);
-        let (result, explanation) = if step.is_success(&output) {
-            let would_stop = self.dry_run && step.would_fail_for_skips(&output);
+        let is_success = step.is_success(&output);
+        let would_stop = is_success && self.dry_run && step.would_fail_for_skips(&output);
+        let (result, explanation) = if is_success {
             (StepResult::Done, would_stop.then_some(WOULD_STOP_MESSAGE))
         } else {
             (StepResult::Failed, explain_failure(&output))
@@ -305,6 +306,7 @@ impl RunbookRun<'_> {
         let report = StepReport {
             output: Some(output),
             elapsed: Some(started_at.elapsed()),
+            would_stop,
             ..self.step_report(step, result, message)
         };
         (report, status)
@@ -387,6 +389,7 @@ impl RunbookRun<'_> {
             output: None,
             elapsed: None,
             message,
+            would_stop: false,
         }
     }
 
@@ -412,11 +415,9 @@ impl RunbookRun<'_> {
         }
 
         // Cron mails whatever is printed, so a quiet run that succeeds prints no report.
-        let would_stop =
-            |report: &StepReport| report.message.as_deref() == Some(WOULD_STOP_MESSAGE);
         let is_quiet_success = context.globals.output.quiet
             && status == ExitStatus::Ok
-            && !reports.iter().any(would_stop);
+            && !reports.iter().any(|report| report.would_stop);
         if is_quiet_success && context.console.layout().is_human_readable() {
             return Ok(());
         }

@@ -2,6 +2,7 @@
 //! and turns the steps into commands.
 
 use crate::domain::judgement::ErrorCause;
+use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
 
 /// Why a replay is suggested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,6 +26,61 @@ impl ReplayReason {
             Self::Trial if is_single => "try it again",
             Self::Trial => "try a few first, then the rest",
         }
+    }
+
+    /// The overrides that a suggestion may have if no replay is safe.
+    pub fn acceptable_flags(self) -> &'static [&'static str] {
+        match self {
+            // A message that has failed again has had its trial.
+            Self::Trial => &[ALLOW_UNKNOWN_ORDER],
+            _ => &[MAX_INCARNATIONS, ALLOW_UNKNOWN_ORDER],
+        }
+    }
+}
+
+/// A dead letter that waits for no earlier one of its stream.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Head {
+    Ready,
+    NeedsHarmlessFlag,
+    AtRisk,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ReplaySituation {
+    pub reason: ReplayReason,
+    pub best_head: Option<Head>,
+    /// Whether only some of the dead letters were previewed.
+    pub is_sample: bool,
+    pub will_prompt: bool,
+    /// Whether a replay would only repeat a question that someone has answered with no.
+    pub was_declined: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ReplayStep {
+    Replay,
+    AskAboutOrder,
+    AcceptRisks,
+    ExplainSkips,
+    ListTypes,
+}
+
+pub(super) fn choose_replay(situation: ReplaySituation) -> ReplayStep {
+    let is_transient = matches!(
+        situation.reason,
+        ReplayReason::Transient | ReplayReason::NotFailing
+    );
+    match situation.best_head {
+        _ if situation.was_declined => ReplayStep::ListTypes,
+        // The dead letters outside the sample may be ready.
+        _ if situation.is_sample => ReplayStep::Replay,
+        None => ReplayStep::ExplainSkips,
+        Some(Head::AtRisk) => ReplayStep::AcceptRisks,
+        Some(Head::NeedsHarmlessFlag) if is_transient && situation.will_prompt => {
+            ReplayStep::AskAboutOrder
+        }
+        Some(Head::NeedsHarmlessFlag | Head::Ready) => ReplayStep::Replay,
     }
 }
 
@@ -172,6 +228,35 @@ mod tests {
                 is_outage: false,
             };
             assert_eq!(choose_steps(situation), expected, "{situation:?}");
+        }
+    }
+
+    #[test]
+    fn a_plain_replay_is_suggested_only_if_some_stream_may_start() {
+        use ReplayStep::{AcceptRisks, AskAboutOrder, ExplainSkips, ListTypes, Replay};
+        let (transient, trial) = (ReplayReason::Transient, ReplayReason::Trial);
+        let doubtful = Some(Head::NeedsHarmlessFlag);
+
+        for (reason, best_head, will_prompt, expected) in [
+            (transient, Some(Head::Ready), true, Replay),
+            (transient, doubtful, true, AskAboutOrder),
+            (transient, doubtful, false, Replay),
+            (trial, doubtful, true, Replay),
+            (trial, Some(Head::AtRisk), false, AcceptRisks),
+            (transient, None, true, ExplainSkips),
+        ] {
+            let mut situation = ReplaySituation {
+                reason,
+                best_head,
+                is_sample: false,
+                will_prompt,
+                was_declined: false,
+            };
+            assert_eq!(choose_replay(situation), expected, "{situation:?}");
+            situation.is_sample = true;
+            assert_eq!(choose_replay(situation), Replay);
+            situation.was_declined = true;
+            assert_eq!(choose_replay(situation), ListTypes);
         }
     }
 

@@ -8,14 +8,17 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use super::ErrorLine;
-use super::choice::{LastingGroup, Outlook, ReplayReason, Situation, StepKind, choose_steps};
+use super::choice::{
+    Head, LastingGroup, Outlook, ReplayReason, ReplaySituation, ReplayStep, Situation, StepKind,
+    choose_replay, choose_steps,
+};
 use crate::base::ids::IdSpace;
 use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
 use crate::changes::engine::bulk::pace::{MAX_REPLAY_WITHOUT_CANARY, SUGGESTED_CANARY};
 use crate::changes::verbs::replay::{ReplayPreview, harmless_flag, preview_replays};
 use crate::domain::judgement::ErrorCause;
 use crate::domain::objection::SuggestedFlags;
-use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
+use crate::domain::rerun::MAX_INCARNATIONS;
 use crate::domain::status_filter::StatusFilter;
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
@@ -27,6 +30,7 @@ use crate::store::operator::declined;
 use crate::store::service::dead_letters::groups::{MAX_NEWEST_IDS, SignatureGroup};
 
 type Step = (SuggestedCommand, String);
+type Replayable<'a> = (&'a ReplayPreview, &'a SuggestedFlags);
 type Group<'a> = (&'a ErrorLine, &'a SignatureGroup);
 
 /// The canary for an unknown error. Each of its messages may use up all of its attempts again.
@@ -304,7 +308,6 @@ impl<'a> GroupAdvisor<'a> {
             return ReplayAdvice::default();
         };
         let member_count: i64 = groups.iter().map(|group| group.count).sum();
-        let is_sample = member_count.unsigned_abs() > MAX_NEWEST_IDS as u64;
 
         let will_prompt = context.console.is_interactive();
         let limits = self.limits(context, reason, count);
@@ -316,60 +319,49 @@ impl<'a> GroupAdvisor<'a> {
             selection.clone()
         };
         let safe = needing_at_most(&previews, &[harmless_flag(will_prompt)]);
+        let at_risk = needing_at_most(&previews, reason.acceptable_flags());
+        let situation = ReplaySituation {
+            reason,
+            best_head: find_best_head(&safe, &at_risk),
+            is_sample: member_count.unsigned_abs() > MAX_NEWEST_IDS as u64,
+            will_prompt,
+            was_declined: was_declined(context, &self.service, &previews).await,
+        };
 
-        if was_declined(context, &self.service, &previews).await {
-            let flags = match self.flags.statuses() {
-                [] => selection.with(FilterFlag::Status, [self.select_decisions()]),
-                _ => selection,
-            };
-            let histogram = command!("dlq histogram{flags} --by type");
-            return ReplayAdvice::exhausted(
-                histogram,
-                "list their types, to ask the receiving teams",
-            );
-        }
-
-        if !is_sample && safe.iter().all(|(preview, _)| preview.follows_dead_letter) {
-            // A message that has failed again has had its trial.
-            let acceptable: &[&str] = match reason {
-                ReplayReason::Trial => &[ALLOW_UNKNOWN_ORDER],
-                _ => &[MAX_INCARNATIONS, ALLOW_UNKNOWN_ORDER],
-            };
-            let at_risk = needing_at_most(&previews, acceptable);
-            if at_risk
-                .iter()
-                .any(|(preview, _)| !preview.follows_dead_letter)
-            {
+        match choose_replay(situation) {
+            ReplayStep::ListTypes => {
+                let flags = match self.flags.statuses() {
+                    [] => selection.with(FilterFlag::Status, [self.select_decisions()]),
+                    _ => selection,
+                };
+                let histogram = command!("dlq histogram{flags} --by type");
+                ReplayAdvice::exhausted(histogram, "list their types, to ask the receiving teams")
+            }
+            ReplayStep::AcceptRisks => {
                 let overrides = all_flags(&at_risk).as_suffix();
                 let purpose = format!("{}, unless their order matters", reason.purpose(false));
-                return ReplayAdvice::exhausted(
-                    command!("replay{replayed}{overrides}{limits}"),
-                    purpose,
-                );
+                ReplayAdvice::exhausted(command!("replay{replayed}{overrides}{limits}"), purpose)
             }
-
-            let preview = command!("replay{replayed} --dry-run");
-            return ReplayAdvice::exhausted(preview, "see why a replay would skip them");
-        }
-
-        let are_all_in_doubt = safe
-            .iter()
-            .all(|(preview, flags)| !flags.is_empty() || preview.follows_dead_letter);
-        let is_transient = matches!(reason, ReplayReason::Transient | ReplayReason::NotFailing);
-        if is_transient && will_prompt && !is_sample && are_all_in_doubt {
-            let replay = command!("replay{replayed}{limits}");
-            return ReplayAdvice::exhausted(replay, "see which types may arrive late, and decide");
-        }
-
-        let purpose = reason.purpose(count == 1 && self.table.is_count_exact);
-        let flags = if will_prompt {
-            limits
-        } else {
-            all_flags(&safe).as_suffix() + &limits
-        };
-        ReplayAdvice {
-            step: Some((command!("replay{replayed}{flags}"), purpose.to_owned())),
-            is_exhausted: false,
+            ReplayStep::ExplainSkips => {
+                let preview = command!("replay{replayed} --dry-run");
+                ReplayAdvice::exhausted(preview, "see why a replay would skip them")
+            }
+            ReplayStep::AskAboutOrder => {
+                let replay = command!("replay{replayed}{limits}");
+                ReplayAdvice::exhausted(replay, "see which types may arrive late, and decide")
+            }
+            ReplayStep::Replay => {
+                let purpose = reason.purpose(count == 1 && self.table.is_count_exact);
+                let flags = if will_prompt {
+                    limits
+                } else {
+                    all_flags(&safe).as_suffix() + &limits
+                };
+                ReplayAdvice {
+                    step: Some((command!("replay{replayed}{flags}"), purpose.to_owned())),
+                    is_exhausted: false,
+                }
+            }
         }
     }
 
@@ -537,7 +529,7 @@ async fn was_declined(
 fn needing_at_most<'o>(
     previews: &'o BTreeMap<Uuid, ReplayPreview>,
     overrides: &[&str],
-) -> Vec<(&'o ReplayPreview, &'o SuggestedFlags)> {
+) -> Vec<Replayable<'o>> {
     let is_allowed =
         |flags: &SuggestedFlags| flags.iter().all(|flag| overrides.contains(&flag.name));
     previews
@@ -545,6 +537,17 @@ fn needing_at_most<'o>(
         .filter_map(|preview| Some((preview, preview.flags_in_bulk.as_ref()?)))
         .filter(|(preview, flags)| !preview.is_redundant && is_allowed(flags))
         .collect()
+}
+
+fn find_best_head(safe: &[Replayable<'_>], at_risk: &[Replayable<'_>]) -> Option<Head> {
+    let is_head = |(preview, _): &Replayable<'_>| !preview.follows_dead_letter;
+    if safe.iter().any(|it| is_head(it) && it.1.is_empty()) {
+        Some(Head::Ready)
+    } else if safe.iter().any(is_head) {
+        Some(Head::NeedsHarmlessFlag)
+    } else {
+        at_risk.iter().any(is_head).then_some(Head::AtRisk)
+    }
 }
 
 /// Whether a message has been requeued and has failed again, which answers what a trial would ask.
@@ -557,7 +560,7 @@ fn has_failed_again(previews: &BTreeMap<Uuid, ReplayPreview>) -> bool {
         .any(|flag| flag.name == MAX_INCARNATIONS)
 }
 
-fn all_flags(letters: &[(&ReplayPreview, &SuggestedFlags)]) -> SuggestedFlags {
+fn all_flags(letters: &[Replayable<'_>]) -> SuggestedFlags {
     letters.iter().flat_map(|(_, flags)| flags.iter()).collect()
 }
 

@@ -134,8 +134,8 @@ pub struct LetterAdvice {
     pub obstacle: Option<String>,
     /// The replay that it recommends, if any. No other screen recommends one by itself.
     pub replay: Option<SuggestedCommand>,
-    /// The recommended one first.
-    pub steps: Vec<NextStep>,
+    /// The first step that does more than show the message.
+    pub step: Option<NextStep>,
 }
 
 /// Advises about dead letters of one service.
@@ -169,7 +169,7 @@ pub async fn advise(
             sentence,
             obstacle,
             replay: suggestions::find_recommended_replay(details, can_prompt),
-            steps: suggestions::for_dead_letter(details, can_prompt),
+            step: suggestions::find_first_action(details, can_prompt),
         };
         (details.letter().dead_letter_id, advice)
     };

@@ -22,6 +22,19 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         .collect()
 }
 
+/// The first step that does more than show a message or a dead letter.
+pub(super) fn find_first_action(details: &DeadLetterDetails, can_prompt: bool) -> Option<NextStep> {
+    let mut steps = list_steps(details, can_prompt).into_iter();
+    let (command, purpose) = steps.find(|(command, _)| {
+        let id = command.outline().map(|outline| outline.command);
+        !matches!(id, Some(CommandId::DlqShow | CommandId::MessageShow))
+    })?;
+    Some(NextStep::new(
+        &command.for_service(details.read_from.as_str()),
+        purpose,
+    ))
+}
+
 /// The first step, if that is a replay.
 pub(super) fn find_recommended_replay(
     details: &DeadLetterDetails,
