@@ -3,6 +3,7 @@
 use super::evaluate::CheckResult;
 use crate::base::instant::Instant;
 use crate::domain::check::{AcknowledgedCheck, CheckState};
+use crate::health::checks::CheckName;
 use crate::store::ReadTx;
 use crate::store::operator::checks::Acknowledgement;
 use crate::store::service::causes::{self, CauseDetail};
@@ -26,7 +27,8 @@ pub(super) async fn apply(
     result: &mut CheckResult,
     acknowledgements: &[Acknowledgement],
 ) {
-    let Some((record, terms)) = find_current(acknowledgements, result.name, tx.now()) else {
+    let Some((record, terms)) = find_current(acknowledgements, result.name.into_str(), tx.now())
+    else {
         return;
     };
 
@@ -65,10 +67,10 @@ pub(super) fn find_cleared<'a>(
     acknowledgements: &'a [Acknowledgement],
     now: Instant,
 ) -> Option<&'a Acknowledgement> {
-    let (record, terms) = find_current(acknowledgements, result.name, now)?;
+    let (record, terms) = find_current(acknowledgements, result.name.into_str(), now)?;
     // A run can fall between two pauses of the same outage.
     let has_cleared = result.state == CheckState::Ok
-        && result.name != "paused-types"
+        && result.name != CheckName::PausedTypes
         && !result.is_partial
         && terms.is_cleared_by(&result.subject, &result.measurements);
     has_cleared.then_some(record)

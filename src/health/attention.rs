@@ -1,7 +1,7 @@
 //! Lists what needs attention in a service, according to the checks. `overview`, `watch` and
 //! `report` share this list.
 
-use super::checks::InvariantGaps;
+use super::checks::{CheckName, InvariantGaps};
 use super::vitals::ServiceVitals;
 use crate::base::duration::format_coarse;
 use crate::base::text::counted;
@@ -14,58 +14,6 @@ use crate::health::CheckResult;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Column, Field, NestedRows};
 use crate::store::service::partial_reads::TablePart;
-
-/// The order in which to deal with equally severe checks.
-const CHECKS_BY_URGENCY: [&str; 35] = [
-    "standby",
-    "rejected-publishes",
-    "instances",
-    "stopped-queue",
-    "runner",
-    "partition-map",
-    "roles",
-    "damaged-messages",
-    "lossy-recovery",
-    "rejected-retries",
-    "past-rejections",
-    "skipped-receptors",
-    "event-bodies",
-    "paused-types",
-    "blocked-streams",
-    "schedules",
-    "dead-letters",
-    "damaged-deliveries",
-    "detached-letters",
-    "interrupted-operations",
-    "jobs",
-    "poison",
-    "bulk-commands",
-    "compensation-failed",
-    "stuck-sagas",
-    "library-sagas",
-    "pending-approvals",
-    "old-plans",
-    "rewinds",
-    "maintenance",
-    "parked-overdue",
-    "invariants",
-    "audit-chain",
-    "oldest",
-    "backlog",
-];
-
-/// The checks that usually fail because of another problem. They follow the equally severe
-/// problems that may have caused them.
-const SYMPTOM_CHECKS: [&str; 2] = ["oldest", "backlog"];
-
-/// The checks that find messages which the service's own retry would harm. Each suggests a park or
-/// a hold.
-pub const HARMFUL_RETRY_CHECKS: [&str; 4] = [
-    "rejected-publishes",
-    "rejected-retries",
-    "lossy-recovery",
-    "skipped-receptors",
-];
 
 /// A problem that needs an operator, with the command to start with.
 pub struct AttentionItem<'f> {
@@ -121,12 +69,11 @@ pub fn list_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
         let result = item.result;
         let ranks_with = result.advice.as_ref().and_then(|advice| advice.ranks_with);
         let check = ranks_with.unwrap_or(result.name);
-        let urgency = CHECKS_BY_URGENCY.iter().position(|name| *name == check);
         (
             item.state() != CheckState::Critical,
             result.state == CheckState::Unknown,
-            SYMPTOM_CHECKS.contains(&check),
-            urgency,
+            check.is_symptom(),
+            check,
         )
     });
     items
@@ -156,7 +103,7 @@ pub fn list_joined_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
 /// Work that an operator has postponed. It needs no attention now, but must not be forgotten.
 pub struct PostponedWork {
     /// The check that would otherwise report this work.
-    pub check: &'static str,
+    pub check: CheckName,
     /// Whether the check was acknowledged. Otherwise this is about held dead letters, or the sagas
     /// that wait for them.
     pub is_acknowledged: bool,
@@ -180,7 +127,7 @@ pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
         };
         let dead_letters = counted(count, "dead letter", "dead letters");
         postponed.push(PostponedWork {
-            check: "dead-letters",
+            check: CheckName::DeadLetters,
             is_acknowledged: false,
             text: format!(
                 "{at_least}{dead_letters}, oldest {}",
@@ -192,7 +139,7 @@ pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
 
     if let Some(text) = describe_postponed_sagas(vitals) {
         postponed.push(PostponedWork {
-            check: "stuck-sagas",
+            check: CheckName::StuckSagas,
             is_acknowledged: false,
             text,
             command: command!("saga stuck").for_service(service),
@@ -264,7 +211,7 @@ pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {
 /// Whether retries can lose messages, so that no screen may present them as harmless.
 fn are_retries_harmful(vitals: &ServiceVitals) -> bool {
     vitals.check_results.iter().any(|result| {
-        HARMFUL_RETRY_CHECKS.contains(&result.name)
+        result.name.finds_harmful_retries()
             && matches!(result.state, CheckState::Warning | CheckState::Critical)
     })
 }
@@ -345,7 +292,7 @@ pub fn find_invariant_gaps(vitals: &ServiceVitals) -> InvariantGaps {
     let is_acknowledged = vitals
         .check_results
         .iter()
-        .any(|result| result.name == "invariants" && result.acknowledgement.is_some());
+        .any(|result| result.name == CheckName::Invariants && result.acknowledgement.is_some());
     if is_acknowledged {
         return InvariantGaps::default();
     }
@@ -374,8 +321,8 @@ pub fn group_by_message<'r>(
             .iter_mut()
             .find(|(first, _)| first.message == result.message)
         {
-            Some((_, names)) => names.push(result.name),
-            None => groups.push((result, vec![result.name])),
+            Some((_, names)) => names.push(result.name.into_str()),
+            None => groups.push((result, vec![result.name.into_str()])),
         }
     }
     groups
@@ -403,7 +350,7 @@ pub fn to_rows(results: &[CheckResult]) -> NestedRows {
 }
 
 pub struct AttentionRow {
-    check: &'static str,
+    check: CheckName,
     state: CheckState,
     text: String,
     command: SuggestedCommand,
@@ -427,7 +374,7 @@ impl AttentionRow {
 
 pub const COLUMNS: &[Field<AttentionRow>] = &[
     Column::new("check", "the `whizbang check` check that found it")
-        .with_cell(|row| row.check.into()),
+        .with_cell(|row| row.check.into_str().into()),
     Column::new(
         "state",
         "warning, critical, or unknown if the check has no result",
@@ -445,7 +392,7 @@ pub const COLUMNS: &[Field<AttentionRow>] = &[
 
 pub const POSTPONED_COLUMNS: &[Field<PostponedWork>] = &[
     Column::new("check", "the `whizbang check` check that it belongs to")
-        .with_cell(|row| row.check.into()),
+        .with_cell(|row| row.check.into_str().into()),
     Column::new("text", "description of what was postponed")
         .with_cell(|row| row.text.clone().into()),
     Column::new("command", "the command that lists it").with_cell(|row| row.command.line().into()),

@@ -3,16 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::cache::CheckOptions;
-use super::checks::{CHECKS, CheckAdvice, CheckReading, HealthCheck, MeasureDefinition};
+use super::checks::{CHECKS, CheckAdvice, CheckName, CheckReading, HealthCheck, MeasureDefinition};
 use crate::domain::cause::FailedMessages;
 use crate::domain::check::{
     AcknowledgedCheck, CheckState, MeasuredValue, Measurement, ThresholdRange, Thresholds,
 };
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::operator::checks::Acknowledgement;
-
-/// The name of the result for a profile whose database did not answer.
-const CONNECTION: &str = "connection";
 
 /// The measures that every short outage raises for a while.
 const PASSING_MEASURES: [&str; 5] = [
@@ -92,8 +89,8 @@ pub struct CheckResult {
     /// The profile that was checked, when checking a fleet.
     pub profile: Option<String>,
     pub service: String,
-    pub name: &'static str,
-    /// What was counted. See [`HealthCheck::subject`].
+    pub name: CheckName,
+    /// What was counted. See [`CheckName::subject`].
     pub subject: String,
     /// The failed messages that were counted, if the check is about those.
     pub failed_messages: Option<FailedMessages>,
@@ -106,7 +103,7 @@ pub struct CheckResult {
     /// What needs attention if the state is not OK.
     pub advice: Option<CheckAdvice>,
     /// See [`CheckReading::covered_by`].
-    pub covered_by: Option<&'static str>,
+    pub covered_by: Option<CheckName>,
     /// The error's status if the check could not run.
     pub error_status: Option<ExitStatus>,
     /// The acknowledgement that currently silences this check.
@@ -158,8 +155,8 @@ impl CheckResult {
             profile: None,
             service: service.to_owned(),
             name: check.name,
-            subject: check.subject(options),
-            failed_messages: check.failed_messages(options),
+            subject: check.name.subject(options),
+            failed_messages: check.name.failed_messages(options),
             state,
             measurements: measured,
             message: reading.message,
@@ -177,7 +174,7 @@ impl CheckResult {
         Self {
             profile: Some(profile.to_owned()),
             service: String::new(),
-            name: CONNECTION,
+            name: CheckName::Connection,
             subject: String::new(),
             failed_messages: None,
             state,
@@ -198,7 +195,7 @@ impl CheckResult {
     }
 
     pub fn is_failed_profile(&self) -> bool {
-        self.name == CONNECTION
+        self.name == CheckName::Connection
     }
 
     /// Whether this is only a warning of a kind that often passes without an operator.
@@ -290,7 +287,7 @@ fn qualify_as_partial(text: &str) -> String {
 pub fn select_checks(names: &[String]) -> Vec<&'static HealthCheck> {
     CHECKS
         .iter()
-        .filter(|check| names.is_empty() || names.iter().any(|name| name == check.name))
+        .filter(|check| names.is_empty() || names.iter().any(|name| name == check.name.into_str()))
         .collect()
 }
 
@@ -333,7 +330,8 @@ mod tests {
 
         for check in CHECKS {
             assert_eq!(
-                check.name, check.measures[0].label,
+                check.name.into_str(),
+                check.measures[0].label,
                 "a bare range applies to the measure that has the name of the check"
             );
         }

@@ -1,7 +1,7 @@
 //! The checks behind `check`, the overview, `watch` and `metrics`.
 //!
-//! To add a check, write a file in `checks` and list it in `CHECKS`. The file defines only the
-//! check's measures and their default ranges; everything else is shared.
+//! To add a check, give it a `CheckName`, write a file in `checks`, and list it in `CHECKS`. The
+//! file defines only the check's measures and their default ranges; everything else is shared.
 
 pub mod acknowledgements;
 pub mod attention;

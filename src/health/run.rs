@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 
 use super::acknowledgements;
 use super::cache::{CheckOptions, ServiceCache};
-use super::checks::{CHECKS, HealthCheck, standby};
+use super::checks::{CHECKS, CheckName, HealthCheck, standby};
 use super::evaluate::{CheckResult, ThresholdOverrides};
 use crate::base::instant::Instant;
 use crate::domain::check::CheckState;
@@ -96,7 +96,7 @@ impl CheckRound {
         // No result from a standby can be trusted without knowing its lag.
         let has_standby_check = selected
             .iter()
-            .any(|check| check.name == standby::CHECK.name);
+            .any(|check| check.name == CheckName::Standby);
         if tx.capabilities().is_standby && !has_standby_check {
             round.remaining.push_front(&standby::CHECK);
         }
@@ -104,7 +104,7 @@ impl CheckRound {
         for part in [TablePart::Outbox, TablePart::DeadLetters] {
             let is_read = selected
                 .iter()
-                .any(|check| check.table_part() == Some(part));
+                .any(|check| check.name.table_part() == Some(part));
             if is_read && partial_reads::narrow(tx, part).await {
                 round.cache.partial_tables.push(part);
             }
@@ -137,6 +137,7 @@ impl CheckRound {
             }
 
             let is_partial = check
+                .name
                 .table_part()
                 .is_some_and(|part| self.cache.partial_tables.contains(&part));
             if is_partial && result.error_status.is_none() {
@@ -182,7 +183,7 @@ impl CheckRound {
     /// Turns results into UNKNOWN if the session can't see enough to support them.
     fn mark_unreliable_results(&mut self, tx: &ReadTx<'_>) {
         let capabilities = tx.capabilities();
-        let is_standby_check = |result: &CheckResult| result.name == standby::CHECK.name;
+        let is_standby_check = |result: &CheckResult| result.name == CheckName::Standby;
         let is_out_of_date = self
             .results
             .iter()
@@ -198,7 +199,7 @@ impl CheckRound {
                 result.mark_unknown("row-level security may hide rows from this role");
             } else if is_ok && is_out_of_date {
                 result.mark_unknown("the standby may be out of date");
-            } else if !is_ok && capabilities.is_standby && result.name == "roles" {
+            } else if !is_ok && capabilities.is_standby && result.name == CheckName::Roles {
                 result.mark_unknown("a standby can't see which instances hold a role");
             }
         }

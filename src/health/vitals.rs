@@ -4,7 +4,7 @@
 //! unreadable, the rest is still reported.
 
 use super::attention::unknown_results;
-use super::checks::InvariantGaps;
+use super::checks::{CheckName, InvariantGaps};
 use crate::base::instant::Instant;
 use crate::domain::claim_window::BusyCause;
 use crate::domain::dead_letter_state::DeadLetterTotals;
@@ -157,7 +157,7 @@ impl ServiceVitals {
         };
         let mut results = self.check_results.iter_mut();
         let Some(advice) = results
-            .find(|result| result.name == "oldest")
+            .find(|result| result.name == CheckName::Oldest)
             .and_then(|result| result.advice.as_mut())
             .filter(|advice| !advice.is_explained)
         else {
@@ -174,7 +174,7 @@ impl ServiceVitals {
                 DEMO_WORK.clone_into(&mut advice.command);
                 advice.short_command = None;
                 // Repairing a saga first would cancel the messages that are about to finish it.
-                advice.ranks_with = Some("dead-letters");
+                advice.ranks_with = Some(CheckName::DeadLetters);
                 "the demo's service runs only when you tell it to"
             }
             DelayCause::Blocker { .. } => "they are blocked by another message in their stream",
@@ -238,7 +238,7 @@ impl ServiceVitals {
 
     fn has_crowded_queue(&self) -> bool {
         let mut results = self.check_results.iter();
-        results.any(|result| result.name == "stopped-queue")
+        results.any(|result| result.name == CheckName::StoppedQueue)
     }
 
     /// Runs another query on this service. On failure, records the error and returns `None`.
@@ -358,7 +358,7 @@ impl ServiceVitals {
     pub fn standby_result(&self) -> Option<&CheckResult> {
         self.check_results
             .iter()
-            .find(|result| result.name == "standby")
+            .find(|result| result.name == CheckName::Standby)
     }
 
     /// Counts the registered instances as `(live, gone)`. Returns `None` if that is unknown, as on

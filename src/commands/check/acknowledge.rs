@@ -157,7 +157,7 @@ async fn acknowledge(
     now: Instant,
     until: Instant,
 ) -> Result<Conclusion> {
-    let name = result.name;
+    let name = result.name.into_str();
     if result.state == CheckState::Ok {
         return Err(Error::conflict(format!(
             "{name} is OK, so there is nothing to acknowledge"
@@ -200,7 +200,7 @@ async fn end_early(
     result: &CheckResult,
     now: Instant,
 ) -> Result<Conclusion> {
-    let name = result.name;
+    let name = result.name.into_str();
     let fetch = async |tx: &mut ReadTx<'_>| checks::fetch_acknowledgements(tx).await;
     let records = context.store.read_service(&result.service, fetch).await?;
     let Some((current, terms)) = acknowledgements::find_current(&records, name, now) else {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::report::{describe_result, origin_prefix, whole_number};
 use crate::domain::alert::{Alert, AlertProblem, CauseSearch, Patience, QuietFailures};
 use crate::domain::check::{CheckState, MeasurementUnit};
+use crate::health::checks::CheckName;
 use crate::health::evaluate::CheckResult;
 use crate::invocation::suggest::SuggestedCommand;
 
@@ -63,10 +64,10 @@ fn is_covered(result: &CheckResult, results: &[CheckResult]) -> bool {
 fn key(result: &CheckResult, scope: &CheckedScope<'_>) -> String {
     // A poison message becomes a dead letter, and a requeued dead letter a poison message again.
     let name = match result.failed_messages {
-        Some(_) => "dead-letters",
+        Some(_) => CheckName::DeadLetters,
         None => result.name,
     };
-    origin_prefix(result, scope.has_several_services, '/') + name
+    origin_prefix(result, scope.has_several_services, '/') + name.into_str()
 }
 
 fn add_quiet_failures(alert: &mut Alert, result: &CheckResult, scope: &CheckedScope<'_>) {
@@ -152,7 +153,7 @@ fn choose_patience(result: &CheckResult) -> Patience {
         Patience::SecondRun
     } else if result.may_pass() {
         Patience::GracePeriod
-    } else if result.name == "jobs" {
+    } else if result.name == CheckName::Jobs {
         Patience::AfterOutage
     } else {
         Patience::None

@@ -381,7 +381,7 @@ pub static KIND: ReportKind<CheckResult> = ReportKind {
     doc: "The result of one check for one service",
     columns: &[
         Column::service().with_cell(|result| result.service.clone().into()),
-        Column::new("check", "check name").with_cell(|result| result.name.into()),
+        Column::new("check", "check name").with_cell(|result| result.name.into_str().into()),
         Column::new(
             "state",
             "ok, warning, unknown or critical, whether or not it is acknowledged",

@@ -68,7 +68,7 @@ pub struct CheckArgs {
 }
 
 pub(super) fn check_name_parser() -> PossibleValuesParser {
-    PossibleValuesParser::new(CHECKS.iter().map(|check| check.name))
+    PossibleValuesParser::new(CHECKS.iter().map(|check| check.name.into_str()))
 }
 
 impl CheckArgs {

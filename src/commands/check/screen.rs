@@ -8,7 +8,7 @@ use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
 /// Draws one entry for each result. The names are those that `--ack` and `-w` accept.
 pub(super) fn draw(results: &[CheckResult], several_services: bool, layout: &Layout) -> Screen {
     let entries = results.iter().map(|result| {
-        let name = origin_prefix(result, several_services, ' ') + result.name;
+        let name = origin_prefix(result, several_services, ' ') + result.name.into_str();
         to_entry(name, result, layout)
     });
 

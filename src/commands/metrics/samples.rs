@@ -128,7 +128,7 @@ fn expose_table(
 }
 
 fn expose_check(out: &mut Exposition, service: MetricLabel<'_>, result: &CheckResult) {
-    let check = ("check", result.name);
+    let check = ("check", result.name.into_str());
     let state = match result.state {
         CheckState::Ok => 0,
         CheckState::Warning => 1,

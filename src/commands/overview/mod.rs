@@ -17,6 +17,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::health::CheckOptions;
+use crate::health::checks::CheckName;
 use crate::health::vitals::ServiceVitals;
 use crate::invocation::suggest::command;
 use crate::output::format::Screen;
@@ -88,7 +89,7 @@ impl OverviewArgs {
 fn has_unreported_wait(service: &ServiceVitals) -> bool {
     let mut results = service.check_results.iter();
     let is_waiting = |table| service.oldest_waiting(table).is_some();
-    results.any(|result| result.name == "oldest" && result.state == CheckState::Ok)
+    results.any(|result| result.name == CheckName::Oldest && result.state == CheckState::Ok)
         && WorkTable::ALL.into_iter().any(is_waiting)
 }
 

@@ -11,6 +11,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::ExitStatus;
 use crate::health::CheckResult;
 use crate::health::attention::{self, AttentionItem};
+use crate::health::checks::CheckName;
 use crate::health::vitals::ServiceVitals;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
@@ -168,7 +169,7 @@ pub(super) fn starving_row(service: &ServiceVitals) -> Option<Uuid> {
     let starving_row = service.circumstances.as_ref()?.starving_row()?;
     attention::list_items(&service.check_results)
         .iter()
-        .any(|problem| problem.result.name == "oldest")
+        .any(|problem| problem.result.name == CheckName::Oldest)
         .then_some(starving_row)
 }
 
@@ -187,7 +188,7 @@ fn starved_inbox_entry(service: &ServiceVitals) -> Option<Entry> {
 fn unknown_entries(service: &ServiceVitals) -> Vec<Entry> {
     let invariant_gaps = attention::find_invariant_gaps(service);
     let is_explained_by_gaps = |result: &CheckResult| {
-        result.name == "invariants"
+        result.name == CheckName::Invariants
             && result.error_status.is_none()
             && !invariant_gaps.describe().is_empty()
     };

@@ -11,6 +11,7 @@ use crate::domain::operation::OperationState;
 use crate::domain::recorded::Recorded;
 use crate::domain::redact::Redactor;
 use crate::domain::tables::WorkTable;
+use crate::health::checks::CheckName;
 use crate::invocation::suggest::SuggestedCommand;
 use crate::store::service::health::incident::{AffectedCustomer, DeadLetterSeries};
 
@@ -124,7 +125,7 @@ impl ReportedChange {
 
 /// A problem that needs attention.
 pub struct ReportedProblem {
-    pub check: &'static str,
+    pub check: CheckName,
     pub state: &'static str,
     pub text: String,
     /// The command line, with the flags of the connection that the problem was found on.

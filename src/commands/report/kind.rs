@@ -224,7 +224,7 @@ const CHANGE_COLUMNS: &[Field<ReportedChange>] = &[
 
 const PROBLEM_COLUMNS: &[Field<ReportedProblem>] = &[
     Column::new("check", "the `whizbang check` check that found it")
-        .with_cell(|row| row.check.into()),
+        .with_cell(|row| row.check.into_str().into()),
     Column::new("state", "warning, critical or unknown").with_cell(|row| row.state.into()),
     Column::new("text", "description of the problem").with_cell(|row| row.text.clone().into()),
     Column::new("command", "the command to run first").with_cell(|row| row.command.clone().into()),

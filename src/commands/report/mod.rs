@@ -33,6 +33,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::Redactor;
 use crate::domain::status_filter::StatusFilter;
 use crate::error::{ExitStatus, Result};
+use crate::health::checks::CheckName;
 use crate::output::format::{Format, Layout, RecordedReport, Screen, Summary};
 use crate::output::terminal::{AtomicFile, Console};
 use crate::session::context::Context;
@@ -262,13 +263,13 @@ fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
 }
 
 /// The failed messages that the report counts for a check, if it is about those.
-fn failed_messages(check: &str) -> Option<FailedMessages> {
+fn failed_messages(check: CheckName) -> Option<FailedMessages> {
     match check {
-        "dead-letters" => Some(FailedMessages::DeadLetters {
+        CheckName::DeadLetters => Some(FailedMessages::DeadLetters {
             status: StatusFilter::NeedsDecision,
             within: None,
         }),
-        "poison" => Some(FailedMessages::PoisonCandidates {
+        CheckName::Poison => Some(FailedMessages::PoisonCandidates {
             min_attempts: DEFAULT_MAX_ATTEMPTS,
         }),
         _ => None,

@@ -3,7 +3,7 @@
 //! Verifying the whole chain gets slower as it grows, so that is left to `audit verify`. The
 //! message names the range checked.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::domain::audit_chain::{AuditChain, AuditChainBreak};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
@@ -15,7 +15,7 @@ const TAIL_LENGTH: i32 = 200;
 const COMMAND: &str = "audit verify";
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "audit-chain",
+    name: CheckName::AuditChain,
     measures: &[MeasureDefinition::count(
         "audit-chain",
         "",

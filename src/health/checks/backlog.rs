@@ -1,7 +1,7 @@
 //! Checks the number of rows that are due, retrying or scheduled. Idle work counts only once it is
 //! late.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
@@ -9,7 +9,7 @@ use crate::store::ReadTx;
 use crate::store::service::work_rows::overview::{self, WorkCounts};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "backlog",
+    name: CheckName::Backlog,
     measures: &[MeasureDefinition::count(
         "backlog",
         "10000",

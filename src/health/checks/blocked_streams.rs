@@ -1,6 +1,6 @@
 //! Checks the number of blocked streams, and how many of them need an operator.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::domain::check::MeasuredValue;
 use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, SurveyScope, diagnose_row};
 use crate::domain::tables::WorkTable;
@@ -10,7 +10,7 @@ use crate::store::service::streams::{self, BlockedLanes};
 use crate::store::service::work_rows::overview;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "blocked-streams",
+    name: CheckName::BlockedStreams,
     // Every retry blocks its stream for some minutes, so a few blocked streams are normal.
     measures: &[
         MeasureDefinition::count(

@@ -3,7 +3,7 @@
 //! `check` and `metrics` leave this out by default, because only the service can run them again. An
 //! operator couldn't resolve the alert.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
 use crate::domain::check::MeasuredValue;
@@ -14,7 +14,7 @@ use crate::store::ReadTx;
 use crate::store::service::health::bulk_runs::{self, TroubledRun};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "bulk-commands",
+    name: CheckName::BulkCommands,
     measures: &[
         MeasureDefinition::count(
             "bulk-commands",

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, saga_reading};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, saga_reading};
 use crate::base::amount::Amount;
 use crate::domain::alert::MAX_TRACKED_NAMES;
 use crate::domain::check::MeasuredValue;
@@ -11,7 +11,7 @@ use crate::invocation::suggest::quote;
 use crate::store::ReadTx;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "compensation-failed",
+    name: CheckName::CompensationFailed,
     measures: &[MeasureDefinition::count(
         "compensation-failed",
         "",

@@ -1,6 +1,6 @@
 //! Checks the number of open dead letters: those that need a decision or will be retried.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration;
 use crate::domain::check::MeasuredValue;
 use crate::domain::status_filter::StatusFilter;
@@ -9,7 +9,7 @@ use crate::store::ReadTx;
 use crate::store::service::dead_letters::totals;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "dead-letters",
+    name: CheckName::DeadLetters,
     measures: &[MeasureDefinition::count(
         "dead-letters",
         "0",

@@ -1,7 +1,7 @@
 //! Checks the service's internals, with one check for each [`HealthTopic`]. A check that finds
 //! nothing is omitted, unless it was requested by name.
 
-use super::{CheckOptions, CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
+use super::{CheckName, CheckOptions, CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::domain::check::MeasuredValue;
 use crate::domain::diagnosis::HealthTopic;
 use crate::error::Result;
@@ -12,45 +12,45 @@ use crate::store::{ReadTx, Statement};
 /// Defines the check for a topic. This is a macro because the function pointers in a
 /// [`HealthCheck`] can't capture the topic.
 macro_rules! topic_check {
-    ($topic:expr, warning: $warning:literal, critical: $critical:literal, $meaning:literal) => {
+    ($topic:ident, warning: $warning:literal, critical: $critical:literal, $meaning:literal) => {
         HealthCheck {
-            name: $topic.name(),
+            name: CheckName::$topic,
             measures: &[MeasureDefinition::count(
-                $topic.name(),
+                CheckName::$topic.into_str(),
                 $warning,
                 $critical,
                 $meaning,
             )],
-            prefetch: |tx, options| prefetch(tx, options, $topic),
-            run: |tx, cache| Box::pin(run(tx, cache, $topic)),
+            prefetch: |tx, options| prefetch(tx, options, HealthTopic::$topic),
+            run: |tx, cache| Box::pin(run(tx, cache, HealthTopic::$topic)),
         }
     };
 }
 
 pub(super) const PARTITION_MAP: HealthCheck = topic_check!(
-    HealthTopic::PartitionMap, warning: "", critical: "0",
+    PartitionMap, warning: "", critical: "0",
     "1 if the service needs a partition map and has no valid one, so that nothing is claimed."
 );
 pub(super) const ROLES: HealthCheck = topic_check!(
-    HealthTopic::Roles, warning: "0", critical: "",
+    Roles, warning: "0", critical: "",
     "Required roles of instances, such as `maintainer`, that have been vacant for 5 minutes."
 );
 pub(super) const SCHEDULES: HealthCheck = topic_check!(
-    HealthTopic::Schedules, warning: "0", critical: "",
+    Schedules, warning: "0", critical: "",
     "Active schedules that are more than a minute late."
 );
 pub(super) const EVENT_BODIES: HealthCheck = topic_check!(
-    HealthTopic::EventBodies, warning: "0", critical: "",
+    EventBodies, warning: "0", critical: "",
     "Projection items whose event has no body. Unless you name it, it examines at most 20,000 \
      retried items."
 );
 pub(super) const REWINDS: HealthCheck = topic_check!(
-    HealthTopic::Rewinds, warning: "0", critical: "",
+    Rewinds, warning: "0", critical: "",
     "Projection rewinds that have been pending for an hour. It reads at most 20,000 rows unless \
      you name it."
 );
 pub(super) const MAINTENANCE: HealthCheck = topic_check!(
-    HealthTopic::Maintenance, warning: "0", critical: "",
+    Maintenance, warning: "0", critical: "",
     "1 if the service's cleanup is more than a day overdue."
 );
 

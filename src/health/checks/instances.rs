@@ -1,13 +1,13 @@
 //! Checks that the service has live instances, and that one of them may claim work.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::streams;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "instances",
+    name: CheckName::Instances,
     measures: &[
         MeasureDefinition::count("instances", "", "1:", "Live instances."),
         MeasureDefinition::count(

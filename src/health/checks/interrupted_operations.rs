@@ -1,13 +1,13 @@
 //! Checks for partly done operations that no process is working on.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::checks;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "interrupted-operations",
+    name: CheckName::InterruptedOperations,
     measures: &[MeasureDefinition::count(
         "interrupted-operations",
         "0",

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration::format_largest_unit;
 use crate::base::instant::Instant;
 use crate::base::sentences::{Sentences, capitalize};
@@ -22,7 +22,7 @@ use crate::store::service::health::invariants;
 use crate::store::{Capabilities, ReadTx};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "invariants",
+    name: CheckName::Invariants,
     // Stale results prove nothing. The limit is 25 hours so that a nightly job has time to finish.
     measures: &[
         MeasureDefinition::count(
@@ -112,9 +112,9 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     if open_count > 0 {
         let mut reading = CheckReading::new(values, message, "finding list --state open");
         // The check and the built-in invariant have the same name.
-        let failed = super::compensation_failed::CHECK.name;
+        let failed = CheckName::CompensationFailed;
         let is_covered =
-            |check: &LastCheck| check.open == 0 || is_of_saga(&check.invariant, failed);
+            |check: &LastCheck| check.open == 0 || is_of_saga(&check.invariant, failed.into_str());
         reading.covered_by = last_checks.iter().all(is_covered).then_some(failed);
         return advise(tx, cache, reading, &last_checks).await;
     }

@@ -1,6 +1,6 @@
 //! Checks that the runbooks that declare `expect_every` still run, and can do their work.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::invocation::suggest::{command, quote};
@@ -8,7 +8,7 @@ use crate::store::ReadTx;
 use crate::store::operator::jobs;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "jobs",
+    name: CheckName::Jobs,
     measures: &[MeasureDefinition::count(
         "jobs",
         "0",

@@ -3,14 +3,16 @@
 //! `check` and `metrics` leave this out by default, because only the service's own code can clear
 //! an abandoned saga. An operator couldn't resolve the alert.
 
-use super::{CheckOptions, CheckReading, HealthCheck, MeasureDefinition, SagaCounts, ServiceCache};
+use super::{
+    CheckName, CheckOptions, CheckReading, HealthCheck, MeasureDefinition, SagaCounts, ServiceCache,
+};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::sagas::library;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "library-sagas",
+    name: CheckName::LibrarySagas,
     measures: &[MeasureDefinition::count(
         "library-sagas",
         "0",
@@ -99,5 +101,5 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     } else {
         total.counted("saga is stuck", "sagas are stuck")
     };
-    Ok(reading.joined_with("stuck-sagas", text))
+    Ok(reading.joined_with(CheckName::StuckSagas, text))
 }

@@ -12,6 +12,7 @@ mod interrupted_operations;
 mod invariants;
 mod jobs;
 mod library_sagas;
+mod name;
 mod old_plans;
 mod oldest;
 mod parked_overdue;
@@ -26,6 +27,7 @@ mod stopped_queue;
 mod stuck_sagas;
 
 pub use invariants::InvariantGaps;
+pub use name::CheckName;
 
 use std::future::Future;
 use std::pin::Pin;
@@ -33,12 +35,9 @@ use std::pin::Pin;
 use super::cache::{CheckOptions, ServiceCache};
 use super::saga_counts::SagaCounts;
 use crate::base::text::counted;
-use crate::domain::cause::FailedMessages;
 use crate::domain::check::{CheckState, MeasuredValue, MeasurementUnit};
 use crate::domain::diagnosis::HealthProblem;
-use crate::domain::status_filter::StatusFilter;
 use crate::error::Result;
-use crate::store::service::partial_reads::TablePart;
 use crate::store::{ReadTx, Statement};
 
 /// Every check, in the order in which they are run and shown.
@@ -83,64 +82,13 @@ pub const CHECKS: &[HealthCheck] = &[
 
 /// The definition of one check.
 pub struct HealthCheck {
-    pub name: &'static str,
+    pub name: CheckName,
     /// The numbers that the check measures, the main one first.
     pub measures: &'static [MeasureDefinition],
     /// Builds the check's queries, so that those of all checks can be sent together.
     pub prefetch: fn(&ReadTx<'_>, &CheckOptions) -> Vec<Statement>,
     /// Runs the check. The reading has one value per measure, in the same order.
     pub run: for<'l> fn(&'l mut ReadTx<'_>, &'l mut ServiceCache) -> CheckFuture<'l>,
-}
-
-impl HealthCheck {
-    /// The part of a very large table that the check may read instead of the whole table. The
-    /// check's numbers are then lower bounds.
-    pub fn table_part(&self) -> Option<TablePart> {
-        match self.name {
-            "dead-letters" | "lossy-recovery" | "skipped-receptors" | "rejected-retries"
-            | "damaged-deliveries" | "detached-letters" => Some(TablePart::DeadLetters),
-            "oldest" | "poison" | "blocked-streams" | "backlog" | "damaged-messages"
-            | "rejected-publishes" => Some(TablePart::Outbox),
-            _ => None,
-        }
-    }
-
-    /// The failed messages that the check counts, if it does.
-    pub fn failed_messages(&self, options: &CheckOptions) -> Option<FailedMessages> {
-        match self.name {
-            "dead-letters" => Some(FailedMessages::DeadLetters {
-                status: StatusFilter::Undecided,
-                within: options.new_within,
-            }),
-            "poison" => Some(FailedMessages::PoisonCandidates {
-                min_attempts: options.min_attempts,
-            }),
-            _ => None,
-        }
-    }
-
-    /// Describes what the check counts, as far as that depends on flags and configuration.
-    pub fn subject(&self, options: &CheckOptions) -> String {
-        if let Some(messages) = self.failed_messages(options) {
-            return messages.filter_flags();
-        }
-
-        let names: Vec<&str> = match self.name {
-            "stuck-sagas" | "compensation-failed" => {
-                let sagas = options.saga_definitions.get().into_iter().flatten();
-                sagas.map(|saga| saga.name.as_str()).collect()
-            }
-            "invariants" => {
-                let invariants = options.invariants.get().into_iter().flatten();
-                invariants
-                    .map(|invariant| invariant.name.as_str())
-                    .collect()
-            }
-            "event-bodies" | "rewinds" if options.requested_by_name => vec!["all rows"],
-            _ => Vec::new(),
-        };
-        names.join(",")
-    }
 }
 
 pub type CheckFuture<'l> = Pin<Box<dyn Future<Output = Result<CheckReading>> + 'l>>;
@@ -206,7 +154,7 @@ pub struct CheckReading {
     /// What needs attention if the state is not OK.
     pub advice: Option<CheckAdvice>,
     /// Another check that reports everything that this one has found, so that a post needs only that.
-    pub covered_by: Option<&'static str>,
+    pub covered_by: Option<CheckName>,
 }
 
 /// A short description of what needs attention, and the command to start with.
@@ -228,7 +176,7 @@ pub struct CheckAdvice {
     /// acknowledgement.
     pub names: Vec<String>,
     /// The check whose place it takes in the order of urgency, if not its own.
-    pub ranks_with: Option<&'static str>,
+    pub ranks_with: Option<CheckName>,
     /// Whether the check has explained the problem, so that the overview needs no cause for it.
     pub is_explained: bool,
     /// The state of what the text describes, if other lines describe the worse part of the result.
@@ -236,7 +184,7 @@ pub struct CheckAdvice {
     /// What the all-clear has to say, as a sentence.
     pub closing_note: Option<&'static str>,
     /// Another check, and a text for both with which the overview can give them one line.
-    pub joined_with: Option<(&'static str, String)>,
+    pub joined_with: Option<(CheckName, String)>,
 }
 
 impl CheckReading {
@@ -322,7 +270,7 @@ impl CheckReading {
         self
     }
 
-    fn joined_with(mut self, check: &'static str, text: String) -> Self {
+    fn joined_with(mut self, check: CheckName, text: String) -> Self {
         if let Some(advice) = &mut self.advice {
             advice.joined_with = Some((check, text));
         }
@@ -342,11 +290,11 @@ impl CheckReading {
         if let Some(advice) = &mut self.advice {
             advice.is_explained = true;
         }
-        self.with_names(names).ranking_with("instances")
+        self.with_names(names).ranking_with(CheckName::Instances)
     }
 
     /// Gives the problem the place of another check in the order of urgency.
-    fn ranking_with(mut self, check: &'static str) -> Self {
+    fn ranking_with(mut self, check: CheckName) -> Self {
         if let Some(advice) = &mut self.advice {
             advice.ranks_with = Some(check);
         }

@@ -1,13 +1,13 @@
 //! Checks for plans that were stored more than a week ago, and that nobody has applied.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::checks;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "old-plans",
+    name: CheckName::OldPlans,
     measures: &[MeasureDefinition::count(
         "old-plans",
         "0",

@@ -1,6 +1,6 @@
 //! Checks for how long the oldest message has been due or has kept failing, and recognizes outages.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration::{format_coarse, format_exact};
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
@@ -23,7 +23,7 @@ use crate::store::service::work_rows::failing_streams;
 use crate::store::service::work_rows::overview::{self, WorkCounts};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "oldest",
+    name: CheckName::Oldest,
     measures: &[DUE, FAILING],
     prefetch: |tx, options| {
         let mut queries = Vec::from(overview::count_queries(tx, options.min_attempts));

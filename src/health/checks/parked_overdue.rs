@@ -1,13 +1,13 @@
 //! Checks for rows that whizbang parked and that are still unclaimed after their time has passed.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::checks;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "parked-overdue",
+    name: CheckName::ParkedOverdue,
     measures: &[MeasureDefinition::count(
         "parked-overdue",
         "0",

@@ -1,6 +1,8 @@
 //! Checks for types that a circuit breaker has paused.
 
-use super::{CheckAdvice, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{
+    CheckAdvice, CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted,
+};
 use crate::base::sentences::{Sentences, list_in_prose};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::MeasuredValue;
@@ -11,7 +13,7 @@ use crate::store::ReadTx;
 use crate::store::service::work_rows::pauses;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "paused-types",
+    name: CheckName::PausedTypes,
     measures: &[
         MeasureDefinition::count(
             "paused-types",

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
 use crate::domain::saga::SagaDefinition;
 use crate::error::Result;
@@ -12,7 +12,7 @@ use crate::store::operator::repairs;
 use crate::store::service::sagas;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "pending-approvals",
+    name: CheckName::PendingApprovals,
     measures: &[
         MeasureDefinition::count(
             "pending-approvals",

@@ -1,6 +1,6 @@
 //! Checks the number of poison candidates in the three work tables.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::MeasuredValue;
 use crate::domain::tables::WorkTable;
@@ -9,7 +9,7 @@ use crate::store::ReadTx;
 use crate::store::service::work_rows::overview;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "poison",
+    name: CheckName::Poison,
     measures: &[MeasureDefinition::count(
         "poison",
         "0",

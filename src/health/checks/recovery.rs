@@ -2,7 +2,9 @@
 //!
 //! `metrics` leaves all of these out, and a plain `check` leaves out `detached-letters`.
 
-use super::{CheckOptions, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{
+    CheckName, CheckOptions, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted,
+};
 use crate::domain::check::MeasuredValue;
 use crate::domain::damage::{PROMOTE_DAMAGED, REPAIR_PAGE, REPLAY_DAMAGED};
 use crate::domain::error_text::RECEPTOR_FAILURE;
@@ -19,7 +21,7 @@ use crate::store::{ReadTx, Statement};
 const HOLD_OUTBOX_RETRIES: &str = "dlq hold --table outbox --status will-be-retried";
 
 pub(super) const AT_RISK: HealthCheck = HealthCheck {
-    name: "lossy-recovery",
+    name: CheckName::LossyRecovery,
     measures: &[MeasureDefinition::count(
         "lossy-recovery",
         "0",
@@ -31,7 +33,7 @@ pub(super) const AT_RISK: HealthCheck = HealthCheck {
 };
 
 pub(super) const RECEPTORS: HealthCheck = HealthCheck {
-    name: "skipped-receptors",
+    name: CheckName::SkippedReceptors,
     measures: &[MeasureDefinition::count(
         "skipped-receptors",
         "0",
@@ -44,7 +46,7 @@ pub(super) const RECEPTORS: HealthCheck = HealthCheck {
 };
 
 pub(super) const REJECTED: HealthCheck = HealthCheck {
-    name: "rejected-retries",
+    name: CheckName::RejectedRetries,
     measures: &[MeasureDefinition::count(
         "rejected-retries",
         "0",
@@ -61,7 +63,7 @@ pub(super) const REJECTED: HealthCheck = HealthCheck {
 };
 
 pub(super) const DAMAGED: HealthCheck = HealthCheck {
-    name: "damaged-messages",
+    name: CheckName::DamagedMessages,
     measures: &[MeasureDefinition::count(
         "damaged-messages",
         "",
@@ -79,7 +81,7 @@ pub(super) const DAMAGED: HealthCheck = HealthCheck {
 };
 
 pub(super) const SENT: HealthCheck = HealthCheck {
-    name: "damaged-deliveries",
+    name: CheckName::DamagedDeliveries,
     measures: &[MeasureDefinition::count(
         "damaged-deliveries",
         "0",
@@ -97,7 +99,7 @@ pub(super) const SENT: HealthCheck = HealthCheck {
 };
 
 pub(super) const DETACHED: HealthCheck = HealthCheck {
-    name: "detached-letters",
+    name: CheckName::DetachedLetters,
     measures: &[MeasureDefinition::count(
         "detached-letters",
         "0",

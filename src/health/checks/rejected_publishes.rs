@@ -2,7 +2,7 @@
 //! broker's confirmation, so it deletes a rejected message as sent (facts §18.9).
 
 use super::recovery::{looks_for_damage, reading};
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::sentences::Sentences;
 use crate::domain::check::MeasuredValue;
 use crate::domain::rejection::{BrokerFault, MESSAGES_WERE_LOST, park_rejected};
@@ -16,7 +16,7 @@ use crate::store::service::messages::rejections;
 use crate::store::service::work_rows::overview;
 
 pub(super) const CHECK: HealthCheck = HealthCheck {
-    name: "rejected-publishes",
+    name: CheckName::RejectedPublishes,
     measures: &[MeasureDefinition::count(
         "rejected-publishes",
         "",
@@ -29,7 +29,7 @@ pub(super) const CHECK: HealthCheck = HealthCheck {
 };
 
 pub(super) const UNRESOLVED: HealthCheck = HealthCheck {
-    name: "past-rejections",
+    name: CheckName::PastRejections,
     measures: &[MeasureDefinition::count(
         "past-rejections",
         "0",

@@ -1,13 +1,13 @@
 //! Checks that a runner is alive, provided that one has ever registered.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::requests;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "runner",
+    name: CheckName::Runner,
     // Waiting requests have no threshold, because they are normal for a runner that cron starts.
     measures: &[
         MeasureDefinition::count(

@@ -1,6 +1,6 @@
 //! Checks the lag of a standby. On a primary the check is omitted, unless it was requested by name.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition};
 use crate::domain::check::MeasuredValue;
 use crate::domain::standby::MAX_LAG_SECONDS;
 use crate::error::Result;
@@ -8,7 +8,7 @@ use crate::store::ReadTx;
 use crate::store::service::health::visibility;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "standby",
+    name: CheckName::Standby,
     measures: &[
         MeasureDefinition::age(
             "standby",

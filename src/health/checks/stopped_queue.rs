@@ -1,6 +1,6 @@
 //! Checks whether blocked messages have stopped a whole queue, or can stop it.
 
-use super::{CheckOptions, CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
+use super::{CheckName, CheckOptions, CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::base::sentences::as_clause;
 use crate::domain::check::MeasuredValue;
 use crate::domain::claim_window::{BusyCause, CrowdedQueue};
@@ -11,7 +11,7 @@ use crate::store::service::streams;
 use crate::store::service::work_rows::claim_window::{self, Crowding};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "stopped-queue",
+    name: CheckName::StoppedQueue,
     measures: &[
         MeasureDefinition::count(
             "stopped-queue",

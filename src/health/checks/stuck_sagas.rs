@@ -1,6 +1,6 @@
 //! Checks for configured sagas that are stuck.
 
-use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, saga_reading};
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, saga_reading};
 use crate::base::sentences::list_in_prose;
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
@@ -9,7 +9,7 @@ use crate::store::ReadTx;
 use crate::store::service::sagas::library;
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
-    name: "stuck-sagas",
+    name: CheckName::StuckSagas,
     measures: &[MeasureDefinition::count(
         "stuck-sagas",
         "0",
@@ -36,7 +36,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     );
 
     if sagas.stuck_count == sagas.stuck_and_failed_count && sagas.read_errors.is_empty() {
-        reading.covered_by = Some(super::compensation_failed::CHECK.name);
+        reading.covered_by = Some(CheckName::CompensationFailed);
     }
 
     // People see the failed compensations on a line of their own, and must not count them twice.

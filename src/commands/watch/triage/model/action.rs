@@ -11,6 +11,7 @@ use crate::domain::invariant::RepairPolicy;
 use crate::domain::operation::OperationState;
 use crate::domain::saga::SagaStatus;
 use crate::domain::tables::WorkTable;
+use crate::health::checks::CheckName;
 use crate::invocation::CommandId;
 use crate::invocation::suggest::{SuggestedCommand, command, quote};
 use crate::store::operator::activity::OpenOperation;
@@ -367,7 +368,7 @@ fn acknowledge(selection: &Selection) -> KeyResult {
 
     let check = match problem.id {
         ProblemId::Check(check) => check,
-        ProblemId::UncheckedInvariants => "invariants",
+        ProblemId::UncheckedInvariants => CheckName::Invariants,
         ProblemId::ServiceNote(_) => {
             return Err(
                 "A service warning raises no alert, so it needs no acknowledgement.".to_owned(),

@@ -10,6 +10,7 @@ use crate::domain::change::ChangeAction;
 use crate::domain::check::{CheckState, MeasuredValue, MeasurementUnit};
 use crate::domain::operation::OperationState;
 use crate::domain::status_filter::StatusFilter;
+use crate::health::checks::CheckName;
 use crate::health::vitals::ServiceVitals;
 use crate::health::{CheckResult, attention};
 use crate::invocation::suggest::{SuggestedCommand, command};
@@ -34,8 +35,7 @@ pub struct Problem {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ProblemId {
-    /// A health check, by its name.
-    Check(&'static str),
+    Check(CheckName),
     ServiceNote(usize),
     UncheckedInvariants,
     UnconfirmedRepairs,
@@ -47,15 +47,15 @@ pub enum ProblemId {
 }
 
 impl ProblemId {
-    pub const INVARIANT_FINDINGS: Self = Self::Check("invariants");
-    pub const LIBRARY_SAGAS: Self = Self::Check("library-sagas");
-    pub const QUEUE_DELAY: Self = Self::Check("oldest");
-    pub const REJECTED_PUBLISHES: Self = Self::Check("rejected-publishes");
-    pub const RUNNER: Self = Self::Check("runner");
+    pub const INVARIANT_FINDINGS: Self = Self::Check(CheckName::Invariants);
+    pub const LIBRARY_SAGAS: Self = Self::Check(CheckName::LibrarySagas);
+    pub const QUEUE_DELAY: Self = Self::Check(CheckName::Oldest);
+    pub const REJECTED_PUBLISHES: Self = Self::Check(CheckName::RejectedPublishes);
+    pub const RUNNER: Self = Self::Check(CheckName::Runner);
 
     /// Whether the check's own command is a park or a hold.
     pub fn is_solved_by_pause(self) -> bool {
-        matches!(self, Self::Check(name) if attention::HARMFUL_RETRY_CHECKS.contains(&name))
+        matches!(self, Self::Check(name) if name.finds_harmful_retries())
     }
 
     pub fn is_hold(self) -> bool {
@@ -153,7 +153,7 @@ pub fn list_problems(sample: &Sample) -> Vec<Problem> {
     let failing = failing.map(|item| item.result);
     let unknown = attention::unknown_results(results).filter(|result| {
         // Invariants without a result have a problem of their own.
-        let is_about_gaps = result.name == "invariants" && result.error_status.is_none();
+        let is_about_gaps = result.name == CheckName::Invariants && result.error_status.is_none();
         result.advice.is_none() && !is_about_gaps
     });
     let acknowledged = results
@@ -199,7 +199,7 @@ fn from_check(result: &CheckResult, vitals: &ServiceVitals) -> Problem {
     let words = advice.map_or(&result.command, |advice| &advice.command);
     let label = match source {
         Some(ListSource::WaitingStreams) => "Waiting streams",
-        _ => label_of_check(result.name),
+        _ => result.name.label(),
     };
     Problem {
         figure: figure_of_check(result, source, vitals),
@@ -210,61 +210,22 @@ fn from_check(result: &CheckResult, vitals: &ServiceVitals) -> Problem {
     }
 }
 
-fn label_of_check(check: &'static str) -> &'static str {
-    match check {
-        "audit-chain" => "Audit log",
-        "backlog" => "Backlog",
-        "blocked-streams" => "Stuck streams",
-        "bulk-commands" => "Bulk commands",
-        "compensation-failed" => "Failed compensations",
-        "damaged-deliveries" => "Sent damaged",
-        "damaged-messages" => "Damaged messages",
-        "dead-letters" => "Dead letters",
-        "detached-letters" => "Could run twice",
-        "event-bodies" => "Event bodies",
-        "instances" => "Instances",
-        "interrupted-operations" => "Interrupted changes",
-        "invariants" => "Findings",
-        "jobs" => "Jobs",
-        "library-sagas" => "Stuck library sagas",
-        "lossy-recovery" => "Harmful retries",
-        "maintenance" => "Maintenance",
-        "old-plans" => "Old plans",
-        "oldest" => "Queue delay",
-        "parked-overdue" => "Parked too long",
-        "partition-map" => "Partition map",
-        "past-rejections" => "Past rejections",
-        "paused-types" => "Paused types",
-        "pending-approvals" => "Approvals",
-        "poison" => "Failing messages",
-        "rejected-publishes" => "Rejected publishes",
-        "rejected-retries" => "Unsafe retries",
-        "rewinds" => "Rewinds",
-        "roles" => "Instance roles",
-        "runner" => "Runner",
-        "schedules" => "Schedules",
-        "skipped-receptors" => "Skipped receptors",
-        "standby" => "Standby server",
-        "stopped-queue" => "Blocked queue",
-        "stuck-sagas" => "Stuck sagas",
-        other => other,
-    }
-}
-
 /// The list of the items that a check counts, if there is one.
-fn list_of_check(check: &str, vitals: &ServiceVitals) -> Option<ListSource> {
+fn list_of_check(check: CheckName, vitals: &ServiceVitals) -> Option<ListSource> {
     Some(match check {
-        "blocked-streams" if vitals.survey()?.streams.stuck == 0 => ListSource::WaitingStreams,
-        "blocked-streams" => ListSource::StuckStreams,
-        "compensation-failed" => ListSource::FailedCompensations,
-        "dead-letters" => {
+        CheckName::BlockedStreams if vitals.survey()?.streams.stuck == 0 => {
+            ListSource::WaitingStreams
+        }
+        CheckName::BlockedStreams => ListSource::StuckStreams,
+        CheckName::CompensationFailed => ListSource::FailedCompensations,
+        CheckName::DeadLetters => {
             let has_holds = vitals.dead_letters.as_ref()?.held_until_deploy_count() > 0;
             ListSource::ErrorGroups(StatusFilter::for_decisions(has_holds))
         }
-        "invariants" => ListSource::Findings,
-        "library-sagas" => ListSource::LibrarySagas,
-        "poison" => ListSource::FailingMessages,
-        "stuck-sagas" => ListSource::StuckSagas,
+        CheckName::Invariants => ListSource::Findings,
+        CheckName::LibrarySagas => ListSource::LibrarySagas,
+        CheckName::Poison => ListSource::FailingMessages,
+        CheckName::StuckSagas => ListSource::StuckSagas,
         _ => return None,
     })
 }
@@ -305,8 +266,8 @@ fn figure_of_check(
             return ProblemFigure::count(totals.needs_decision_count(), result.is_partial);
         }
         (Some(ListSource::StuckStreams), _) => result.measurements.last(),
-        _ if result.name == "stopped-queue" => result.measurements.last(),
-        _ if result.name == "oldest" => {
+        _ if result.name == CheckName::StoppedQueue => result.measurements.last(),
+        _ if result.name == CheckName::Oldest => {
             let mut measurements = result.measurements.iter();
             measurements.find(|measurement| measurement.state() == result.state)
         }
@@ -373,8 +334,11 @@ fn unchecked_invariants(vitals: &ServiceVitals) -> Option<Problem> {
 pub fn add_operations(problems: &mut Vec<Problem>, operations: &[OpenOperation]) {
     let mut unlisted = operations.to_vec();
     for (check, state) in [
-        ("pending-approvals", OperationState::AwaitingApproval),
-        ("interrupted-operations", OperationState::Running),
+        (
+            CheckName::PendingApprovals,
+            OperationState::AwaitingApproval,
+        ),
+        (CheckName::InterruptedOperations, OperationState::Running),
     ] {
         let mut candidates = problems.iter_mut();
         if let Some(problem) = candidates.find(|problem| problem.id == ProblemId::Check(check)) {

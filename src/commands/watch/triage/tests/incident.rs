@@ -27,6 +27,7 @@ use crate::domain::status::{Disposition, MessageStatus, RecoveryStatus};
 use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::work_row::WorkRow;
+use crate::health::checks::CheckName;
 use crate::invocation::short_ids::IdAbbreviations;
 use crate::output::format::Layout;
 use crate::store::service::dead_letters::groups::SignatureGroup;
@@ -107,21 +108,21 @@ pub fn problems() -> Vec<Problem> {
 
     vec![
         problem(
-            "blocked-streams",
+            CheckName::BlockedStreams,
             "Stuck streams",
             "2 streams are stuck",
             2,
             ListSource::StuckStreams,
         ),
         problem(
-            "dead-letters",
+            CheckName::DeadLetters,
             "Dead letters",
             "6 dead letters need a decision",
             6,
             GROUPS,
         ),
         problem(
-            "poison",
+            CheckName::Poison,
             "Failing messages",
             "2 messages keep failing",
             2,

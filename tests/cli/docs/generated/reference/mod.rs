@@ -80,7 +80,7 @@ fn codes() -> String {
 fn checks() -> String {
     let measures = CHECKS.iter().flat_map(|check| {
         check.measures.iter().map(|measure| {
-            let indent = if measure.label == check.name {
+            let indent = if measure.label == check.name.into_str() {
                 ""
             } else {
                 "↳ "
