@@ -144,7 +144,7 @@ async fn the_suggested_command_is_accepted(db: TestDatabase) {
 
     db.insert(
         DeadLetter::outbox_without_stream()
-            .status(4)
+            .given_up()
             .column("envelope", envelope("A 3")),
     )
     .await;
@@ -558,7 +558,10 @@ async fn a_stream_gets_a_verdict_only_if_it_is_held_up(db: TestDatabase) {
     db.insert(reminder).await;
     screens.add(&run(&db, &["find", &id]));
 
-    let letter = DeadLetter::outbox().stream(stream).status(2).at("-3h");
+    let letter = DeadLetter::outbox()
+        .stream(stream)
+        .needs_decision()
+        .at("-3h");
     db.insert(letter.error("TimeoutException: no answer")).await;
     screens.add(&run(&db, &["find", &id]));
 

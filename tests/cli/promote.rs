@@ -18,7 +18,7 @@ const ERROR: &str = "System.TimeoutException: no answer\n   at Shop.Orders.Publi
 
 /// Inserts a dead letter, from which `promote` takes the generation.
 async fn seed_generation(db: &TestDatabase) {
-    db.insert(DeadLetter::outbox().status(4)).await;
+    db.insert(DeadLetter::outbox().given_up()).await;
 }
 
 #[suite::test(quick, any_era(B, C, D, S, EPlus))]

@@ -99,6 +99,10 @@ impl Whizbang {
     }
 
     /// Sets an environment variable. If it is set twice, the last value wins.
+    pub fn json_output(self) -> Self {
+        self.args(["-o", "json"])
+    }
+
     pub fn env(mut self, name: impl Into<OsString>, value: impl Into<OsString>) -> Self {
         self.env.push((name.into(), value.into()));
         self

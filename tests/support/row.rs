@@ -118,6 +118,32 @@ impl Row {
             .set("recovery_status", json!(status))
     }
 
+    /// A dead letter that the service holds for review.
+    pub fn needs_decision(self) -> Self {
+        self.status(2)
+    }
+
+    /// A dead letter that an operator holds.
+    pub fn on_hold(self) -> Self {
+        self.needs_decision().column("operator_disposition", 2)
+    }
+
+    pub fn recovering(self) -> Self {
+        self.status(1)
+    }
+
+    pub fn recovered(self) -> Self {
+        self.status(3)
+    }
+
+    pub fn given_up(self) -> Self {
+        self.status(4)
+    }
+
+    pub fn given_up_by_operator(self) -> Self {
+        self.given_up().column("operator_disposition", 3)
+    }
+
     /// Sets scheduled_for. See [`time`] for the format.
     pub fn scheduled_in(self, when: &str) -> Self {
         self.set("scheduled_for", json!(time(when)))

@@ -3,19 +3,13 @@
 use serde_json::Value;
 
 use crate::migrate::psql;
+use crate::support::change::run_change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-
-fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db)
-        .args(args)
-        .args(["--reason", "r", "--yes", "-o", "json"])
-        .run()
-}
 
 #[track_caller]
 fn plan(db: &TestDatabase, args: &[&str]) -> Output {
@@ -164,7 +158,7 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     }
 
     let finished = db
-        .insert(DeadLetter::outbox().at("-400d").status(4))
+        .insert(DeadLetter::outbox().at("-400d").given_up())
         .await
         .to_string();
 
@@ -293,7 +287,7 @@ async fn the_configuration_says_how_long_images_stay(db: TestDatabase) {
 async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
     let mut screens = Screens::new();
     let parked = park_and_delete(&db).await;
-    db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
+    db.insert(DeadLetter::outbox().at("-400d").given_up()).await;
 
     let purge = [
         "dlq",

@@ -21,13 +21,11 @@ async fn insert_incident(db: &TestDatabase) {
     // holds a third, and the other two are finished.
     for letter in [
         DeadLetter::outbox().at("-2h"),
-        DeadLetter::inbox().status(2).at("-1m"),
+        DeadLetter::inbox().needs_decision().at("-1m"),
+        DeadLetter::outbox().on_hold(),
+        DeadLetter::outbox().given_up(),
         DeadLetter::outbox()
-            .status(2)
-            .column("operator_disposition", 2),
-        DeadLetter::outbox().status(4),
-        DeadLetter::outbox()
-            .status(3)
+            .recovered()
             .column("recovered_at", "2026-01-01T00:00:00Z"),
     ] {
         db.insert(letter).await;

@@ -17,7 +17,7 @@ async fn add_dead_letters(db: &TestDatabase, count: usize, error: &str, tenant: 
     let envelope = json!({"event_data": {"h": [hop]}, "metadata": {}});
     for _ in 0..count {
         let letter = DeadLetter::outbox_without_stream()
-            .status(2)
+            .needs_decision()
             .attempts(1)
             .reason(99)
             .at("-1h")
@@ -92,7 +92,7 @@ async fn a_new_cause_is_posted_with_the_command_that_says_what_to_do() {
 #[suite::test]
 async fn a_post_says_if_no_job_will_replay_the_messages() {
     let db = TestDatabase::new(Era::EPlus).await;
-    db.insert(DeadLetter::outbox().status(2).error(TIMEOUT))
+    db.insert(DeadLetter::outbox().needs_decision().error(TIMEOUT))
         .await;
 
     let post = check(&db, &Webhook::start(), &["dead-letters"]).remove(0);

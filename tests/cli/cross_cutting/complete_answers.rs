@@ -128,8 +128,8 @@ async fn find_begins_with_its_verdict(db: TestDatabase) {
 
     let message = Uuid::now_v7();
     let letter = || with_payload(&payload).stream(stream).source(message);
-    db.insert(letter().status(3).at("-2h")).await;
-    let letter = db.insert(letter().status(2).at("-5m")).await;
+    db.insert(letter().recovered().at("-2h")).await;
+    let letter = db.insert(letter().needs_decision().at("-5m")).await;
     assert!(verdict().starts_with("SO-7 has been stuck for at least 2h"));
     run(&db, "find SO-7 --in events").assert_stdout_contains("The search is incomplete");
 
@@ -166,9 +166,9 @@ async fn find_reports_an_order_whose_saga_is_stuck(db: TestDatabase) {
 async fn find_advises_on_the_dead_letter_that_needs_a_person(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = |key: &str| with_payload(&json!({key: "SO-7"})).stream(stream);
-    let closed = db.insert(letter("Reference").status(3)).await;
+    let closed = db.insert(letter("Reference").recovered()).await;
     db.insert(letter("Order").error("deadlock").at("-2h")).await;
-    db.insert(letter("Order").error("a bug").status(2).at("-1h"))
+    db.insert(letter("Order").error("a bug").needs_decision().at("-1h"))
         .await;
 
     let find = run(&db, "find SO-7");

@@ -191,7 +191,7 @@ async fn a_label_has_no_number_from_a_mixed_group_that_is_not_broken_down(db: Te
     for error in ["Shop.LabelException: none", "Shop.StockException: none"] {
         // A transport exception is transient, and a validation error is not.
         for reason in [2, 2, 4] {
-            let letter = DeadLetter::outbox_in_era_e().status(2).at("-2h");
+            let letter = DeadLetter::outbox_in_era_e().needs_decision().at("-2h");
             let letter = letter.reason(reason).error(error);
             db.insert(letter.column("stream_id", Value::Null)).await;
         }
@@ -213,7 +213,7 @@ async fn a_hold_does_not_promise_to_stop_the_retries_of_another_cause(db: TestDa
     // The service will retry the transport exception, but not the validation errors.
     db.insert(letter().reason(2).status(0)).await;
     for _ in 0..2 {
-        db.insert(letter().reason(4).status(2)).await;
+        db.insert(letter().reason(4).needs_decision()).await;
     }
 
     let groups = || Whizbang::new(&db).args(["dlq", "groups"]).run();
@@ -234,7 +234,7 @@ async fn the_hold_of_a_large_group_is_suggested_with_the_limit_that_a_script_nee
     db: TestDatabase,
 ) {
     for _ in 0..101 {
-        let letter = DeadLetter::outbox_in_era_e().status(2).at("-2h");
+        let letter = DeadLetter::outbox_in_era_e().needs_decision().at("-2h");
         db.insert(letter.error("System.NullReferenceException: no order"))
             .await;
     }

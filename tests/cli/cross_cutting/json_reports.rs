@@ -10,6 +10,7 @@ use whizbang::testing::ReportOutline;
 use whizbang::testing::all_report_kinds;
 
 use crate::saga;
+use crate::support::change::make_change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
@@ -201,20 +202,6 @@ fn check_that_no_flag_is_ignored(command: &str, dry_run: impl Fn(&[&str]) -> Out
 /// The value of each placeholder in [`ARGUMENTS`].
 type Placeholders = BTreeMap<&'static str, String>;
 
-/// Makes a change, and returns the id of its operation.
-fn run_change(db: &TestDatabase, args: &[&str]) -> String {
-    let report = Whizbang::new(db)
-        .args(args)
-        .args(["--yes", "--reason", "r", "-o", "json"])
-        .run()
-        .expect_status(0)
-        .json();
-    report["summary"]["operation_id"]
-        .as_str()
-        .unwrap()
-        .to_owned()
-}
-
 async fn add_work_rows(db: &TestDatabase) -> Placeholders {
     let stream = Uuid::now_v7();
     let failed = Row::outbox()
@@ -229,7 +216,7 @@ async fn add_work_rows(db: &TestDatabase) -> Placeholders {
         .await;
 
     let parked = db.insert(Row::outbox()).await.to_string();
-    let operation = run_change(db, &["park", &parked]);
+    let operation = make_change(db, &["park", &parked]);
 
     Placeholders::from([
         ("STREAM", stream.to_string()),
@@ -301,7 +288,7 @@ async fn add_operations(db: &TestDatabase) -> Placeholders {
         .insert(DeadLetter::outbox().message_type("Gone"))
         .await
         .to_string();
-    let settled = run_change(
+    let settled = make_change(
         db,
         &["replay", &gone, "--allow-lossy", "--allow-out-of-order"],
     );
@@ -309,14 +296,14 @@ async fn add_operations(db: &TestDatabase) -> Placeholders {
         .await;
     operations.insert("SETTLED", settled);
 
-    db.insert(DeadLetter::outbox().at("-2d").status(4)).await;
+    db.insert(DeadLetter::outbox().at("-2d").given_up()).await;
     operations.insert(
         "PURGED",
-        run_change(db, &["dlq", "purge", "--older-than", "1d"]),
+        make_change(db, &["dlq", "purge", "--older-than", "1d"]),
     );
 
     // The tested `dlq purge` needs something to delete, too.
-    db.insert(DeadLetter::outbox().at("-2d").status(4)).await;
+    db.insert(DeadLetter::outbox().at("-2d").given_up()).await;
     operations
 }
 

@@ -4,6 +4,7 @@ use serde_json::Value;
 use sqlx::{Connection, Executor, PgConnection};
 
 use super::failures::hold_lock;
+use crate::support::change::change_because;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -18,9 +19,7 @@ const RECORD_LOOK: &str = "
         'tool_version', '0', 'era', 'C', 'environment', 'production'), 1)";
 
 fn change(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    Whizbang::new(db)
-        .args(args)
-        .args(["--reason", "x", "--yes", "--lock-timeout", "100ms"])
+    change_because(db, args, "x").args(["--lock-timeout", "100ms"])
 }
 
 fn lock_findings(db: &TestDatabase) -> Vec<Value> {

@@ -3,6 +3,7 @@
 
 use uuid::Uuid;
 
+use crate::support::change::change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -12,10 +13,6 @@ use crate::support::screens::Screens;
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()
-}
-
-fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
-    run(db, &[args, &["--reason", "r", "--yes"]].concat())
 }
 
 /// Runs `doctor`. Returns its output, and the JSON pointer of its row about unknown parts of the
@@ -66,8 +63,12 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
     );
 
     let id = db.insert(Row::outbox()).await;
-    run_change(&db, &["promote", "--generation", "1", &id.to_string()]).expect_status(0);
-    run_change(&db, &["replay", "--allow-out-of-order", &id.to_string()]).expect_status(0);
+    change(&db, &["promote", "--generation", "1", &id.to_string()])
+        .run()
+        .expect_status(0);
+    change(&db, &["replay", "--allow-out-of-order", &id.to_string()])
+        .run()
+        .expect_status(0);
 
     let tier: i32 = db
         .scalar(&format!(
@@ -97,11 +98,13 @@ async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
         .await
         .to_string();
     let before = db.checksum_wh_tables().await;
-    let refused = run_change(&db, &["park", &parked]).expect_status(7);
+    let refused = change(&db, &["park", &parked]).run().expect_status(7);
     refused.assert_stderr_contains("--allow-unknown-schema");
     assert_eq!(db.checksum_wh_tables().await, before);
 
-    run_change(&db, &["park", "--allow-unknown-schema", &parked]).expect_status(0);
+    change(&db, &["park", "--allow-unknown-schema", &parked])
+        .run()
+        .expect_status(0);
     let table = WorkTable::Outbox;
     let parked: bool = db
         .scalar(&format!(

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use crate::support::change::change_because;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -9,10 +10,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db)
-        .args(args)
-        .args(["--reason", "nightly", "--yes", "-o", "json"])
-        .run()
+    change_because(db, args, "nightly").json_output().run()
 }
 
 /// The numbers of matched and of changed items of a successful run.
@@ -23,12 +21,8 @@ fn matched_and_done(output: Output) -> Value {
 }
 
 async fn give_up_120(db: &TestDatabase) {
-    db.insert(
-        DeadLetter::outbox_without_stream()
-            .status(4)
-            .column("operator_disposition", 3),
-    )
-    .await;
+    db.insert(DeadLetter::outbox_without_stream().given_up_by_operator())
+        .await;
 
     db.execute(
         "INSERT INTO wh_dead_letters
@@ -84,7 +78,7 @@ async fn rows_that_a_flag_or_a_status_includes_still_count(db: TestDatabase) {
 #[suite::test(era(C))]
 async fn give_up_ignores_what_the_service_gave_up_unless_the_status_asks_for_it(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
-    db.insert(DeadLetter::outbox().status(4)).await;
+    db.insert(DeadLetter::outbox().given_up()).await;
 
     let preview = Whizbang::new(&db)
         .args(["dlq", "give-up", "--all", "--dry-run"])

@@ -118,7 +118,7 @@ async fn add_dead_letters(db: &TestDatabase, count: usize) {
     for _ in 0..count {
         db.insert(
             DeadLetter::outbox()
-                .status(2)
+                .needs_decision()
                 .column("envelope", envelope.clone()),
         )
         .await;

@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use crate::support::change::change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -10,11 +11,6 @@ use crate::support::screens::Screens;
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).run()
-}
-
-/// Runs a change with a reason and without a prompt.
-fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
-    run(db, &[args, &["--reason", "r", "--yes"]].concat())
 }
 
 /// Runs the first backquoted command on standard error, as printed.
@@ -48,7 +44,9 @@ async fn a_stream_id_is_recognized_where_a_message_is_expected(db: TestDatabase)
             .contains(&row.to_string())
     );
 
-    let refused = run_change(&db, &["park", &stream.to_string()]).expect_status(6);
+    let refused = change(&db, &["park", &stream.to_string()])
+        .run()
+        .expect_status(6);
     screens.add(&refused);
 }
 
@@ -68,7 +66,7 @@ async fn an_unknown_id_is_no_match(db: TestDatabase) {
 async fn an_operation_or_schedule_id_is_recognized_where_a_stream_is_expected(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
-    run_change(&db, &["park", &row]).expect_status(0);
+    change(&db, &["park", &row]).run().expect_status(0);
 
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
@@ -114,7 +112,9 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let event = db.insert(Row::stored_event(Uuid::now_v7(), 1)).await;
     let instance = db.insert(Row::gone_instance()).await;
     let schedule = db.insert(Row::schedule(1)).await;
-    run_change(&db, &["retry", &row.to_string(), "--at", "+2h"]).expect_status(0);
+    change(&db, &["retry", &row.to_string(), "--at", "+2h"])
+        .run()
+        .expect_status(0);
 
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
@@ -136,7 +136,9 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
 
     for id in [stream, dead_stream, event, instance, schedule, operation] {
         for words in dead_letter_verbs.iter().chain(&work_row_verbs) {
-            let refused = run_change(&db, &[*words, &[&id.to_string()]].concat()).expect_status(6);
+            let refused = change(&db, &[*words, &[&id.to_string()]].concat())
+                .run()
+                .expect_status(6);
             screens.add(&refused);
         }
 
@@ -145,7 +147,9 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     }
 
     for words in dead_letter_verbs {
-        let refused = run_change(&db, &[words, &[&row.to_string()]].concat()).expect_status(6);
+        let refused = change(&db, &[words, &[&row.to_string()]].concat())
+            .run()
+            .expect_status(6);
         screens.add(&refused);
     }
 
@@ -158,7 +162,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
         screens.add(&shown);
     }
 
-    let wrong_table = run_change(&db, &["park", &row.to_string(), "--table", "inbox"]);
+    let wrong_table = change(&db, &["park", &row.to_string(), "--table", "inbox"]).run();
     screens.add(&wrong_table.expect_status(6));
 }
 
@@ -185,7 +189,7 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
         .await;
     let dead = dead.to_string();
 
-    let wrong_table = run_change(&db, &["replay", &row, "--table", "inbox"]);
+    let wrong_table = change(&db, &["replay", &row, "--table", "inbox"]).run();
     screens.add(&wrong_table.expect_status(6));
 
     db.execute("DELETE FROM wh_dead_letters").await;
@@ -213,7 +217,7 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
     }
 
     for (verb, id) in [("park", &row), ("replay", &dead)] {
-        screens.add(&run_change(&db, &[verb, id]).expect_status(6));
+        screens.add(&change(&db, &[verb, id]).run().expect_status(6));
     }
 }
 

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::support::change::run_change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, MESSAGE_TYPE, PERSPECTIVE};
 use crate::support::database::TestDatabase;
@@ -11,13 +12,6 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
-
-pub fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db)
-        .args(args)
-        .args(["--reason", "r", "--yes", "-o", "json"])
-        .run()
-}
 
 /// Makes a change of one item, and returns the item.
 #[track_caller]
@@ -98,7 +92,7 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
     db.insert(
         DeadLetter::outbox_in_era_e()
             .stream(stream)
-            .status(4)
+            .given_up()
             .at("-200d"),
     )
     .await;
@@ -335,7 +329,7 @@ async fn an_event_of_an_archived_stream_waits_for_its_restore(db: TestDatabase) 
     let stream = Uuid::now_v7();
     set_lifecycle(&db, stream, "Archived", "NULL").await;
     let letter = db
-        .insert(event_letter(stream, true).reason(27).status(2))
+        .insert(event_letter(stream, true).reason(27).needs_decision())
         .await
         .to_string();
     let replay = ["replay", &letter, OUT_OF_ORDER];

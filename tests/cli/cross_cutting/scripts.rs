@@ -192,7 +192,7 @@ async fn the_dry_run_of_a_runbook_says_whether_it_would_stop(db: TestDatabase) {
 #[suite::test(era(S))]
 async fn a_repeated_replay_ignores_only_what_the_service_will_take(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
-    db.insert(DeadLetter::inbox().status(2)).await;
+    db.insert(DeadLetter::inbox().needs_decision()).await;
     let count_matches = |flags: &str| {
         let replay = run(&db, &format!("replay --all -o json {flags}"));
         replay.expect_status(0).json()["summary"]["matched"].clone()

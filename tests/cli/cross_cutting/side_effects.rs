@@ -3,9 +3,8 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::cross_cutting::rerun::{
-    expect_done, export_and_delete, import, operation_id, promote, run_change,
-};
+use crate::cross_cutting::rerun::{expect_done, export_and_delete, import, operation_id, promote};
+use crate::support::change::run_change;
 use crate::support::command::Output;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;

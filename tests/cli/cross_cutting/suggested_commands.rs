@@ -36,7 +36,7 @@ fn split_command(command: &str) -> Vec<String> {
 /// Fills the database, and returns command lines whose output suggests other commands. `twice` gets
 /// a row in two tables.
 async fn lines_with_suggestions(db: &TestDatabase, twice: Uuid) -> Vec<Vec<String>> {
-    db.insert(DeadLetter::outbox().status(4)).await;
+    db.insert(DeadLetter::outbox().given_up()).await;
     let live = db
         .insert(Row::live_instance().column("last_heartbeat_at", time("1h")))
         .await;
@@ -52,15 +52,11 @@ async fn lines_with_suggestions(db: &TestDatabase, twice: Uuid) -> Vec<Vec<Strin
         .await;
 
     let held = db
-        .insert(
-            DeadLetter::outbox_without_stream()
-                .status(2)
-                .column("operator_disposition", 2),
-        )
+        .insert(DeadLetter::outbox_without_stream().on_hold())
         .await;
 
     let dead = db.insert(DeadLetter::inbox()).await;
-    let begun = db.insert(DeadLetter::inbox().status(1)).await;
+    let begun = db.insert(DeadLetter::inbox().recovering()).await;
     let endless = db
         .insert(Row::outbox().column("instance_id", live.to_string()))
         .await;

@@ -243,7 +243,7 @@ async fn each_service_has_its_own_recovery_rules() {
         DeadLetter::outbox(),
         DeadLetter::inbox(),
         DeadLetter::broker(),
-        DeadLetter::outbox().status(1),
+        DeadLetter::outbox().recovering(),
     ] {
         db.insert(letter).await;
     }

@@ -139,7 +139,7 @@ async fn nothing_is_posted_without_a_valid_value_for_each_header() {
 #[suite::test]
 async fn a_post_is_retried_only_if_no_later_run_would_repeat_it() {
     let db = TestDatabase::new(Era::EPlus).await;
-    db.insert(DeadLetter::outbox().status(2)).await;
+    db.insert(DeadLetter::outbox().needs_decision()).await;
 
     let dir = tempfile::tempdir().unwrap();
     let runbook = dir.path().join("page.toml");

@@ -17,7 +17,7 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
 
 fn held_dead_letter() -> Row {
     DeadLetter::outbox()
-        .status(2)
+        .needs_decision()
         .column("error_fingerprint", ERROR)
         .column("recovery_attempts", 3)
 }

@@ -29,13 +29,13 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
         )
         .await;
 
-    let began = db.insert(letter().at("-30m").status(1)).await;
+    let began = db.insert(letter().at("-30m").recovering()).await;
     for row in [
-        letter().status(2),
-        letter().status(4),
+        letter().needs_decision(),
+        letter().given_up(),
         letter().column("operator_disposition", 2),
         letter().column("operator_disposition", 3),
-        letter().status(3).column("recovered_at", time("0s")),
+        letter().recovered().column("recovered_at", time("0s")),
     ] {
         db.insert(row).await;
     }
@@ -155,7 +155,7 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
         )
         .await;
 
-    let other = db.insert(DeadLetter::inbox().status(1).at("-10m")).await;
+    let other = db.insert(DeadLetter::inbox().recovering().at("-10m")).await;
     let due = |args: &[&str]| -> Vec<String> {
         let output = run(&db, &[&["dlq", "due", "-o", "ids"], args].concat()).expect_status(0);
         output.stdout.lines().map(str::to_owned).collect()

@@ -374,11 +374,11 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
     let back = db.insert(DeadLetter::outbox().source(waiting.key())).await;
     db.insert(waiting).await;
 
-    let given_up = db.insert(DeadLetter::outbox().status(4)).await;
+    let given_up = db.insert(DeadLetter::outbox().given_up()).await;
     let recovered = db
         .insert(
             DeadLetter::outbox()
-                .status(3)
+                .recovered()
                 .column("recovered_at", "2026-01-01T00:00:00Z"),
         )
         .await;

@@ -198,7 +198,7 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
     let fresh = "System.FormatException: no such currency";
     db.insert(
         letter(known, "1.0", "-3h")
-            .status(3)
+            .recovered()
             .column("recovered_at", "2026-01-01T00:00:00Z"),
     )
     .await;
@@ -421,7 +421,10 @@ async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
     let error = "Shop.LabelException: no label for parcel 17";
     // A transport exception is transient, and a validation error is not.
     for reason in [2, 2, 4] {
-        let letter = DeadLetter::outbox().status(2).reason(reason).error(error);
+        let letter = DeadLetter::outbox()
+            .needs_decision()
+            .reason(reason)
+            .error(error);
         db.insert(letter.at("-10m")).await;
     }
 

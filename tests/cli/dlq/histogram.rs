@@ -25,7 +25,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     }
 
     let recovered = DeadLetter::inbox()
-        .status(3)
+        .recovered()
         .column("recovered_at", time("0s"))
         .reason(42)
         .generation("9.9.9")

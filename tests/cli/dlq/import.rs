@@ -107,7 +107,7 @@ async fn insert_dead_letters(db: &TestDatabase) -> Vec<Uuid> {
     let recovered = db
         .insert(
             DeadLetter::inbox()
-                .status(3)
+                .recovered()
                 .column("recovered_at", "2026-01-01T00:00:00Z"),
         )
         .await;
@@ -115,7 +115,7 @@ async fn insert_dead_letters(db: &TestDatabase) -> Vec<Uuid> {
     vec![
         odd,
         recovered,
-        db.insert(DeadLetter::perspective().status(4)).await,
+        db.insert(DeadLetter::perspective().given_up()).await,
     ]
 }
 

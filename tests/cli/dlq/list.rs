@@ -30,13 +30,13 @@ async fn dead_letters_are_newest_first_and_unfiltered(db: TestDatabase) {
     let old = db
         .insert(
             DeadLetter::outbox()
-                .status(3)
+                .recovered()
                 .column("recovered_at", "2026-01-01T00:00:00Z"),
         )
         .await;
 
     let middle = db.insert(DeadLetter::inbox()).await;
-    let new = db.insert(DeadLetter::perspective().status(4)).await;
+    let new = db.insert(DeadLetter::perspective().given_up()).await;
     assert_eq!(list_ids(&db, &[]), [new, middle, old]);
 }
 
@@ -46,7 +46,7 @@ async fn both_first_page_statements_agree(db: TestDatabase) {
     db.insert(
         DeadLetter::outbox()
             .error("boom\n   at Shop.Pay()")
-            .status(2),
+            .needs_decision(),
     )
     .await;
 
@@ -70,7 +70,7 @@ fn distinctive_letter(stream: Uuid) -> Row {
         .destination("billing_in")
         .stream(stream)
         .reason(8)
-        .status(2)
+        .needs_decision()
         .generation("9.9.9+abc")
         .error("Npgsql.NpgsqlException: 100% of the_pool is used\n   at Shop.Billing.Store.Open()")
         .body(json!({"customer": {"id": 42, "name": "Ann"}}))
@@ -316,13 +316,13 @@ async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
             letter().column("next_recovery_at", time("3h 30m")),
             "service",
         ),
-        (letter().status(2).column("operator_disposition", 2), "held"),
-        (letter().status(2), deploy),
-        (letter().status(1), began),
-        (letter().status(4), "given-up"),
+        (letter().on_hold(), "held"),
+        (letter().needs_decision(), deploy),
+        (letter().recovering(), began),
+        (letter().given_up(), "given-up"),
         (letter().column("operator_disposition", 3), "given-up"),
         (
-            letter().status(3).column("recovered_at", now.clone()),
+            letter().recovered().column("recovered_at", now.clone()),
             "done",
         ),
         (letter().status(9), "unknown"),
@@ -362,7 +362,7 @@ async fn insert_odd_rows(db: &TestDatabase, id: Uuid) -> Vec<Uuid> {
         DeadLetter::inbox()
             .at("-infinity")
             .column("recovered_at", "infinity")
-            .status(3),
+            .recovered(),
         DeadLetter::outbox()
             .status(42)
             .reason(9)

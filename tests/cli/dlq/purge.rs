@@ -77,7 +77,7 @@ async fn a_purge_takes_only_old_finished_dead_letters(db: TestDatabase) {
                 .await;
         }
 
-        db.insert(table.dead_letter().at("-1d").status(4)).await;
+        db.insert(table.dead_letter().at("-1d").given_up()).await;
     }
 
     let before = fetch_dead_letters(&db).await;
@@ -261,7 +261,12 @@ async fn a_dead_letter_that_is_no_longer_finished_is_not_purged(db: TestDatabase
 async fn evidence_that_a_message_ran_is_kept_while_needed(db: TestDatabase) {
     let message = Uuid::now_v7();
     let open = db
-        .insert(DeadLetter::outbox().source(message).at("-90d").status(2))
+        .insert(
+            DeadLetter::outbox()
+                .source(message)
+                .at("-90d")
+                .needs_decision(),
+        )
         .await;
     db.insert(finished_dead_letter(
         DeadLetter::outbox().source(message),

@@ -4,7 +4,7 @@
 use uuid::Uuid;
 
 use super::{data_rows, run};
-use crate::support::command::Output;
+use crate::support::change::run_change;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::message::Message;
@@ -55,11 +55,6 @@ async fn run_and_expire(db: &TestDatabase, letter: Uuid, message: &Message) {
     assert_eq!(db.scalar::<i64>(&remaining).await, 0);
 }
 
-fn change(db: &TestDatabase, command: &str) -> Output {
-    let line = format!("{command} --reason r --yes -o json");
-    run(db, &line.split(' ').collect::<Vec<_>>())
-}
-
 fn list(db: &TestDatabase, status: &str) -> Vec<Uuid> {
     let listed = run(db, &["dlq", "list", "--status", status, "-o", "ids"]).expect_status(0);
     listed
@@ -101,22 +96,22 @@ async fn a_replaced_dead_letter_never_runs_its_message_again(db: TestDatabase) {
         "dlq retry-by-service --all --again --override-disposition",
         "dlq unhold --all --again --override-disposition",
     ] {
-        let unchanged = change(&db, command).expect_status(0);
+        let unchanged = run_change(&db, command).expect_status(0);
         assert_eq!(unchanged.json()["summary"]["done"], 0, "{command}");
     }
 
     // It is no earlier dead letter of its stream either.
     second.send(&db).await;
     let later = die(&mut worker, &second).await;
-    change(&db, &format!("replay {later}")).expect_status(0);
+    run_change(&db, &format!("replay {later}")).expect_status(0);
     assert_eq!(worker.claim(WorkTable::Outbox).await, [second.id]);
 
-    let given_up = change(&db, "dlq give-up --status replaced").expect_status(0);
+    let given_up = run_change(&db, "dlq give-up --status replaced").expect_status(0);
     assert!(!given_up.stdout.contains("never be retried"));
     assert_eq!(list(&db, "given-up"), [deaths.replaced]);
 
     let replay = "replay --status given-up --again --override-disposition --allow-out-of-order";
-    assert_eq!(change(&db, replay).json()["summary"]["done"], 0);
+    assert_eq!(run_change(&db, replay).json()["summary"]["done"], 0);
 }
 
 #[suite::test(any_era(S, EPlus))]
@@ -128,7 +123,7 @@ async fn a_replaced_dead_letter_does_not_hide_that_its_message_ran(db: TestDatab
     let deaths = die_twice(&db, &mut worker, &second).await;
     run_and_expire(&db, deaths.successor, &second).await;
 
-    let refused = change(&db, &format!("replay {earlier}")).expect_status(6);
+    let refused = run_change(&db, &format!("replay {earlier}")).expect_status(6);
 
     assert_eq!(data_rows(&refused)[0]["code"], "out-of-order");
 }
@@ -150,8 +145,8 @@ async fn show_says_what_became_of_the_newer_dead_letter(db: TestDatabase) {
 
     let [message] = Message::events();
     let deaths = die_twice(&db, &mut worker, &message).await;
-    change(&db, &format!("dlq give-up {}", deaths.successor)).expect_status(0);
-    change(&db, "dlq purge --status given-up --older-than 0s").expect_status(0);
+    run_change(&db, &format!("dlq give-up {}", deaths.successor)).expect_status(0);
+    run_change(&db, "dlq purge --status given-up --older-than 0s").expect_status(0);
     show(&deaths);
 }
 
@@ -168,8 +163,8 @@ async fn a_replaced_dead_letter_that_an_operator_holds_again_is_on_hold(db: Test
     ))
     .await;
 
-    change(&db, &format!("dlq unhold {replaced} --again")).expect_status(0);
-    change(&db, &format!("dlq hold {replaced}")).expect_status(0);
+    run_change(&db, &format!("dlq unhold {replaced} --again")).expect_status(0);
+    run_change(&db, &format!("dlq hold {replaced}")).expect_status(0);
 
     assert_eq!(list(&db, "on-hold"), [replaced]);
 }

@@ -35,15 +35,15 @@ impl Incident {
         };
 
         let message = Uuid::now_v7();
-        let earlier = letter(THROTTLED, 2, "-5h").source(message).status(3);
+        let earlier = letter(THROTTLED, 2, "-5h").source(message).recovered();
         db.insert(earlier.column("recovered_at", time("-4h"))).await;
-        let on_hold = letter(UNREADABLE, 4, "-3h").status(2);
+        let on_hold = letter(UNREADABLE, 4, "-3h").needs_decision();
         db.insert(on_hold.column("operator_disposition", 2)).await;
 
         let unreadable = letter(UNREADABLE, 4, "-2h").body(json!({"total": "many"}));
-        let unreadable = db.insert(unreadable.status(2)).await;
+        let unreadable = db.insert(unreadable.needs_decision()).await;
         let throttled = letter(THROTTLED, 2, "-50m").source(message);
-        let throttled = db.insert(throttled.status(2)).await;
+        let throttled = db.insert(throttled.needs_decision()).await;
 
         let retried = letter(THROTTLED, 2, "-20m");
         db.insert(retried.column("next_recovery_at", time("40m 30s")))
@@ -137,14 +137,15 @@ async fn a_canary_is_not_suggested_after_one_has_failed() {
         let groups = Whizbang::new(&db).args(["dlq", "groups"]).run();
         groups.stderr.contains("--canary")
     };
-    db.insert(letter("-3h").status(2)).await;
-    db.insert(letter("-3h").status(2)).await;
+    db.insert(letter("-3h").needs_decision()).await;
+    db.insert(letter("-3h").needs_decision()).await;
     assert!(suggests_canary());
 
     let message = Uuid::now_v7();
-    let replayed = letter("-3h").source(message).status(3);
+    let replayed = letter("-3h").source(message).recovered();
     db.insert(replayed.column("recovered_at", time("-2h")))
         .await;
-    db.insert(letter("-1h").source(message).status(2)).await;
+    db.insert(letter("-1h").source(message).needs_decision())
+        .await;
     assert!(!suggests_canary());
 }

@@ -58,7 +58,7 @@ async fn a_message_that_maintenance_settled_does_not_count_as_handled() {
             DeadLetter::perspective()
                 .stream(stream)
                 .event(event)
-                .status(2),
+                .needs_decision(),
         )
         .await
         .to_string();

@@ -20,7 +20,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
         .insert(
             DeadLetter::outbox()
                 .source(message)
-                .status(3)
+                .recovered()
                 .column("recovered_at", recovered),
         )
         .await;
@@ -31,8 +31,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
                 .source(message)
                 .column("operator_notes", "broker outage\nsee INC-7")
                 .column("operator_actor", "ann@desk")
-                .column("operator_disposition", 2)
-                .status(2),
+                .on_hold(),
         )
         .await;
 
@@ -97,9 +96,9 @@ async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
         ("tries are left", letter(2)),
         ("no try is left", letter(5)),
         ("never tried", letter(4)),
-        ("held", letter(2).status(2)),
-        ("recovering", letter(2).status(1)),
-        ("given up", letter(2).status(4)),
+        ("held", letter(2).needs_decision()),
+        ("recovering", letter(2).recovering()),
+        ("given up", letter(2).given_up()),
         ("unknown status", letter(2).status(9)),
     ] {
         let id = db.insert(row).await.to_string();

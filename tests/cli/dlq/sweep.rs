@@ -159,7 +159,7 @@ async fn a_sweep_takes_only_what_matches_the_filter(db: TestDatabase) {
 async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
     let row = WorkTable::Outbox.row();
     let back = db
-        .insert(DeadLetter::outbox().source(row.key()).status(1))
+        .insert(DeadLetter::outbox().source(row.key()).recovering())
         .await;
     db.insert(row).await;
 

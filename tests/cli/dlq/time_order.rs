@@ -52,7 +52,7 @@ fn fetch_all_pages(db: &TestDatabase, flags: &[&str], mut cursor: Option<String>
 #[suite::test(era(C))]
 async fn a_new_match_beyond_the_first_page_is_reported(db: TestDatabase) {
     let old = db.insert(DeadLetter::outbox().at("-2days")).await;
-    db.insert(DeadLetter::outbox().status(2)).await;
+    db.insert(DeadLetter::outbox().needs_decision()).await;
 
     let watch = Whizbang::new(&db).args([
         "dlq",
@@ -118,7 +118,7 @@ async fn the_newest_dead_letter_of_a_message_is_shown_first(db: TestDatabase) {
             .id(Uuid::max())
             .source(message)
             .at("-1d")
-            .status(4),
+            .given_up(),
     )
     .await;
 

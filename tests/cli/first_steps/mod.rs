@@ -8,6 +8,7 @@ mod refusals;
 
 use uuid::Uuid;
 
+use crate::support::change::change_because;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::{SCHEMA, TestDatabase};
 
@@ -18,7 +19,7 @@ fn read(db: &TestDatabase, line: &str) -> Output {
 
 /// Runs a change with only the flags that every script needs.
 fn change(db: &TestDatabase, line: &str) -> Output {
-    read(db, &format!("{line} --reason test --yes"))
+    change_because(db, line, "test").run()
 }
 
 /// Creates a database whose tables `migrate run --stand-alone` has created.

@@ -66,7 +66,7 @@ async fn a_healthy_service_violates_nothing(db: TestDatabase) {
         db.insert(other("D").attempts(10).leased_by(live, "4m"))
             .await;
         db.insert(table.dead_letter()).await;
-        db.insert(table.dead_letter().status(4)).await;
+        db.insert(table.dead_letter().given_up()).await;
     }
 
     // The service automatically takes over a recently expired lease.
@@ -89,7 +89,7 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
             .stream(stream)
             .event(event)
             .at("-3h")
-            .status(3)
+            .recovered()
             .column("recovered_at", time(at))
     };
 
@@ -158,7 +158,7 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
         DeadLetter::inbox()
             .source(source)
             .at("-3h")
-            .status(3)
+            .recovered()
             .column("recovered_at", time("-1h"))
     };
     db.insert(recovered(message)).await;
@@ -406,16 +406,15 @@ async fn several_unrecovered_incarnations_are_found(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = || DeadLetter::outbox().source(message);
     db.insert(letter()).await;
-    db.insert(letter().status(4)).await;
+    db.insert(letter().given_up()).await;
     db.insert(letter().column("operator_disposition", 3)).await;
-    db.insert(letter().status(2).column("operator_disposition", 2))
-        .await;
-    db.insert(letter().status(3).column("recovered_at", time("-1h")))
+    db.insert(letter().on_hold()).await;
+    db.insert(letter().recovered().column("recovered_at", time("-1h")))
         .await;
     db.insert(DeadLetter::inbox().source(message)).await;
     assert!(violating_keys(&db, name).is_empty());
 
-    db.insert(letter().status(2)).await;
+    db.insert(letter().needs_decision()).await;
     assert_eq!(violating_keys(&db, name), [message.to_string()]);
 }
 

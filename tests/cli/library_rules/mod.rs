@@ -7,6 +7,7 @@ mod without_tenants;
 
 use serde_json::Value;
 
+use crate::support::change::run_change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 
@@ -21,12 +22,8 @@ fn first_row(db: &TestDatabase, line: &str) -> Value {
     output.json()["data"][0].clone()
 }
 
-fn change(db: &TestDatabase, line: &str) -> Output {
-    run(db, &format!("{line} --reason r --yes -o json"))
-}
-
 /// Runs a change of one item that is refused, and returns the code of the refusal.
 #[track_caller]
 fn refusal(db: &TestDatabase, line: &str) -> Value {
-    change(db, line).expect_status(6).json()["data"][0]["code"].clone()
+    run_change(db, line).expect_status(6).json()["data"][0]["code"].clone()
 }

@@ -4,7 +4,8 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{change, refusal};
+use super::refusal;
+use crate::support::change::run_change;
 use crate::support::database::TestDatabase;
 use crate::support::housekeeping::run_maintenance;
 use crate::support::message::{BrokerImport, Message};
@@ -52,15 +53,15 @@ async fn a_replayed_event_is_stored_before_those_that_wait(db: TestDatabase) {
         receive(&db, event, 10).await;
     }
     let first = events[0].id;
-    change(&db, &format!("promote {first} --generation g1")).expect_status(0);
+    run_change(&db, &format!("promote {first} --generation g1")).expect_status(0);
 
     let at_tail = format!("replay {first} --at-tail");
     assert_eq!(refusal(&db, &at_tail), "out-of-order");
-    let replay = change(&db, &format!("replay {first}")).expect_status(0);
+    let replay = run_change(&db, &format!("replay {first}")).expect_status(0);
 
     assert_eq!(replay.json()["data"][0]["after"]["placed"], "between");
-    change(&db, "undo").expect_status(0);
-    change(&db, &format!("replay {first}")).expect_status(0);
+    run_change(&db, "undo").expect_status(0);
+    run_change(&db, &format!("replay {first}")).expect_status(0);
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
 }
 
@@ -79,7 +80,7 @@ async fn imported_events_go_between_those_that_wait(db: TestDatabase) {
     }
 
     db.insert(Row::live_instance()).await;
-    change(&db, "replay --all --chunk 1").expect_status(0);
+    run_change(&db, "replay --all --chunk 1").expect_status(0);
     db.execute("DELETE FROM wh_service_instances").await;
 
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
@@ -91,13 +92,13 @@ async fn a_replay_never_gives_an_event_the_age_at_which_it_is_deleted(db: TestDa
     for event in [&first, &second] {
         receive(&db, event, 8 * 24 * 60).await;
     }
-    change(&db, &format!("promote {} --generation g1", first.id)).expect_status(0);
+    run_change(&db, &format!("promote {} --generation g1", first.id)).expect_status(0);
 
     assert_eq!(
         refusal(&db, &format!("replay {}", first.id)),
         "out-of-order"
     );
-    change(&db, &format!("replay {} --allow-out-of-order", first.id)).expect_status(0);
+    run_change(&db, &format!("replay {} --allow-out-of-order", first.id)).expect_status(0);
 
     run_maintenance(&db).await;
     assert_eq!(run_service(&db).await, [1]);
@@ -115,7 +116,7 @@ async fn an_old_event_keeps_its_place_when_it_is_unparked(db: TestDatabase) {
     );
     db.execute(&park).await;
 
-    let unpark = change(&db, &format!("unpark {first}")).expect_status(0);
+    let unpark = run_change(&db, &format!("unpark {first}")).expect_status(0);
 
     assert_eq!(unpark.json()["data"][0]["warnings"], json!([]));
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
@@ -127,9 +128,9 @@ async fn an_old_event_keeps_its_place_when_its_promotion_is_undone(db: TestDatab
     for event in &events {
         receive(&db, event, 4 * 24 * 60).await;
     }
-    change(&db, &format!("promote {} --generation g1", events[0].id)).expect_status(0);
+    run_change(&db, &format!("promote {} --generation g1", events[0].id)).expect_status(0);
 
-    change(&db, "undo").expect_status(0);
+    run_change(&db, "undo").expect_status(0);
 
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
 }
@@ -141,10 +142,10 @@ async fn an_event_goes_behind_an_earlier_one_that_was_replayed_first(db: TestDat
         receive(&db, event, 10).await;
     }
     let promote = format!("promote {} {} --generation g1", first.id, second.id);
-    change(&db, &promote).expect_status(0);
+    run_change(&db, &promote).expect_status(0);
 
     for event in [&first, &second] {
-        change(&db, &format!("replay {}", event.id)).expect_status(0);
+        run_change(&db, &format!("replay {}", event.id)).expect_status(0);
     }
 
     assert_eq!(fetch_queue(&db).await, [first.id, second.id]);
@@ -159,9 +160,9 @@ async fn a_very_old_event_is_not_renewed_past_its_followers(db: TestDatabase) {
 
     assert_eq!(refusal(&db, &format!("retry {id} --at +2d")), "deletion");
 
-    change(&db, &format!("promote {id} --generation g1")).expect_status(0);
+    run_change(&db, &format!("promote {id} --generation g1")).expect_status(0);
     assert_eq!(refusal(&db, "undo"), "out-of-order");
-    change(&db, &format!("replay {id}")).expect_status(0);
+    run_change(&db, &format!("replay {id}")).expect_status(0);
     assert_eq!(run_service(&db).await, [1, 2]);
 }
 
@@ -174,11 +175,11 @@ async fn promoted_events_with_random_ids_return_in_their_order_of_arrival(db: Te
     for event in &events {
         receive(&db, event, 10).await;
     }
-    change(&db, "promote --all --generation g1").expect_status(0);
+    run_change(&db, "promote --all --generation g1").expect_status(0);
 
     let last = format!("replay {}", events[2].id);
     assert_eq!(refusal(&db, &last), "out-of-order");
-    change(&db, "replay --status on-hold").expect_status(0);
+    run_change(&db, "replay --status on-hold").expect_status(0);
 
     assert_eq!(fetch_queue(&db).await, events.map(|event| event.id));
 }
@@ -189,10 +190,10 @@ async fn the_last_event_of_a_replay_is_not_left_to_the_service(db: TestDatabase)
     for event in &events {
         receive(&db, event, 10).await;
     }
-    change(&db, "promote --all --generation g1").expect_status(0);
+    run_change(&db, "promote --all --generation g1").expect_status(0);
     db.insert(Row::live_instance()).await;
 
-    change(&db, "replay --status on-hold --chunk 5").expect_status(0);
+    run_change(&db, "replay --status on-hold --chunk 5").expect_status(0);
 
     assert_eq!(fetch_queue(&db).await, events.map(|event| event.id));
 }
@@ -207,7 +208,7 @@ async fn a_lease_that_protects_an_old_event_is_not_released(db: TestDatabase) {
 
     let release = |event: &Message| format!("release-lease {}", event.id);
     assert_eq!(refusal(&db, &release(&first)), "deletion");
-    change(&db, &release(&second)).expect_status(0);
+    run_change(&db, &release(&second)).expect_status(0);
 }
 
 #[suite::test(any_era(S, EPlus))]
@@ -217,13 +218,14 @@ async fn an_undo_does_not_overtake_an_earlier_event_that_was_renewed(db: TestDat
     receive(&db, &second, 10).await;
     db.execute("UPDATE wh_inbox_state SET scheduled_for = now() + interval '5 minutes'")
         .await;
-    let promote = change(&db, &format!("promote {} --generation g1", second.id)).expect_status(0);
-    change(&db, &format!("retry {}", first.id)).expect_status(0);
+    let promote =
+        run_change(&db, &format!("promote {} --generation g1", second.id)).expect_status(0);
+    run_change(&db, &format!("retry {}", first.id)).expect_status(0);
 
     let promote = promote.json()["summary"]["operation_id"].take();
     let undo = format!("undo {}", promote.as_str().unwrap());
     assert_eq!(refusal(&db, &undo), "out-of-order");
 
-    change(&db, &format!("replay {}", second.id)).expect_status(0);
+    run_change(&db, &format!("replay {}", second.id)).expect_status(0);
     assert_eq!(fetch_queue(&db).await, [first.id, second.id]);
 }

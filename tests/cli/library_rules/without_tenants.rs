@@ -4,7 +4,8 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{change, first_row, run};
+use super::{first_row, run};
+use crate::support::change::run_change;
 use crate::support::command::Whizbang;
 use crate::support::data::{GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
@@ -38,22 +39,22 @@ async fn a_message_goes_through_every_main_command(db: TestDatabase) {
         let id = message.id;
         let original = fetch_row(&db, table).await;
 
-        change(&db, &format!("park {id} --until +1h")).expect_status(0);
+        run_change(&db, &format!("park {id} --until +1h")).expect_status(0);
         let lane = first_row(&db, &format!("stream blocked {id}"));
         assert_eq!(lane["message_id"], json!(id));
-        change(&db, "undo").expect_status(0);
+        run_change(&db, "undo").expect_status(0);
 
-        let promote = change(&db, &format!("promote {id} --generation g1")).expect_status(0);
+        let promote = run_change(&db, &format!("promote {id} --generation g1")).expect_status(0);
         assert_eq!(first_row(&db, "dlq list")["message_id"], json!(id));
         run(&db, &format!("dlq show {id}")).expect_status(0);
 
-        change(&db, &format!("replay {id}")).expect_status(0);
+        run_change(&db, &format!("replay {id}")).expect_status(0);
         let identity = message.fetch_identity(&db, table.name()).await;
         assert_eq!(identity, Some(message.identity()));
 
-        change(&db, "undo").expect_status(0);
+        run_change(&db, "undo").expect_status(0);
         let promote = &promote.json()["summary"]["operation_id"];
-        change(&db, &format!("undo {}", promote.as_str().unwrap())).expect_status(0);
+        run_change(&db, &format!("undo {}", promote.as_str().unwrap())).expect_status(0);
         assert_eq!(fetch_row(&db, table).await, original);
     }
 }
@@ -71,7 +72,7 @@ async fn a_message_that_the_service_dead_lettered_is_replayed_and_edited(db: Tes
             .await;
     }
 
-    change(&db, &format!("replay {}", event.id)).expect_status(0);
+    run_change(&db, &format!("replay {}", event.id)).expect_status(0);
     let edit = format!(
         "dlq edit {} --body - --allow-out-of-order --reason r --yes",
         command.id
@@ -104,7 +105,7 @@ async fn other_harmless_values_pass_the_result_check(db: TestDatabase) {
         ))
         .await;
 
-        let replay = change(&db, &format!("replay {id}"));
+        let replay = run_change(&db, &format!("replay {id}"));
         assert_eq!(replay.status, 0, "{column} = {value}: {replay:?}");
     }
 }

@@ -171,7 +171,7 @@ async fn without_a_correlation_the_id_is_followed_and_an_old_event_proves_no_ori
         .metadata(json!({}))
         .body(json!({}));
     shop.b
-        .insert(dead.status(3).column("recovered_at", time("-1h")))
+        .insert(dead.recovered().column("recovered_at", time("-1h")))
         .await;
 
     assert_eq!(

@@ -52,7 +52,7 @@ async fn the_rows_of_a_message_in_all_tables_form_one_timeline(db: TestDatabase)
     let first = DeadLetter::outbox()
         .source(id)
         .at("-2h")
-        .status(3)
+        .recovered()
         .column("recovered_at", recovered.clone())
         .column("recovery_attempts", 1)
         .column("last_recovery_at", recovered);

@@ -126,7 +126,7 @@ async fn metrics_count_the_same_as_the_overview(db: TestDatabase) {
             .await;
     }
 
-    db.insert(DeadLetter::outbox().status(4)).await;
+    db.insert(DeadLetter::outbox().given_up()).await;
     let park = Whizbang::new(&db).args(["park", &id, "--reason", "r", "--yes"]);
     park.run().expect_status(0);
     assert_eq!(

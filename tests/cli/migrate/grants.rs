@@ -136,7 +136,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
             table
                 .dead_letter()
                 .at("-200d")
-                .status(4)
+                .given_up()
                 .error("System.OneException: 1"),
         )
         .await;

@@ -72,7 +72,7 @@ async fn overview_watch_metrics_and_check_agree(db: TestDatabase) {
     db.insert(Row::outbox().at("-2h")).await;
     db.insert(Row::inbox().failed("boom").attempts(12).scheduled_in("5m"))
         .await;
-    db.insert(DeadLetter::outbox().status(2)).await;
+    db.insert(DeadLetter::outbox().needs_decision()).await;
 
     let run = |args: &[&str]| Whizbang::new(&db).args(args).run();
     let checked = failing_checks(&run(&["check", "-o", "json"]).json()["data"]);

@@ -151,7 +151,7 @@ async fn a_refused_retry_offers_an_override_only_for_an_own_park(db: TestDatabas
 #[suite::test(era(EPlus))]
 async fn the_suggested_columns_keep_the_status_that_the_list_showed(db: TestDatabase) {
     for _ in 0..51 {
-        db.insert(DeadLetter::outbox().status(2)).await;
+        db.insert(DeadLetter::outbox().needs_decision()).await;
     }
 
     let list = run(&db, "dlq list");
@@ -166,7 +166,7 @@ async fn the_suggested_columns_keep_the_status_that_the_list_showed(db: TestData
 async fn find_does_not_rule_out_a_replay_that_a_flag_allows(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     for _ in 0..2 {
-        let letter = DeadLetter::outbox_in_era_e().status(2);
+        let letter = DeadLetter::outbox_in_era_e().needs_decision();
         db.insert(letter.error("TimeoutException: order SO-77 got no answer"))
             .await;
     }
@@ -177,7 +177,7 @@ async fn find_does_not_rule_out_a_replay_that_a_flag_allows(db: TestDatabase) {
 #[suite::test(era(EPlus))]
 async fn advice_against_a_replay_names_no_override(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
-    let letter = DeadLetter::outbox_in_era_e().status(2);
+    let letter = DeadLetter::outbox_in_era_e().needs_decision();
     let id = db
         .insert(letter.error("JsonException: order SO-77 is unreadable"))
         .await;

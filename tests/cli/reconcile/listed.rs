@@ -158,7 +158,7 @@ async fn an_offered_rule_is_about_one_type_and_one_reason(db: TestDatabase) {
 async fn a_message_that_was_discarded_with_any_note_never_ran(db: TestDatabase) {
     let [discarded, requeued] = insert_sagas(&db).await;
     let closed = |saga| {
-        let letter = undecided(saga).at("-3h").status(3);
+        let letter = undecided(saga).at("-3h").recovered();
         letter.column("recovered_at", "2020-01-01T00:00:00Z")
     };
     let letter = closed(discarded).column("last_recovery_at", Value::Null);

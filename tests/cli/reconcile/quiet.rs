@@ -8,6 +8,7 @@ use crate::saga::repair::{
     LOCKED_SQL, create_refunds_table, insert_captured_checkout, kill_while_holding_messages,
 };
 use crate::saga::{create_tables, rows, saga_with};
+use crate::support::change::change_because;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -55,10 +56,7 @@ pub(super) async fn ship(db: &TestDatabase, saga: Uuid) {
 }
 
 pub(super) fn change(db: &TestDatabase, line: &str) -> Output {
-    let command = Whizbang::new(db)
-        .config(&quiet_config())
-        .args(line.split(' '));
-    command.args(["--reason", "r", "--yes"]).run()
+    change_because(db, line, "r").config(&quiet_config()).run()
 }
 
 /// Plans a compensation that the policy covers, and approves it. Returns the id of the plan.

@@ -8,20 +8,14 @@ use super::{
     OUT_OF_ORDER, differing_columns, expect_done_item, expect_refused, expect_refused_item,
     fetch_dead_letter, fetch_inbox_row, fetch_row, first_item, promote, replay,
 };
-use crate::support::command::{Output, Whizbang};
+use crate::support::change::run_change;
+use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
-
-fn run_change(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db)
-        .args(args)
-        .args(["--reason", "r", "--yes", "-o", "json"])
-        .run()
-}
 
 async fn fetch_outbox_order(db: &TestDatabase) -> Vec<Uuid> {
     let columns = if db.era() == Era::EPlus {

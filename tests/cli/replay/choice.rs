@@ -150,7 +150,7 @@ async fn a_plan_notices_what_changed_during_the_prompt(db: TestDatabase) {
 #[suite::test(quick, any_era)]
 async fn a_plan_never_changes_what_the_preview_skipped(db: TestDatabase) {
     db.insert(DeadLetter::outbox_without_stream()).await;
-    db.insert(DeadLetter::outbox_without_stream().status(4))
+    db.insert(DeadLetter::outbox_without_stream().given_up())
         .await;
 
     let mut terminal = Whizbang::new(&db)

@@ -10,7 +10,7 @@ use crate::support::database::TestDatabase;
 /// `count` of unknown order that the service will retry.
 async fn insert_outage(db: &TestDatabase, count: usize) -> Vec<Uuid> {
     let mut letters = vec![DeadLetter::outbox_without_stream()];
-    letters.push(DeadLetter::outbox().status(2));
+    letters.push(DeadLetter::outbox().needs_decision());
     letters.extend((0..count).map(|_| DeadLetter::outbox()));
 
     let mut ids = Vec::new();
@@ -110,9 +110,9 @@ async fn a_script_and_a_dry_run_get_the_command_that_holds_them(db: TestDatabase
 
 #[suite::test(any_era)]
 async fn a_handover_asks_about_order_only_at_a_prompt(db: TestDatabase) {
-    db.insert(DeadLetter::outbox_without_stream().status(2))
+    db.insert(DeadLetter::outbox_without_stream().needs_decision())
         .await;
-    db.insert(DeadLetter::outbox().status(2)).await;
+    db.insert(DeadLetter::outbox().needs_decision()).await;
     let handed_over = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 0";
 
     for verb in ["dlq retry-by-service --all", "dlq unhold --all --chunk 1"] {

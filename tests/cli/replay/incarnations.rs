@@ -251,7 +251,7 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     };
     let recovered = dead()
         .at("-2h")
-        .status(3)
+        .recovered()
         .column("recovered_at", time("-1h"));
     let first = db.insert(recovered).await;
     let letter = db.insert(dead()).await;

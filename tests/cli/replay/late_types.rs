@@ -10,7 +10,9 @@ const RECEIPTS: &str = "[[may_arrive_late]]\nmessage_type = 'SendReceipt'\n";
 
 /// A dead letter of unknown order that the service won't retry.
 fn letter(name: &str) -> Row {
-    let letter = DeadLetter::outbox().status(2).destination("shop.mail");
+    let letter = DeadLetter::outbox()
+        .needs_decision()
+        .destination("shop.mail");
     letter.message_type(&format!("Shop.{name}, Shop"))
 }
 

@@ -94,7 +94,7 @@ async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) 
 #[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     for letter in [
-        DeadLetter::outbox_without_stream().status(4),
+        DeadLetter::outbox_without_stream().given_up(),
         DeadLetter::outbox_without_stream().column("operator_disposition", 3),
     ] {
         let letter = db.insert(letter).await;
@@ -106,10 +106,8 @@ async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
 #[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_held_dead_letter_needs_no_flag(db: TestDatabase) {
     for letter in [
-        DeadLetter::outbox_without_stream().status(2),
-        DeadLetter::outbox_without_stream()
-            .status(2)
-            .column("operator_disposition", 2),
+        DeadLetter::outbox_without_stream().needs_decision(),
+        DeadLetter::outbox_without_stream().on_hold(),
     ] {
         let letter = db.insert(letter).await;
         expect_done_item(&db, letter, &[]);
@@ -189,7 +187,7 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
 #[suite::test(each_era(B, C, D, S, EPlus))]
 async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
     let letter = db
-        .insert(DeadLetter::outbox_without_stream().status(1))
+        .insert(DeadLetter::outbox_without_stream().recovering())
         .await;
     if db.era() >= Era::E {
         // In these eras, "recovering" means that the message was requeued. Its row is gone, so it
@@ -329,7 +327,7 @@ async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
 #[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     let letter = db
-        .insert(DeadLetter::outbox_without_stream().status(4))
+        .insert(DeadLetter::outbox_without_stream().given_up())
         .await;
     let before = db.checksum_wh_tables().await;
 

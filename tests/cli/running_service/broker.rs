@@ -4,8 +4,9 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{change, run};
+use super::run;
 use crate::cross_cutting::notify::Webhook;
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -92,6 +93,7 @@ async fn messages_that_were_dead_lettered_unsent_point_to_the_broker(db: TestDat
     assert!(!run(&db, "overview").stdout.contains(DIAGNOSIS));
     Screens::new().add(&run(&db, "dlq groups"));
     let replayed = change(&db, "replay --cause transient")
+        .json_output()
         .run()
         .expect_status(0);
     assert_eq!(replayed.json()["summary"]["done"], 5);
@@ -117,7 +119,7 @@ async fn every_main_command_works_after_three_hours_without_a_broker(db: TestDat
         ids.push(message.id);
     }
 
-    let succeed = |line: &str| change(&db, line).run().expect_status(0);
+    let succeed = |line: &str| change(&db, line).json_output().run().expect_status(0);
     succeed(&format!("park {}", head.id));
     service.run_for(5).await;
     assert_eq!(
@@ -195,11 +197,15 @@ async fn messages_that_an_operator_has_just_freed_are_no_evidence(db: TestDataba
     }
     let other = db.insert(Row::outbox().parked()).await;
     change(&db, &format!("unpark {other}"))
+        .json_output()
         .run()
         .expect_status(0);
     run(&db, "overview").assert_stdout_contains(DIAGNOSIS);
 
-    change(&db, "unpark --all").run().expect_status(0);
+    change(&db, "unpark --all")
+        .json_output()
+        .run()
+        .expect_status(0);
     assert!(!run(&db, "overview").stdout.contains(DIAGNOSIS));
 
     db.execute("UPDATE wh_outbox SET attempts = 2 WHERE instance_id IS NOT NULL")
@@ -229,7 +235,10 @@ async fn recent_scheduled_and_replayed_messages_are_not_late(db: TestDatabase) {
         db.insert(DeadLetter::outbox_without_stream().at("-1h"))
             .await;
     }
-    change(&db, "replay --all").run().expect_status(0);
+    change(&db, "replay --all")
+        .json_output()
+        .run()
+        .expect_status(0);
     db.execute(&format!(
         "UPDATE wh_outbox SET created_at = now() - interval '1 day', attempts = 1,
              instance_id = '{instance}', lease_expiry = now() + interval '5 minutes'"

@@ -2,7 +2,8 @@
 
 use uuid::Uuid;
 
-use super::{change, die, send_stream};
+use super::{die, send_stream};
+use crate::support::change::change;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::message::{Message, MessageKind};
@@ -24,7 +25,7 @@ async fn a_head_stays_if_an_earlier_chunk_left_its_follower(db: TestDatabase) {
         "promote {} --with-followers --generation g1 --chunk 1",
         head.id
     );
-    change(&db, &line).run().expect_status(3);
+    change(&db, &line).json_output().run().expect_status(3);
 
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 3);
 }
@@ -40,7 +41,10 @@ async fn a_replay_leaves_room_for_its_later_chunks(db: TestDatabase) {
     db.execute("UPDATE wh_outbox SET created_at = created_at - interval '1 hour'")
         .await;
 
-    change(&db, "replay --all --chunk 1").run().expect_status(0);
+    change(&db, "replay --all --chunk 1")
+        .json_output()
+        .run()
+        .expect_status(0);
 
     worker.batch_size = 1;
     for message in messages {
@@ -66,7 +70,9 @@ async fn many_commands_do_not_hide_an_earlier_event(db: TestDatabase) {
         db.insert(letter_of(event)).await;
     }
 
-    let refused = change(&db, &format!("replay {}", second.id)).run();
+    let refused = change(&db, &format!("replay {}", second.id))
+        .json_output()
+        .run();
 
     let item = &refused.expect_status(6).json()["data"][0];
     assert_eq!(item["code"], "out-of-order");

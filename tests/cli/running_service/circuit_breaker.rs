@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{change, run};
+use super::run;
 use crate::cross_cutting::notify::Webhook;
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -98,7 +99,9 @@ async fn it_leaves_out_projections_and_unstored_events(db: TestDatabase) {
     let unstored = db.insert(Row::inbox().unstored()).await;
     let stored = db.insert(Row::inbox()).await;
 
-    let paused = change(&db, "park --failing-types 10 --until +20m").run();
+    let paused = change(&db, "park --failing-types 10 --until +20m")
+        .json_output()
+        .run();
 
     assert_eq!(paused.json()["summary"]["done"], 11);
     let recorded: Vec<Uuid> = db
@@ -116,7 +119,7 @@ async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
     add_outage(&db).await;
     let untried = db.insert(message("Shop.ShipParcel, Shop", "c")).await;
     let by_hand = db.insert(message("Shop.ShipParcel, Shop", "c")).await;
-    let park = change(&db, &format!("park {by_hand} --until +1h"));
+    let park = change(&db, &format!("park {by_hand} --until +1h")).json_output();
     park.run().expect_status(0);
     command("check paused-types").run().expect_status(0);
 
@@ -138,7 +141,9 @@ async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
     db.execute("UPDATE wh_outbox SET attempts = 1 WHERE attempts = 8")
         .await;
 
-    let resumed = change(&db, "unpark --paused --type ShipParcel").run();
+    let resumed = change(&db, "unpark --paused --type ShipParcel")
+        .json_output()
+        .run();
     assert_eq!(resumed.expect_status(0).json()["summary"]["done"], 13);
     command("check paused-types").run().expect_status(0);
     let parked =
@@ -149,7 +154,7 @@ async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
 #[suite::test(any_era(C, EPlus))]
 async fn a_renewed_pause_is_still_a_pause(db: TestDatabase) {
     let pause = |until: &str| {
-        let park = change(&db, &format!("park --failing-types 10 --until {until}"));
+        let park = change(&db, &format!("park --failing-types 10 --until {until}")).json_output();
         park.run().expect_status(0).json()["summary"]["done"].clone()
     };
     add_outage(&db).await;
@@ -187,7 +192,10 @@ async fn a_renewed_pause_is_still_a_pause(db: TestDatabase) {
         "it waits with the others"
     );
 
-    let resumed = change(&db, "unpark --paused --all").run().expect_status(0);
+    let resumed = change(&db, "unpark --paused --all")
+        .json_output()
+        .run()
+        .expect_status(0);
     assert_eq!(resumed.json()["summary"]["done"], 25);
     let waiting = "SELECT count(*) FROM wh_outbox WHERE scheduled_for > now() + '5 min'";
     assert_eq!(db.scalar::<i64>(waiting).await, 0);
@@ -196,7 +204,9 @@ async fn a_renewed_pause_is_still_a_pause(db: TestDatabase) {
 #[suite::test(era(EPlus))]
 async fn half_the_threshold_is_enough_after_a_pause(db: TestDatabase) {
     let pause = || {
-        let park = change(&db, "park --failing-types 10 --until +15m").run();
+        let park = change(&db, "park --failing-types 10 --until +15m")
+            .json_output()
+            .run();
         park.json()["summary"]["done"].clone()
     };
     let fail_all_but = async |count: usize| {
@@ -220,7 +230,11 @@ async fn half_the_threshold_is_enough_after_a_pause(db: TestDatabase) {
 
 #[suite::test(era(EPlus))]
 async fn a_message_that_waits_behind_another_is_never_the_trial(db: TestDatabase) {
-    let pause = || change(&db, "park --failing-types 10 --until +15m").run();
+    let pause = || {
+        change(&db, "park --failing-types 10 --until +15m")
+            .json_output()
+            .run()
+    };
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-1h").parked())
         .await;
@@ -241,7 +255,9 @@ async fn a_message_that_waits_behind_another_is_never_the_trial(db: TestDatabase
 #[suite::test(era(EPlus))]
 async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabase) {
     let set_policy = |rule: &str| {
-        let policy = change(&db, &format!("policy set any {rule}")).by_owner();
+        let policy = change(&db, &format!("policy set any {rule}"))
+            .json_output()
+            .by_owner();
         policy.run().expect_status(0);
     };
     let run_breaker = async || {
@@ -277,7 +293,9 @@ async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabas
 async fn an_approved_pause_needs_attention_until_it_is_applied(db: TestDatabase) {
     let check = Whizbang::new(&db).args(["check", "pending-approvals"]);
     add_outage(&db).await;
-    let freeze = change(&db, "policy set any --over 0").by_owner();
+    let freeze = change(&db, "policy set any --over 0")
+        .json_output()
+        .by_owner();
     let frozen = freeze.run().expect_status(0);
     frozen.assert_stderr_contains("policy set reconcile --over 0");
     frozen.assert_stderr_contains("circuit breaker");
@@ -289,7 +307,7 @@ async fn an_approved_pause_needs_attention_until_it_is_applied(db: TestDatabase)
         webhook.run(Whizbang::new(&db), "json", &check).1.len()
     };
     let letter = db.insert(DeadLetter::outbox()).await;
-    let other = change(&db, &format!("dlq hold {letter}"));
+    let other = change(&db, &format!("dlq hold {letter}")).json_output();
     other.run().expect_status(5);
     assert_eq!(post_count(), 1);
 
@@ -300,12 +318,14 @@ async fn an_approved_pause_needs_attention_until_it_is_applied(db: TestDatabase)
     let plan: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations WHERE action = 'park'")
         .await;
-    let approve = change(&db, &format!("operation approve {plan}")).by_owner();
+    let approve = change(&db, &format!("operation approve {plan}"))
+        .json_output()
+        .by_owner();
     let approved = approve.run().expect_status(0);
     approved.assert_stderr_contains("can be applied until");
     assert_eq!(post_count(), 1);
 
-    let apply = change(&db, &format!("operation apply {plan}"));
+    let apply = change(&db, &format!("operation apply {plan}")).json_output();
     apply.run().expect_status(0);
     assert!(!check.run().stdout.contains("circuit breaker"));
 }
@@ -316,7 +336,9 @@ async fn it_pauses_as_much_of_a_backlog_as_needs_no_approval(db: TestDatabase) {
     let oldest = db.insert(untried().at("-2h")).await;
     let left = db.insert(untried().at("-1h")).await;
     add_outage(&db).await;
-    let policy = change(&db, "policy set park --over 13").by_owner();
+    let policy = change(&db, "policy set park --over 13")
+        .json_output()
+        .by_owner();
     policy.run().expect_status(0);
 
     let breaker = Whizbang::new(&db).args(["runbook", BREAKER]);
@@ -334,10 +356,15 @@ async fn it_pauses_as_much_of_a_backlog_as_needs_no_approval(db: TestDatabase) {
 async fn an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused(db: TestDatabase) {
     let pause = async |name: &str, tenant: &str| {
         add_failures(&db, 1, |_| message(name, tenant), TIMEOUT).await;
-        let park = change(&db, "park --failing-types 1 --until +20m");
+        let park = change(&db, "park --failing-types 1 --until +20m").json_output();
         park.run().expect_status(0);
     };
-    let resume = || change(&db, "unpark --paused --all").run().expect_status(0);
+    let resume = || {
+        change(&db, "unpark --paused --all")
+            .json_output()
+            .run()
+            .expect_status(0)
+    };
     let check = || {
         Whizbang::new(&db)
             .args(["check", "paused-types"])
@@ -346,7 +373,7 @@ async fn an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused(d
     };
 
     pause("Ship", "a").await;
-    let acknowledge = change(&db, "check --ack paused-types --until +4h");
+    let acknowledge = change(&db, "check --ack paused-types --until +4h").json_output();
     acknowledge.run().expect_status(0);
     resume();
     db.execute("DELETE FROM wh_outbox").await;
@@ -372,7 +399,10 @@ async fn a_message_that_has_just_been_unparked_is_not_late(db: TestDatabase) {
     let check = Whizbang::new(&db).args(["check", "oldest"]);
     let id = db.insert(Row::outbox().at("-2h")).await;
     for verb in ["park", "unpark"] {
-        change(&db, &format!("{verb} {id}")).run().expect_status(0);
+        change(&db, &format!("{verb} {id}"))
+            .json_output()
+            .run()
+            .expect_status(0);
     }
     check.run().expect_status(0);
 
@@ -407,12 +437,17 @@ async fn it_changes_no_schedule_that_someone_else_has_set(db: TestDatabase) {
     for until in ["+3m", "+3h"] {
         let id = db.insert(failed()).await;
         let park = format!("park {id} --until {until}");
-        change(&db, &park).run().expect_status(0);
+        change(&db, &park).json_output().run().expect_status(0);
     }
 
     let trip = |failures: u32| {
         let park = format!("park --failing-types {failures} --until +20m");
-        change(&db, &park).run().expect_status(0).json()["summary"]["done"].clone()
+        change(&db, &park)
+            .json_output()
+            .run()
+            .expect_status(0)
+            .json()["summary"]["done"]
+            .clone()
     };
     assert_eq!(trip(3), 0);
     assert_eq!(trip(2), 3);
@@ -430,6 +465,7 @@ async fn it_changes_no_schedule_that_someone_else_has_set(db: TestDatabase) {
 /// Runs the breaker's park, and returns the id of its operation.
 async fn pause_until(db: &TestDatabase, until: &str) -> Uuid {
     change(db, &format!("park --failing-types 10 --until {until}"))
+        .json_output()
         .run()
         .expect_status(0);
     db.scalar(
@@ -485,6 +521,7 @@ async fn a_renewed_pause_can_be_undone(db: TestDatabase) {
     let renewal = pause_until(&db, "+15m").await;
 
     let undone = change(&db, &format!("undo {renewal}"))
+        .json_output()
         .run()
         .expect_status(0);
 
@@ -503,7 +540,10 @@ async fn the_undo_of_a_trial_says_how_to_end_the_rest_of_the_pause(db: TestDatab
     .await;
     let trial = pause_until(&db, "+30m").await;
 
-    let undone = change(&db, &format!("undo {trial}")).run().expect_status(0);
+    let undone = change(&db, &format!("undo {trial}"))
+        .json_output()
+        .run()
+        .expect_status(0);
 
     undone.assert_stdout_contains("unpark --paused --type ShipParcel");
 }

@@ -9,7 +9,8 @@ use serde_json::Value;
 use sqlx::Executor;
 use uuid::Uuid;
 
-use super::{change, die, send_stream};
+use super::{die, send_stream};
+use crate::support::change::change;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::message::{Message, MessageKind};
@@ -51,7 +52,9 @@ async fn a_claim_during_a_replay_takes_nothing_from_its_stream(db: TestDatabase)
     let letter = die(&mut worker, &messages[0]).await;
     let followers = fetch_outbox(&db).await;
 
-    let replay = PausedChange::before_commit(&db, change(&db, &format!("replay {letter}"))).await;
+    let replay =
+        PausedChange::before_commit(&db, change(&db, &format!("replay {letter}")).json_output())
+            .await;
     let claimed = worker.claim(WorkTable::Outbox).await;
     replay.finish().await.expect_status(0);
 
@@ -76,7 +79,7 @@ async fn an_interruption_after_the_commit_still_reports_the_change(db: TestDatab
         &db,
         "UPDATE ON wh_outbox",
         releases_stream,
-        change(&db, &line),
+        change(&db, &line).json_output(),
     )
     .await;
     replay.command.signal(Signal::SIGINT);
@@ -95,7 +98,7 @@ async fn a_claim_just_before_a_replay_holds_its_stream_is_noticed(db: TestDataba
     worker.batch_size = 1;
     worker.connection().execute("BEGIN").await.unwrap();
     assert_eq!(worker.claim(WorkTable::Outbox).await, [messages[1].id]);
-    let refused = change(&db, &format!("replay {letter}")).run();
+    let refused = change(&db, &format!("replay {letter}")).json_output().run();
     worker.connection().execute("COMMIT").await.unwrap();
 
     assert_eq!(refused.expect_status(6).json()["data"][0]["code"], "locked");
@@ -107,7 +110,9 @@ async fn a_claim_during_a_park_takes_none_of_the_followers(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let [head, _, _] = send_stream(&db).await;
 
-    let park = PausedChange::before_commit(&db, change(&db, &format!("park {}", head.id))).await;
+    let park =
+        PausedChange::before_commit(&db, change(&db, &format!("park {}", head.id)).json_output())
+            .await;
     let claimed = worker.claim(WorkTable::Outbox).await;
     park.finish().await.expect_status(0);
 
@@ -125,10 +130,14 @@ async fn the_undo_of_a_replay_warns_about_the_messages_behind_it(db: TestDatabas
         for message in dead {
             die(&mut worker, message).await;
         }
-        let replay = change(&db, &format!("replay --stream {}", dead[0].stream));
+        let replay = change(&db, &format!("replay --stream {}", dead[0].stream)).json_output();
         replay.run().expect_status(0);
 
-        let undo = change(&db, "undo").run().expect_status(0).stdout;
+        let undo = change(&db, "undo")
+            .json_output()
+            .run()
+            .expect_status(0)
+            .stdout;
         assert_eq!(undo.contains("will run without"), is_followed, "{undo}");
     }
 }
@@ -147,7 +156,9 @@ async fn a_replay_does_not_reorder_the_projections_of_its_stream(db: TestDatabas
         .await;
     }
 
-    let replay = PausedChange::before_commit(&db, change(&db, &format!("replay {letter}"))).await;
+    let replay =
+        PausedChange::before_commit(&db, change(&db, &format!("replay {letter}")).json_output())
+            .await;
     let claimed = worker.claim(WorkTable::Perspective).await;
     replay.finish().await.expect_status(0);
 
@@ -166,7 +177,7 @@ async fn a_message_that_overtakes_during_a_replay_is_reported(db: TestDatabase) 
         &db,
         "INSERT ON whizbang_operator.items",
         "true",
-        change(&db, &line),
+        change(&db, &line).json_output(),
     )
     .await;
     let arrival = Message::new(MessageKind::Event, first.stream, 3);
@@ -189,7 +200,9 @@ async fn a_bulk_replay_beside_a_busy_worker_keeps_every_stream_in_order(db: Test
     }
 
     worker.batch_size = 3;
-    let mut replay = change(&db, "replay --verdict retry --max-items 150").spawn();
+    let mut replay = change(&db, "replay --verdict retry --max-items 150")
+        .json_output()
+        .spawn();
     let mut orders: BTreeMap<Uuid, Vec<i32>> = BTreeMap::new();
     loop {
         let is_replaying = replay.is_running();

@@ -5,7 +5,8 @@ use serde_json::Value;
 use sqlx::Executor;
 use uuid::Uuid;
 
-use super::{change, die, send_stream};
+use super::{die, send_stream};
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::message::{Message, MessageKind};
@@ -37,7 +38,7 @@ async fn fetch_last_lockers(db: &TestDatabase, table: &str) -> String {
 }
 
 fn dry_run(db: &TestDatabase, line: &str) -> Whizbang {
-    change(db, &format!("{line} --dry-run --wide"))
+    change(db, &format!("{line} --dry-run --wide")).json_output()
 }
 
 #[suite::test(any_era(B, C, D, S, EPlus))]
@@ -112,7 +113,7 @@ async fn a_preview_says_how_a_replay_would_leave_the_dead_letter(db: TestDatabas
 
     let previewed = dry_run(&db, &line).run();
     assert!(previewed.stderr.contains(NO_TRIAL), "{previewed:?}");
-    let applied = change(&db, &line).run();
+    let applied = change(&db, &line).json_output().run();
 
     assert_eq!(left(previewed.json()), left(applied.json()));
 }
@@ -145,7 +146,9 @@ async fn a_dry_run_without_a_trial_still_asks_the_policy(db: TestDatabase) {
     };
     assert!(!needs_approval());
 
-    let policy = change(&db, "policy set park --over 0").by_owner();
+    let policy = change(&db, "policy set park --over 0")
+        .json_output()
+        .by_owner();
     policy.run().expect_status(0);
 
     assert!(needs_approval());

@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::{change, run_all};
+use super::run_all;
+use crate::support::change::change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -28,14 +29,21 @@ async fn insert_letters<const N: usize>(db: &TestDatabase, error: &str) -> [Stri
     for _ in 0..N {
         let letter = DeadLetter::outbox_without_stream().error(error);
         let letter = letter.attempts(11);
-        ids.push(db.insert(letter.status(2).at("-40m")).await.to_string());
+        ids.push(
+            db.insert(letter.needs_decision().at("-40m"))
+                .await
+                .to_string(),
+        );
     }
     ids.try_into().unwrap()
 }
 
 /// Replays one dead letter, and lets the service claim its message.
 async fn try_one(db: &TestDatabase, worker: &mut Worker, id: &str) -> uuid::Uuid {
-    change(db, &format!("replay {id}")).run().expect_status(0);
+    change(db, &format!("replay {id}"))
+        .json_output()
+        .run()
+        .expect_status(0);
     worker.claim(WorkTable::Outbox).await[0]
 }
 
@@ -83,7 +91,7 @@ async fn parked_or_edited_messages_do_not_show_that_an_error_has_passed(db: Test
     let mut shown = run(&db, &format!("dlq show {edited} --raw -o json")).json();
     let body = &mut shown["data"][0]["envelope"]["event_data"];
     body["p"] = json!({"Total": 1});
-    let edit = change(&db, &format!("dlq edit {edited} --body -"));
+    let edit = change(&db, &format!("dlq edit {edited} --body -")).json_output();
     edit.stdin(body.to_string()).run().expect_status(0);
     assert_eq!(run_all(&mut worker, WorkTable::Outbox).await.len(), 1);
     assert_eq!(activity(&db), "unknown");
@@ -95,7 +103,7 @@ async fn parked_or_edited_messages_do_not_show_that_an_error_has_passed(db: Test
     let message = try_one(&db, &mut worker, &failing).await;
     worker.fail(WorkTable::Outbox, message, UNKNOWN).await;
     let park = format!("park {message} --until +2m");
-    change(&db, &park).run().expect_status(0);
+    change(&db, &park).json_output().run().expect_status(0);
     assert_eq!(activity(&db), "unknown");
     run(&db, "dlq groups").assert_stderr_contains("Wait before you replay");
 }
@@ -113,6 +121,10 @@ async fn the_suggested_replay_leaves_out_the_errors_that_still_occur(db: TestDat
     let groups = run(&db, "dlq groups");
     let replay = groups.next_steps()[0].replace(" --reason '..'", "");
 
-    let report = change(&db, &replay).run().expect_status(0).json();
+    let report = change(&db, &replay)
+        .json_output()
+        .run()
+        .expect_status(0)
+        .json();
     assert_eq!(report["summary"]["done"], 2, "{replay}");
 }

@@ -3,8 +3,9 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{change, run};
+use super::run;
 use crate::cross_cutting::notify::Webhook;
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::living_service::UNREACHABLE;
@@ -93,7 +94,7 @@ async fn a_pause_stops_the_clock_and_an_unpark_restarts_it(db: TestDatabase) {
         "park --failing-types 3 --until +5m",
         "unpark --paused --all",
     ] {
-        let changed = change(&db, line).run().expect_status(0);
+        let changed = change(&db, line).json_output().run().expect_status(0);
         assert_eq!(changed.json()["summary"]["done"], 3);
         run(&db, "check oldest").expect_status(OK);
     }
@@ -106,6 +107,7 @@ async fn a_pause_stops_the_clock_and_an_unpark_restarts_it(db: TestDatabase) {
 async fn an_acknowledged_wait_does_not_hide_it(db: TestDatabase) {
     db.insert(Row::inbox().at("-3h")).await;
     change(&db, "check --ack oldest --until +4h")
+        .json_output()
         .run()
         .expect_status(0);
 
@@ -119,6 +121,7 @@ async fn an_acknowledged_wait_does_not_hide_it(db: TestDatabase) {
 async fn an_acknowledgement_covers_only_its_error(db: TestDatabase) {
     add_outage(&db).await;
     change(&db, "check --ack oldest --until +4h")
+        .json_output()
         .run()
         .expect_status(0);
     let id = db.insert(failing("-20m", 6, "4m")).await;
@@ -158,7 +161,7 @@ async fn messages_that_stop_running_are_not_posted_as_a_recovery(db: TestDatabas
         "park --all",
         "promote --all --let-service-recover",
     ] {
-        change(&db, stop).run().expect_status(0);
+        change(&db, stop).json_output().run().expect_status(0);
 
         let titles = titles_of_an_hour();
         assert!(!titles.is_empty(), "{stop}");

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::change;
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -12,19 +12,24 @@ use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 fn first_item(db: &TestDatabase, line: &str, status: i32) -> Value {
-    change(db, line).run().expect_status(status).json()["data"][0].clone()
+    change(db, line)
+        .json_output()
+        .run()
+        .expect_status(status)
+        .json()["data"][0]
+        .clone()
 }
 
 #[suite::test(any_era(S, EPlus))]
 async fn a_second_handover_is_skipped(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
-    let letter = db.insert(DeadLetter::inbox().status(2)).await;
+    let letter = db.insert(DeadLetter::inbox().needs_decision()).await;
     let replay = format!("replay {letter}");
 
     assert_eq!(first_item(&db, &replay, 0)["code"], "handed-over");
     assert_eq!(first_item(&db, &replay, 6)["code"], "already-handed-over");
 
-    change(&db, "undo").run().expect_status(0);
+    change(&db, "undo").json_output().run().expect_status(0);
     worker.scan(10).await.unwrap();
     assert!(worker.claim(WorkTable::Inbox).await.is_empty());
 }
@@ -33,12 +38,14 @@ async fn a_second_handover_is_skipped(db: TestDatabase) {
 async fn a_hold_warns_that_it_cancels_a_handover(db: TestDatabase) {
     let mut screens = Screens::new();
     let _worker = Worker::start(&db).await;
-    let replayed = db.insert(DeadLetter::inbox().status(2)).await;
+    let replayed = db.insert(DeadLetter::inbox().needs_decision()).await;
     first_item(&db, &format!("replay {replayed}"), 0);
     let left_out = db.insert(DeadLetter::inbox()).await;
 
     for letter in [replayed, left_out] {
-        let hold = change(&db, &format!("dlq hold {letter} --dry-run")).run();
+        let hold = change(&db, &format!("dlq hold {letter} --dry-run"))
+            .json_output()
+            .run();
         screens.add_field(&hold.expect_status(0), "/data/0/warnings");
     }
 }
@@ -46,23 +53,27 @@ async fn a_hold_warns_that_it_cancels_a_handover(db: TestDatabase) {
 #[suite::test(any_era(S, EPlus))]
 async fn giving_up_the_rest_leaves_a_handover_unless_its_status_is_named(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
-    let replayed = db.insert(DeadLetter::inbox().status(2)).await;
+    let replayed = db.insert(DeadLetter::inbox().needs_decision()).await;
     first_item(&db, &format!("replay {replayed}"), 0);
-    let rest = db.insert(DeadLetter::inbox().status(2)).await;
+    let rest = db.insert(DeadLetter::inbox().needs_decision()).await;
     let given_up =
         "SELECT array_agg(dead_letter_id) FROM wh_dead_letters WHERE recovery_status = 4";
 
     for filter in ["--status undecided", "--all"] {
-        let give_up = change(&db, &format!("dlq give-up {filter}")).run();
+        let give_up = change(&db, &format!("dlq give-up {filter}"))
+            .json_output()
+            .run();
         let give_up = give_up.expect_status(0);
         give_up.assert_stderr_contains("1 match that is already handed to the service");
         assert_eq!(db.scalar::<Vec<uuid::Uuid>>(given_up).await, [rest]);
     }
 
     let by_status = "--status will-be-retried";
-    let replay = change(&db, &format!("replay {by_status}"));
+    let replay = change(&db, &format!("replay {by_status}")).json_output();
     replay.run().expect_status(0);
-    let give_up = change(&db, &format!("dlq give-up {by_status}")).run();
+    let give_up = change(&db, &format!("dlq give-up {by_status}"))
+        .json_output()
+        .run();
     let report = give_up.expect_status(0).stdout;
     assert!(report.contains("cancels that request"), "{report}");
     assert_eq!(db.scalar::<Vec<uuid::Uuid>>(given_up).await.len(), 2);
@@ -71,7 +82,7 @@ async fn giving_up_the_rest_leaves_a_handover_unless_its_status_is_named(db: Tes
 #[suite::test(any_era(S, EPlus))]
 async fn a_planned_give_up_by_filter_skips_a_later_handover(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
-    let letter = db.insert(DeadLetter::inbox().status(2)).await;
+    let letter = db.insert(DeadLetter::inbox().needs_decision()).await;
     let plan = |selection: &str| {
         let line = format!("dlq give-up {selection} --plan-only --reason r -o ids");
         let plan = Whizbang::new(&db).args(line.split(' ')).run();

@@ -5,7 +5,8 @@ use nix::sys::signal::Signal;
 use sqlx::{AssertSqlSafe, Executor};
 use uuid::Uuid;
 
-use super::{change, die, queue_up, run_all};
+use super::{die, queue_up, run_all};
+use crate::support::change::change;
 use crate::support::data::WorkTable::{Inbox, Outbox, Perspective};
 use crate::support::database::TestDatabase;
 use crate::support::message::{Message, MessageKind};
@@ -24,7 +25,7 @@ async fn a_claim_that_began_before_a_park_finds_its_rows_leased(db: TestDatabase
         let messages = queue_up(&db, table, Uuid::now_v7(), length, "-50m").await;
 
         // Killing the park between its two transactions keeps the state that such a claim meets.
-        let park = change(&db, &format!("park {} --accept-deletion", messages[0]));
+        let park = change(&db, &format!("park {} --accept-deletion", messages[0])).json_output();
         let event = format!("UPDATE ON {name}");
         let ends_lease = "OLD.instance_id IS NOT NULL AND NEW.instance_id IS NULL";
         let park = PausedChange::at(&db, &event, ends_lease, park).await;
@@ -46,7 +47,7 @@ async fn a_claim_that_began_before_a_park_finds_its_rows_leased(db: TestDatabase
             [] as [Uuid; 0],
             "{table:?}"
         );
-        change(&db, "undo").run().expect_status(0);
+        change(&db, "undo").json_output().run().expect_status(0);
         assert_eq!(run_all(&mut worker, table).await, messages);
     }
 }
@@ -55,7 +56,7 @@ async fn a_claim_that_began_before_a_park_finds_its_rows_leased(db: TestDatabase
 async fn a_change_that_waited_for_another_holds_the_stream_that_it_released(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = queue_up(&db, Outbox, Uuid::now_v7(), 3, "-50m").await;
-    let command = |verb: &str| change(&db, &format!("{verb} {}", messages[0]));
+    let command = |verb: &str| change(&db, &format!("{verb} {}", messages[0])).json_output();
     command("park").run().expect_status(0);
 
     // The second change is refused, and stops just before it records that.
@@ -99,9 +100,10 @@ async fn a_hold_leaves_no_lease_behind(db: TestDatabase) {
         let messages = queue_up(&db, table, Uuid::now_v7(), 3, "-50m").await;
         let before = db.checksum_wh_tables().await;
         change(&db, &format!("park {} --accept-deletion", messages[0]))
+            .json_output()
             .run()
             .expect_status(0);
-        change(&db, "undo").run().expect_status(0);
+        change(&db, "undo").json_output().run().expect_status(0);
         assert_eq!(db.checksum_wh_tables().await, before);
     }
 }
@@ -118,7 +120,9 @@ async fn every_verb_reports_a_stream_that_it_could_not_hold(db: TestDatabase) {
         );
         other.execute(AssertSqlSafe(lock)).await.unwrap();
 
-        let changed = change(&db, &format!("{verb} {}", messages[0])).run();
+        let changed = change(&db, &format!("{verb} {}", messages[0]))
+            .json_output()
+            .run();
         let warnings = changed.expect_status(0).json()["data"][0]["warnings"].to_string();
         assert!(
             warnings.contains("may run out of order"),
@@ -141,6 +145,7 @@ async fn an_edit_holds_its_stream(db: TestDatabase) {
         &db,
         &format!("dlq edit {letter} --body - --allow-unknown-order"),
     )
+    .json_output()
     .stdin(r#"{"Fixed": true}"#);
     let edit = PausedChange::before_commit(&db, edit).await;
     let claimed = worker.claim(Outbox).await;

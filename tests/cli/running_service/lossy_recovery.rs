@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{change, confirm, die, first_command, send_stream};
+use super::{confirm, die, first_command, send_stream};
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -50,12 +51,14 @@ async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
     for name in ["lossy-recovery", "damaged-messages"] {
         let (count, remedy) = run_check(&db, name);
         assert_eq!(count, json!(1));
-        change(&db, &remedy).run().expect_status(0);
+        change(&db, &remedy).json_output().run().expect_status(0);
         assert_eq!(run_check(&db, name).0, json!(0));
     }
 
     for selection in ["--since 10m", "--status on-hold"] {
-        let replay = change(&db, &format!("replay --table outbox {selection}")).run();
+        let replay = change(&db, &format!("replay --table outbox {selection}"))
+            .json_output()
+            .run();
         assert_eq!(replay.expect_status(0).json()["summary"]["done"], 1);
     }
     for message in [retried, due] {
@@ -147,7 +150,7 @@ async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
     let [retried] = send_stream(&db).await;
     let intact = die(&mut worker, &replayed).await;
     let damaged = die(&mut worker, &retried).await;
-    let run = |line: &str| change(&db, line).run().json();
+    let run = |line: &str| change(&db, line).json_output().run().json();
     run(&format!("replay {damaged}"));
     run("undo");
     run(&format!("replay {intact}"));

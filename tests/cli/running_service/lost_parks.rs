@@ -2,7 +2,8 @@
 
 use uuid::Uuid;
 
-use super::{change, run};
+use super::run;
+use crate::support::change::change;
 use crate::support::data::WorkTable::Outbox;
 use crate::support::database::TestDatabase;
 use crate::support::living_service::{LivingService, UNREACHABLE};
@@ -23,6 +24,7 @@ async fn a_late_failure_report_ends_a_park(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     assert_eq!(worker.claim(Outbox).await, [id]);
     change(&db, &format!("park {id} --steal"))
+        .json_output()
         .run()
         .expect_status(0);
     assert_eq!(is_reported(&db, id), [false, false]);
@@ -42,7 +44,7 @@ async fn a_late_failure_report_ends_a_park(db: TestDatabase) {
 #[suite::test(any_era)]
 async fn a_park_that_ended_as_intended_is_not_lost(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
-    let succeed = |line: &str| change(&db, line).run().expect_status(0);
+    let succeed = |line: &str| change(&db, line).json_output().run().expect_status(0);
 
     for ending in ["unpark ID", "retry ID", "undo", "promote ID --generation g"] {
         let id = db.insert(Row::outbox()).await;

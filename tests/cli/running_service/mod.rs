@@ -39,13 +39,6 @@ fn run(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(line.split(' ')).run()
 }
 
-/// Prepares a confirmed change that reports in JSON.
-fn change(db: &TestDatabase, line: &str) -> Whizbang {
-    Whizbang::new(db)
-        .args(line.split(' '))
-        .args(["--reason", "r", "--yes", "-o", "json"])
-}
-
 /// Runs a suggested change, and accepts its prompt.
 fn confirm(db: &TestDatabase, line: &str) -> Output {
     let command = Whizbang::new(db).env("WHIZBANG_REASON", "broker");

@@ -8,8 +8,8 @@ use std::time::Duration;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::change;
 use crate::runbook::with_paging_step;
+use crate::support::change::change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -195,7 +195,9 @@ async fn replay_with_an_approver(
 ) -> Outage {
     let mut outage = Outage::begin(db, message_count, stream_count).await;
     let limit = message_count / 2;
-    let policy = change(db, &format!("policy set replay --over {limit}")).by_owner();
+    let policy = change(db, &format!("policy set replay --over {limit}"))
+        .json_output()
+        .by_owner();
     policy.run().expect_status(0);
 
     let mut replay = follow_first_suggestion(db);
@@ -214,10 +216,12 @@ async fn replay_with_an_approver(
         .run()
         .stdout;
     let plan = plan.lines().next().unwrap();
-    let approve = change(db, &format!("operation approve {plan}")).by_owner();
+    let approve = change(db, &format!("operation approve {plan}"))
+        .json_output()
+        .by_owner();
     approve.run().expect_status(0);
     let applied = outage
-        .run_beside(change(db, &format!("operation apply {plan}")))
+        .run_beside(change(db, &format!("operation apply {plan}")).json_output())
         .await;
 
     // Some are skipped only now if the preview had no time to check them all.
@@ -232,7 +236,9 @@ async fn the_screens_describe_only_what_needs_a_decision_and_what_will_change(db
     let mut outage = Outage::begin(&db, 24, 6).await;
     let broken = Message::events::<2>();
     die_twice(&db, &mut outage.worker, &broken, UNREADABLE).await;
-    let policy = change(&db, "policy set replay --over 14").by_owner();
+    let policy = change(&db, "policy set replay --over 14")
+        .json_output()
+        .by_owner();
     policy.run().expect_status(0);
 
     screens.add(&command(&db, "dlq groups").run_on_terminal());
@@ -259,6 +265,7 @@ async fn an_unattended_replay_needs_the_suggested_limit(db: TestDatabase) {
     let mut outage = Outage::begin(&db, 24, 6).await;
 
     let plain = change(&db, "replay --cause transient")
+        .json_output()
         .run()
         .expect_status(6);
     assert_eq!(plain.json()["data"][0]["code"], "died-again");
@@ -268,7 +275,7 @@ async fn an_unattended_replay_needs_the_suggested_limit(db: TestDatabase) {
     let replay = groups.next_steps()[0];
     assert!(replay.ends_with("--max-incarnations 3"), "{replay}");
     outage
-        .run_beside(change(&db, replay))
+        .run_beside(change(&db, replay).json_output())
         .await
         .expect_status(3);
     outage.assert_sent(|stream| stream.has_events() && !stream.is_overtaken);
@@ -277,7 +284,10 @@ async fn an_unattended_replay_needs_the_suggested_limit(db: TestDatabase) {
     let groups = command(&db, "dlq groups").run();
     let hold = groups.next_steps()[0];
     assert_eq!(hold, "dlq hold --status needs-decision");
-    assert_ne!(change(&db, hold).run().json()["summary"]["done"], 0);
+    assert_ne!(
+        change(&db, hold).json_output().run().json()["summary"]["done"],
+        0
+    );
 }
 
 #[suite::test(era(EPlus))]
@@ -290,7 +300,7 @@ async fn a_prompt_skips_a_lasting_error_and_a_failed_replay(db: TestDatabase) {
 
     let replay = |message: &Message| format!("replay {} --max-incarnations 3", message.id);
     for line in [replay(&replayed[0]), replay(&undone[0]), "undo".to_owned()] {
-        change(&db, &line).run().expect_status(0);
+        change(&db, &line).json_output().run().expect_status(0);
     }
     die(&mut worker, &replayed, UNREACHABLE).await;
 
@@ -330,7 +340,7 @@ async fn a_limit_that_was_given_is_exact_at_a_prompt(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, [once[0].id]);
 
     // A script that does what this prompt would do needs no higher limit.
-    db.insert(DeadLetter::outbox().status(2)).await;
+    db.insert(DeadLetter::outbox().needs_decision()).await;
     let dry_run = command(&db, "replay --all --max-incarnations 2 --dry-run").run_on_terminal();
     dry_run.assert_stdout_contains("With --allow-unknown-order,");
 }
@@ -341,6 +351,7 @@ async fn the_example_runbook_heals_an_outage_beside_held_dead_letters(db: TestDa
     let held = Message::events::<120>();
     die_twice(&db, &mut worker, &held, UNREACHABLE).await;
     change(&db, "dlq hold --status needs-decision --expect 120")
+        .json_output()
         .run()
         .expect_status(0);
     let [message] = Message::events();
@@ -386,7 +397,7 @@ async fn the_example_runbook_tries_only_a_few_while_the_outage_lasts(db: TestDat
     let mut worker = Worker::start(&db).await;
     for _ in 0..12 {
         let letter = DeadLetter::outbox_without_stream().error(UNREACHABLE);
-        db.insert(letter.status(2).at("0s")).await;
+        db.insert(letter.needs_decision().at("0s")).await;
     }
     let folder = tempfile::tempdir().unwrap();
     let mut run_beside = async |outcome: fn(Uuid) -> RowOutcome| {
@@ -415,7 +426,8 @@ async fn the_example_runbook_tries_only_a_few_while_the_outage_lasts(db: TestDat
     check.run().expect_status(0);
 
     let letter = DeadLetter::outbox().error("Shop.LedgerException: closed");
-    db.insert(letter.status(2).attempts(11).at("-1h")).await;
+    db.insert(letter.needs_decision().attempts(11).at("-1h"))
+        .await;
     let (output, count) = run_beside(|_| RowOutcome::Done).await;
     output.expect_status(12);
     assert_eq!(count, 7);

@@ -2,7 +2,8 @@
 
 use uuid::Uuid;
 
-use super::{change, queue_up, run, send_stream};
+use super::{queue_up, run, send_stream};
+use crate::support::change::change;
 use crate::support::data::WorkTable::Perspective;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -72,13 +73,16 @@ async fn a_park_keeps_the_order(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let ids = failed_stream(&db, TOO_LARGE).await;
     change(&db, &format!("park {}", ids[0]))
+        .json_output()
         .run()
         .expect_status(0);
 
     service.run_for(10).await;
 
     assert!(service.ran.is_empty());
-    let unparked = change(&db, &format!("unpark {}", ids[0])).run();
+    let unparked = change(&db, &format!("unpark {}", ids[0]))
+        .json_output()
+        .run();
     unparked.assert_stdout_contains(WARNING);
     service.run_for(5).await;
     assert_eq!(service.ran, ids);
@@ -105,9 +109,12 @@ async fn messages_that_were_stored_together_do_not_wait_for_each_other(db: TestD
 
     // The head gets its back-off again, and the others become due.
     change(&db, &format!("stream park {head}"))
+        .json_output()
         .run()
         .expect_status(0);
-    let unparked = change(&db, &format!("stream unpark {head}")).run();
+    let unparked = change(&db, &format!("stream unpark {head}"))
+        .json_output()
+        .run();
     unparked.assert_stdout_contains("at the same moment");
 
     service.work().await;
@@ -182,15 +189,20 @@ async fn projection_items_are_set_aside_only_if_their_queue_would_stop(db: TestD
     let price = "ewer events will overtake";
 
     let items = queue_up(&db, Perspective, Uuid::now_v7(), 150, "-50m").await;
-    let parked = change(&db, &format!("park {}", items[0])).run();
+    let parked = change(&db, &format!("park {}", items[0]))
+        .json_output()
+        .run();
     assert_eq!(count_postponed(&db).await, 1);
     assert!(!parked.stdout.contains(price));
-    change(&db, "undo").run().expect_status(0);
+    change(&db, "undo").json_output().run().expect_status(0);
 
     let items = queue_up(&db, Perspective, Uuid::now_v7(), 210, "-50m").await;
     let park = format!("park {}", items[0]);
     run(&db, &format!("{park} --dry-run")).assert_stderr_contains(price);
-    change(&db, &park).run().assert_stdout_contains(price);
+    change(&db, &park)
+        .json_output()
+        .run()
+        .assert_stdout_contains(price);
     assert_eq!(count_postponed(&db).await, 210);
 }
 
@@ -202,10 +214,12 @@ async fn set_aside_leaves_projections_alone_unless_it_is_given_their_stream(db: 
     db.insert(head.parked()).await;
     queue_up(&db, Perspective, stream, 20, "-50m").await;
 
-    change(&db, "stream set-aside").run();
+    change(&db, "stream set-aside").json_output().run();
     assert_eq!(count_postponed(&db).await, 1);
 
-    let set_aside = change(&db, &format!("stream set-aside {stream}")).run();
+    let set_aside = change(&db, &format!("stream set-aside {stream}"))
+        .json_output()
+        .run();
     set_aside.assert_stdout_contains("will overtake");
     assert_eq!(count_postponed(&db).await, 21);
 }

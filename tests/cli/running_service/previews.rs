@@ -1,6 +1,7 @@
 //! A preview only reads.
 
-use super::{change, die, send_stream};
+use super::{die, send_stream};
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::worker::Worker;
@@ -44,7 +45,10 @@ async fn a_dry_run_has_the_digest_of_its_plan(db: TestDatabase) {
         format!("replay {} --chunk 2", letters.join(" ")),
         "promote --all".to_owned(),
     ] {
-        let dry_run = change(&db, &format!("{line} --dry-run")).run().json();
+        let dry_run = change(&db, &format!("{line} --dry-run"))
+            .json_output()
+            .run()
+            .json();
         let plan = Whizbang::new(&db)
             .args(line.split(' '))
             .args(["--plan-only", "--reason", "r", "-o", "json"])

@@ -2,7 +2,8 @@
 
 use uuid::Uuid;
 
-use super::{change, run};
+use super::run;
+use crate::support::change::change;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
@@ -41,7 +42,9 @@ async fn a_rejected_publish_is_critical_until_its_message_is_parked(db: TestData
     let report = run(&db, "check rejected-publishes -o json").json();
     let suggestion = report["data"][0]["command"].as_str().unwrap();
     let pattern = suggestion.split('\'').nth(1).unwrap();
-    let park = change(&db, "park --table outbox").args(["--error-matches", pattern]);
+    let park = change(&db, "park --table outbox")
+        .json_output()
+        .args(["--error-matches", pattern]);
     assert_eq!(park.run().expect_status(0).json()["summary"]["done"], 2);
     run(&db, "check rejected-publishes").expect_status(OK);
 }
@@ -118,12 +121,13 @@ async fn a_replay_is_refused_until_the_rejection_is_old(db: TestDatabase) {
 
     for verb in ["park", "unpark"] {
         change(&db, &format!("{verb} {failed}"))
+            .json_output()
             .run()
             .expect_status(0);
         assert_eq!(code(outbox, ""), "publishes-rejected", "{verb}");
     }
 
-    let promote = change(&db, &format!("promote {failed}"));
+    let promote = change(&db, &format!("promote {failed}")).json_output();
     promote.run().expect_status(0);
     assert_eq!(code(outbox, ""), "publishes-rejected");
 
@@ -143,7 +147,7 @@ async fn the_retries_of_dead_letters_are_reported_even_after_a_park(db: TestData
     overview.assert_stdout_contains("1 dead letter could be lost");
     assert!(!overview.stdout.contains("retried automatically"));
 
-    let hold = change(&db, "dlq hold --table outbox --status will-be-retried");
+    let hold = change(&db, "dlq hold --table outbox --status will-be-retried").json_output();
     hold.run().expect_status(0);
     run(&db, "check rejected-retries").expect_status(OK);
 }

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::change;
+use crate::support::change::change;
 use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -23,7 +23,7 @@ async fn is_due_soon(db: &TestDatabase, letter: Uuid) -> bool {
 async fn a_retry_time_lasts_until_the_next_generation(db: TestDatabase) {
     let letter = db.insert(DeadLetter::perspective()).await;
     let line = format!("dlq retry-by-service {letter} --at 2100-01-01T00:00:00Z");
-    change(&db, &line).run().expect_status(0);
+    change(&db, &line).json_output().run().expect_status(0);
 
     sweep(&db, GENERATION).await;
     assert!(!is_due_soon(&db, letter).await);
@@ -36,10 +36,10 @@ async fn a_retry_time_lasts_until_the_next_generation(db: TestDatabase) {
 async fn a_hold_until_the_next_deploy_outlasts_a_restart(db: TestDatabase) {
     let letter = || DeadLetter::outbox().column("error_fingerprint", "60eb09a6");
     let pending = db.insert(letter()).await;
-    let needs_decision = db.insert(letter().status(2)).await;
+    let needs_decision = db.insert(letter().needs_decision()).await;
     let hold = || {
         let line = format!("dlq hold {pending} {needs_decision} --until-deploy");
-        change(&db, &line).run().json()["summary"]["done"].clone()
+        change(&db, &line).json_output().run().json()["summary"]["done"].clone()
     };
     assert_eq!(hold(), 2);
     assert_eq!(hold(), 0);
@@ -69,7 +69,9 @@ async fn a_decision_warns_exactly_if_a_restart_can_end_it(db: TestDatabase) {
         let letter = db
             .insert(DeadLetter::perspective().generation(generation))
             .await;
-        let output = change(&db, &format!("dlq {decision} {letter}")).run();
+        let output = change(&db, &format!("dlq {decision} {letter}"))
+            .json_output()
+            .run();
         let warnings = output.expect_status(0).json()["data"][0]["warnings"].to_string();
 
         sweep(&db, RUNNING).await;

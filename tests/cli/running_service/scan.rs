@@ -2,7 +2,8 @@
 
 use serde_json::json;
 
-use super::{change, die, send_stream};
+use super::{die, send_stream};
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -26,7 +27,11 @@ async fn a_message_is_not_handed_over_behind_one_without_retries(db: TestDatabas
         .await;
 
         let line = format!("dlq {command} {exhausted} {follower}");
-        let report = change(&db, &line).run().expect_status(3).json();
+        let report = change(&db, &line)
+            .json_output()
+            .run()
+            .expect_status(3)
+            .json();
         worker.scan(10).await.unwrap();
 
         let effect = report["data"][0]["message"].as_str().unwrap();
@@ -49,7 +54,7 @@ async fn a_released_cohort_runs_in_order_and_undamaged(db: TestDatabase) {
         .scalar("SELECT error_fingerprint::text FROM wh_dead_letters LIMIT 1")
         .await;
 
-    let mut release = change(&db, &format!("dlq release-cohort {cohort}"));
+    let mut release = change(&db, &format!("dlq release-cohort {cohort}")).json_output();
     if db.era() < Era::E {
         let refused = release.run().expect_status(6);
         assert_eq!(refused.json()["data"][0]["code"], "lossy-recovery");
@@ -72,6 +77,7 @@ async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
     let letter = die(&mut worker, &message).await;
 
     change(&db, &format!("replay {letter}"))
+        .json_output()
         .run()
         .expect_status(0);
     worker.scan(10).await.unwrap();
@@ -86,7 +92,10 @@ async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
 async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
-    let replay = change(&db, &format!("replay {letter}")).run().json();
+    let replay = change(&db, &format!("replay {letter}"))
+        .json_output()
+        .run()
+        .json();
     let operation = replay["summary"]["operation_id"].as_str().unwrap();
     // The first scan requeues the message, and the second holds its dead letter.
     worker.scan(10).await.unwrap();
@@ -109,6 +118,7 @@ async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: 
     assert!(!overview.stdout.contains("decision"), "{overview:?}");
     overview.assert_stdout_contains("dlq give-up --status detached");
     change(&db, "dlq give-up --status detached")
+        .json_output()
         .run()
         .expect_status(0);
 
@@ -133,6 +143,7 @@ async fn a_dead_letter_that_is_swept_after_its_recovery_is_reported(db: TestData
     let overview = Whizbang::new(&db).args(["overview"]).run();
     overview.assert_stdout_contains("dlq give-up --status detached");
     change(&db, "dlq give-up --status detached")
+        .json_output()
         .run()
         .expect_status(0);
 
@@ -147,7 +158,7 @@ async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
     let letter = die(&mut worker, &message).await;
-    let run = |line: &str| change(&db, line).run().expect_status(0);
+    let run = |line: &str| change(&db, line).json_output().run().expect_status(0);
     let due_sql = "SELECT count(*) FROM fetch_dead_letters_due(now(), 10)";
 
     run(&format!("replay {letter}"));
@@ -182,7 +193,7 @@ async fn an_event_that_was_cut_off_its_stream_is_not_appended_again(db: TestData
     for command in ["replay", "dlq retry-by-service"] {
         for arguments in [format!("{sent} --again"), received.to_string()] {
             let line = format!("{command} {arguments} --allow-out-of-order");
-            let refused = change(&db, &line).run().expect_status(6);
+            let refused = change(&db, &line).json_output().run().expect_status(6);
 
             assert_eq!(refused.json()["data"][0]["code"], "event-removed");
         }
@@ -192,6 +203,7 @@ async fn an_event_that_was_cut_off_its_stream_is_not_appended_again(db: TestData
     db.insert(Row::stored_event(event.stream, 2)).await;
     let newer = db.insert(DeadLetter::inbox().stream(event.stream)).await;
     change(&db, &format!("replay {newer} --allow-out-of-order"))
+        .json_output()
         .run()
         .expect_status(0);
 }

@@ -3,7 +3,8 @@
 use sqlx::Executor;
 use uuid::Uuid;
 
-use super::{change, queue_up, run_all};
+use super::{queue_up, run_all};
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable::{Outbox, Perspective};
 use crate::support::database::TestDatabase;
@@ -24,7 +25,7 @@ async fn count_scheduled(db: &TestDatabase) -> i64 {
 async fn park_long_stream(db: &TestDatabase, flags: &str) -> Vec<Uuid> {
     let messages = queue_up(db, Outbox, Uuid::now_v7(), LONG, "-50m").await;
     let park = format!("park {}{flags}", messages[0]);
-    change(db, &park).run().expect_status(0);
+    change(db, &park).json_output().run().expect_status(0);
     messages
 }
 
@@ -62,10 +63,13 @@ async fn followers_return_when_their_head_is_released(db: TestDatabase) {
         for release in ["unpark ID", "retry ID", "promote ID --generation g", "undo"] {
             let messages = queue_up(&db, table, Uuid::now_v7(), length, "-50m").await;
             let head = messages[0].to_string();
-            change(&db, &format!("park {head}")).run().expect_status(0);
+            change(&db, &format!("park {head}"))
+                .json_output()
+                .run()
+                .expect_status(0);
 
             let release = release.replace("ID", &head);
-            change(&db, &release).run().expect_status(0);
+            change(&db, &release).json_output().run().expect_status(0);
             let recorded = "SELECT after ->> 'followers_returned' FROM whizbang_operator.items
                             ORDER BY operation_id DESC LIMIT 1";
             let returned: String = db.scalar(recorded).await;
@@ -82,7 +86,7 @@ async fn followers_return_by_themselves_after_a_timed_park(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = park_long_stream(&db, "").await;
     let shorten = format!("park {} --until +1h", messages[0]);
-    change(&db, &shorten).run().expect_status(0);
+    change(&db, &shorten).json_output().run().expect_status(0);
     assert_eq!(count_scheduled(&db).await, 221);
 
     db.execute("UPDATE wh_outbox SET scheduled_for = scheduled_for - interval '1 hour'")
@@ -107,7 +111,7 @@ async fn followers_that_were_left_behind_are_reported(db: TestDatabase) {
 
         let retry = format!("retry {}", messages[1]);
         assert!(lane["remedies"][0].to_string().contains(&retry), "{lane}");
-        change(&db, &retry).run().expect_status(0);
+        change(&db, &retry).json_output().run().expect_status(0);
         assert_eq!(run_all(&mut worker, Outbox).await, messages[1..]);
     }
 }
@@ -137,7 +141,10 @@ async fn the_way_out_of_a_stopped_queue_brings_back_those_left_behind(db: TestDa
     let stream = db.scalar("SELECT stream_id FROM wh_outbox LIMIT 1").await;
     messages.extend(queue_up(&db, Outbox, stream, 3, "-1m").await);
 
-    change(&db, "stream set-aside").run().expect_status(0);
+    change(&db, "stream set-aside")
+        .json_output()
+        .run()
+        .expect_status(0);
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
@@ -145,10 +152,11 @@ async fn the_way_out_of_a_stopped_queue_brings_back_those_left_behind(db: TestDa
 async fn two_releases_at_once_leave_nothing_behind(db: TestDatabase) {
     let messages = park_long_stream(&db, "").await;
     change(&db, &format!("park {}", messages[1]))
+        .json_output()
         .run()
         .expect_status(0);
 
-    let unpark = |index: usize| change(&db, &format!("unpark {}", messages[index]));
+    let unpark = |index: usize| change(&db, &format!("unpark {}", messages[index])).json_output();
     let first = PausedChange::before_commit(&db, unpark(0)).await;
     let second = unpark(1).args(["--lock-timeout", "5m"]).spawn();
     db.wait_until(
@@ -174,13 +182,17 @@ async fn a_stream_that_is_unparked_in_chunks_does_not_stop_the_queue(db: TestDat
 
     for verb in ["park", "unpark"] {
         let line = format!("stream {verb} {stream} --chunk 110 --expect 222");
-        change(&db, &line).run().expect_status(0);
+        change(&db, &line).json_output().run().expect_status(0);
     }
     assert_eq!(count_scheduled(&db).await, 220, "the last chunk is small");
 
     // The followers have a park in the audit log, but it is not what delays them.
-    change(&db, &format!("park {head}")).run().expect_status(0);
+    change(&db, &format!("park {head}"))
+        .json_output()
+        .run()
+        .expect_status(0);
     change(&db, "unpark --all --expect 1")
+        .json_output()
         .run()
         .expect_status(0);
 }
@@ -190,9 +202,17 @@ async fn a_follower_keeps_its_own_schedule(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = park_long_stream(&db, "").await;
     let park_another = format!("park {} --until +1h", messages[10]);
-    change(&db, &park_another).run().expect_status(0);
+    change(&db, &park_another)
+        .json_output()
+        .run()
+        .expect_status(0);
 
-    let unpark = |id| change(&db, &format!("unpark {id}")).run().expect_status(0);
+    let unpark = |id| {
+        change(&db, &format!("unpark {id}"))
+            .json_output()
+            .run()
+            .expect_status(0)
+    };
     unpark(messages[0]);
     assert_eq!(run_all(&mut worker, Outbox).await, messages[..10]);
     assert_eq!(count_scheduled(&db).await, 211);
@@ -207,14 +227,18 @@ async fn a_follower_that_is_set_aside_is_changed_like_any_other(db: TestDatabase
     let messages = park_long_stream(&db, "").await;
 
     let promote = format!("promote {} --generation g", messages[LONG - 1]);
-    let promoted = change(&db, &promote).run().expect_status(0).json();
+    let promoted = change(&db, &promote)
+        .json_output()
+        .run()
+        .expect_status(0)
+        .json();
     assert_eq!(promoted["data"][0]["warnings"], serde_json::json!([]));
     let saved = "SELECT envelope ->> 'scheduled_for' FROM wh_dead_letters";
     assert_eq!(db.scalar::<Option<String>>(saved).await, None);
-    change(&db, "undo").run().expect_status(0);
+    change(&db, "undo").json_output().run().expect_status(0);
 
     let unpark = format!("unpark {}", messages[0]);
-    change(&db, &unpark).run().expect_status(0);
+    change(&db, &unpark).json_output().run().expect_status(0);
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
@@ -226,7 +250,9 @@ async fn a_park_goes_on_if_its_followers_cannot_be_set_aside(db: TestDatabase) {
     let lock = sqlx::query("SELECT FROM wh_outbox WHERE message_id = $1 FOR SHARE");
     other.execute(lock.bind(messages[7])).await.unwrap();
 
-    let parked = change(&db, &format!("park {}", messages[0])).run();
+    let parked = change(&db, &format!("park {}", messages[0]))
+        .json_output()
+        .run();
     let item = &parked.expect_status(0).json()["data"][0];
     assert_eq!(item["after"]["followers_set_aside"], 219);
     assert!(
@@ -243,7 +269,7 @@ async fn small_parks_change_nothing_else_until_they_add_up(db: TestDatabase) {
     for _ in 0..3 {
         let messages = queue_up(&db, Outbox, Uuid::now_v7(), 41, "-50m").await;
         let park = format!("park {}", messages[0]);
-        change(&db, &park).run().expect_status(0);
+        change(&db, &park).json_output().run().expect_status(0);
         scheduled.push(count_scheduled(&db).await);
     }
     assert_eq!(scheduled, [1, 2, 43]);
@@ -258,23 +284,29 @@ async fn a_replay_behind_a_parked_message_is_set_aside(db: TestDatabase) {
         worker.give_up(Outbox, id).await;
     }
     let park = format!("park {}", messages[0]);
-    change(&db, &park).run().expect_status(0);
+    change(&db, &park).json_output().run().expect_status(0);
 
     let replay =
         format!("replay --stream {stream} --max-items 120 --allow-lossy --allow-out-of-order");
-    change(&db, &replay).run().expect_status(0);
+    change(&db, &replay).json_output().run().expect_status(0);
     let recorded =
         "SELECT sum((after ->> 'followers_set_aside')::int) FROM whizbang_operator.items";
     assert_eq!(db.scalar::<i64>(recorded).await, 120);
 
-    change(&db, "undo --max-items 120").run().expect_status(0);
+    change(&db, "undo --max-items 120")
+        .json_output()
+        .run()
+        .expect_status(0);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
 #[suite::test(era(C))]
 async fn a_service_without_a_window_needs_nothing_set_aside(db: TestDatabase) {
     park_long_stream(&db, "").await;
-    change(&db, "stream set-aside").run().expect_status(0);
+    change(&db, "stream set-aside")
+        .json_output()
+        .run()
+        .expect_status(0);
     assert_eq!(count_scheduled(&db).await, 1);
 }
 

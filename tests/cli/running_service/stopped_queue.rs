@@ -5,7 +5,8 @@ use std::time::Duration;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{change, queue_up, run, run_all};
+use super::{queue_up, run, run_all};
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::data::WorkTable::{self, Outbox, Perspective};
@@ -37,7 +38,7 @@ async fn the_screens_lead_out_of_a_stopped_outbox(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-1h")).await;
     let park = format!("park {head} --until +4h");
-    change(&db, &park).run().expect_status(0);
+    change(&db, &park).json_output().run().expect_status(0);
     let followers = queue_up(&db, Outbox, stream, 230, "-50m").await;
     let healthy = db.insert(Row::outbox().at("-10m")).await;
     assert!(run_all(&mut worker, Outbox).await.is_empty());
@@ -58,6 +59,7 @@ async fn the_screens_lead_out_of_a_stopped_outbox(db: TestDatabase) {
 
     // The park is still the one that its owner made.
     change(&db, &format!("unpark {head}"))
+        .json_output()
         .run()
         .expect_status(0);
     let ran = run_all(&mut worker, Outbox).await;
@@ -72,7 +74,7 @@ async fn projections_can_stop_too(db: TestDatabase) {
     }
 
     // Nothing else waits yet, so the order of these projections is worth more.
-    change(&db, "stream set-aside").run();
+    change(&db, "stream set-aside").json_output().run();
     let postponed = "SELECT count(*) FROM wh_perspective_events WHERE scheduled_for > now()";
     assert_eq!(db.scalar::<i64>(postponed).await, 2);
 
@@ -83,7 +85,10 @@ async fn projections_can_stop_too(db: TestDatabase) {
 
     assert!(run_all(&mut worker, Perspective).await.is_empty());
     assert_eq!(check(&db), CRITICAL);
-    change(&db, "stream set-aside").run().expect_status(0);
+    change(&db, "stream set-aside")
+        .json_output()
+        .run()
+        .expect_status(0);
     assert_eq!(run_all(&mut worker, Perspective).await, [healthy]);
 }
 
@@ -167,7 +172,11 @@ async fn a_stream_park_says_whose_park_it_replaces(db: TestDatabase) {
     let messages = queue_up(&db, Outbox, stream, 3, "-50m").await;
     let head = messages[0];
     let warnings_of = |line: String| -> Value {
-        let output = change(&db, &line).run().expect_status(0).json();
+        let output = change(&db, &line)
+            .json_output()
+            .run()
+            .expect_status(0)
+            .json();
         [
             &output["summary"]["warnings"],
             &output["data"][0]["warnings"],
@@ -198,7 +207,10 @@ async fn a_blocked_message_slows_the_retries_of_dead_letters(db: TestDatabase) {
     block(&db, Outbox, Row::outbox().parked(), 1).await;
     assert!(overview().contains("can take 2h 20m"), "{}", overview());
 
-    change(&db, "stream set-aside").run().expect_status(0);
+    change(&db, "stream set-aside")
+        .json_output()
+        .run()
+        .expect_status(0);
     assert!(!overview().contains("busy"), "{}", overview());
 }
 
@@ -241,7 +253,10 @@ async fn a_parked_inbox_event_lets_eight_messages_stop_the_outbox(db: TestDataba
 
     // Maintenance would delete the events if they lost their leases.
     let unleased = "SELECT count(*) FROM wh_inbox_state WHERE instance_id IS NULL";
-    change(&db, "stream set-aside").run().expect_status(0);
+    change(&db, "stream set-aside")
+        .json_output()
+        .run()
+        .expect_status(0);
     assert_eq!(db.scalar::<i64>(unleased).await, 1);
     service.work().await;
     assert!(service.ran.contains(&healthy));
@@ -252,7 +267,9 @@ async fn a_parked_inbox_event_slows_the_retries_of_dead_letters(db: TestDatabase
     let mut service = LivingService::start(&db).await;
     db.insert(DeadLetter::outbox_in_era_e()).await;
     let event = receive_events(&db, 3).await;
-    let parked = change(&db, &format!("park {event} --until +2h")).run();
+    let parked = change(&db, &format!("park {event} --until +2h"))
+        .json_output()
+        .run();
     assert!(
         !parked.stdout.contains("outbox"),
         "two followers are not many"
@@ -263,6 +280,7 @@ async fn a_parked_inbox_event_slows_the_retries_of_dead_letters(db: TestDatabase
     Screens::new().add(&overview());
 
     change(&db, &format!("unpark {event} --table inbox"))
+        .json_output()
         .run()
         .expect_status(0);
     service.work().await;

@@ -2,7 +2,8 @@
 
 use uuid::Uuid;
 
-use super::{change, die, run, send_stream};
+use super::{die, run, send_stream};
+use crate::support::change::change;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::living_service::UNREACHABLE;
@@ -19,6 +20,7 @@ async fn an_unparked_message_and_its_follower_are_not_late(db: TestDatabase) {
     db.insert(in_stream().at("-1h")).await;
 
     change(&db, &format!("unpark {head}"))
+        .json_output()
         .run()
         .expect_status(0);
     db.execute(&format!(
@@ -37,9 +39,13 @@ async fn a_replay_mentions_a_former_schedule_but_no_backoff(db: TestDatabase) {
     let backing_off = Row::outbox().attempts(5).failed(UNREACHABLE);
     for (row, is_mentioned) in [(backing_off, false), (Row::outbox(), true)] {
         let id = db.insert(row.scheduled_in("4m")).await;
-        change(&db, &format!("promote {id}")).run().expect_status(0);
+        change(&db, &format!("promote {id}"))
+            .json_output()
+            .run()
+            .expect_status(0);
 
-        let replay = change(&db, &format!("replay {id} --allow-unknown-order --dry-run"));
+        let replay =
+            change(&db, &format!("replay {id} --allow-unknown-order --dry-run")).json_output();
         let replay = replay.run().expect_status(0);
         assert_eq!(
             replay.stdout.contains("was scheduled"),
@@ -79,7 +85,9 @@ async fn a_retry_warns_if_the_projection_has_passed_the_item(db: TestDatabase) {
         )
         .await;
     let warns = || {
-        let retry = change(&db, &format!("retry {item} --dry-run")).run();
+        let retry = change(&db, &format!("retry {item} --dry-run"))
+            .json_output()
+            .run();
         retry.expect_status(0).stdout.contains("rewind")
     };
     assert!(!warns());
@@ -132,6 +140,7 @@ async fn a_message_without_attempts_is_not_said_to_resume(db: TestDatabase) {
     let mut screens = Screens::new();
     screens.add(&run(&db, &explain));
     change(&db, "park --failing-types 1 --until +15m")
+        .json_output()
         .run()
         .expect_status(0);
     screens.add(&run(&db, &explain));

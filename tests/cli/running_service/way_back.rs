@@ -2,7 +2,8 @@
 
 use uuid::Uuid;
 
-use super::{change, confirm, die, first_command, run};
+use super::{confirm, die, first_command, run};
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -35,7 +36,7 @@ async fn every_parked_message_arrives_once_and_in_order(db: TestDatabase) {
     }
     worker.crash().await;
     let mut service = LivingService::start(&db).await;
-    let park = change(&db, &format!("park {} --actor colleague", unwanted.id));
+    let park = change(&db, &format!("park {} --actor colleague", unwanted.id)).json_output();
     park.run().expect_status(0);
 
     for verb in ["park", "dlq hold"] {
@@ -178,7 +179,7 @@ async fn a_stream_with_a_colleagues_park_is_left_out(db: TestDatabase) {
     let ahead = queue_rejected(&db, &["orders", "orders", "parcels"]).await;
     let free = queue_rejected(&db, &["orders"; 3]).await;
     for id in [behind[0], ahead[2]] {
-        let park = change(&db, &format!("park {id} --actor colleague"));
+        let park = change(&db, &format!("park {id} --actor colleague")).json_output();
         park.run().expect_status(0);
     }
     db.execute(&format!(
@@ -260,7 +261,7 @@ async fn an_old_park_warns_and_refuses_until_it_is_given_up(db: TestDatabase) {
     run(&db, "check past-rejections").expect_status(WARNING);
     Screens::new().add(&run(&db, replay));
 
-    let give_up = change(&db, &format!("promote {parked} --give-up"));
+    let give_up = change(&db, &format!("promote {parked} --give-up")).json_output();
     give_up.run().expect_status(0);
     run(&db, "check past-rejections").expect_status(0);
     run(&db, replay).assert_stderr_contains("5 would be replayed");
@@ -271,7 +272,7 @@ async fn no_step_releases_or_overtakes_a_colleagues_hold(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().stream(stream)).await;
-    let hold = change(&db, &format!("dlq hold {letter} --actor colleague"));
+    let hold = change(&db, &format!("dlq hold {letter} --actor colleague")).json_output();
     hold.run().expect_status(0);
     let row = Row::outbox().failed(NO_EXCHANGE).scheduled_in("1m");
     db.insert(row.stream(stream)).await;

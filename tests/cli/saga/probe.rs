@@ -50,7 +50,7 @@ async fn a_refund_is_offered_only_for_money_that_nobody_is_refunding() {
     let retried = repair::insert_captured_checkout(&db, 4, "COMPENSATION_FAILED").await;
     let stream = retried.parse().unwrap();
     let letter = db
-        .insert(DeadLetter::outbox().stream(stream).status(2))
+        .insert(DeadLetter::outbox().stream(stream).needs_decision())
         .await;
     assert!(offers_refund(&retried));
     let replay = [

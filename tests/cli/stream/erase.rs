@@ -4,7 +4,8 @@ use serde_json::{Value, json};
 use sqlx::Executor;
 use uuid::Uuid;
 
-use crate::cross_cutting::rerun::{expect_done, operation_id, promote, purge_stream, run_change};
+use crate::cross_cutting::rerun::{expect_done, operation_id, promote, purge_stream};
+use crate::support::change::run_change;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -27,7 +28,7 @@ async fn insert_stream_with_secret(db: &TestDatabase, secret: &str) -> Uuid {
             DeadLetter::outbox()
                 .stream(stream)
                 .body(body.clone())
-                .status(4)
+                .given_up()
                 .at("-200d"),
         )
         .await;

@@ -29,7 +29,12 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
     .await;
 
     let letter = db
-        .insert(DeadLetter::outbox().stream(stream).source(dead).status(2))
+        .insert(
+            DeadLetter::outbox()
+                .stream(stream)
+                .source(dead)
+                .needs_decision(),
+        )
         .await;
     let inbox = db.insert(Row::inbox().stream(stream).at("-20m")).await;
     let item = insert_projection_rows(&db, stream, vec![Row::perspective_event()]).await[0];

@@ -67,7 +67,7 @@ async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
 async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
-    db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
+    db.insert(DeadLetter::outbox().at("-400d").given_up()).await;
     run_change(&db, &["park", &row]);
 
     let purge = change_command(&db, &["dlq", "purge", "--older-than", "90d"])

@@ -7,6 +7,7 @@ mod refusals;
 mod restored_tables;
 mod warnings;
 
+use crate::support::change::change_because;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -20,8 +21,7 @@ const OVERRIDES: [&str; 4] = [
 ];
 
 fn change_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    let fixed = ["--reason", "it was the wrong one", "--yes", "-o", "json"];
-    Whizbang::new(db).args(args).args(fixed)
+    change_because(db, args, "it was the wrong one").json_output()
 }
 
 /// Returns the message tables whose dead letters whizbang replays itself.

@@ -155,7 +155,7 @@ async fn an_undo_that_would_run_a_message_twice_is_refused(db: TestDatabase) {
     let message = db.insert(Row::outbox()).await;
     let operation = run_change(&db, &["promote", "--generation", "1", &message.to_string()]);
     let other = db
-        .insert(DeadLetter::outbox().source(message).at("-1h").status(3))
+        .insert(DeadLetter::outbox().source(message).at("-1h").recovered())
         .await;
     db.execute(&format!(
         "UPDATE wh_dead_letters SET recovered_at = now() WHERE dead_letter_id = '{other}'"
@@ -211,7 +211,7 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
 
     undo(&db, &Uuid::now_v7().to_string(), &[]).expect_status(6);
 
-    db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
+    db.insert(DeadLetter::outbox().at("-400d").given_up()).await;
     let purge = run_change(&db, &["dlq", "purge", "--older-than", "90d"]);
     let refused = undo(&db, &purge, &[]).expect_status(6);
     refused.assert_stderr_contains(&format!("dlq restore {purge}"));

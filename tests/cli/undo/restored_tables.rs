@@ -216,19 +216,12 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
 #[suite::test(each_era(B, C, D, S, EPlus))]
 async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     let pending = db.insert(DeadLetter::outbox()).await.to_string();
-    let held = db
-        .insert(
-            DeadLetter::outbox()
-                .status(2)
-                .column("operator_disposition", 2),
-        )
-        .await
-        .to_string();
+    let held = db.insert(DeadLetter::outbox().on_hold()).await.to_string();
 
     let given_up = db
         .insert(
             DeadLetter::inbox()
-                .status(4)
+                .given_up()
                 .column("operator_notes", "no use"),
         )
         .await
@@ -349,7 +342,7 @@ async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
             table
                 .dead_letter()
                 .at("-1h")
-                .status(4)
+                .given_up()
                 .column("operator_notes", "no use"),
         )
         .await;
@@ -358,7 +351,7 @@ async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
             table
                 .dead_letter()
                 .at("-1h")
-                .status(3)
+                .recovered()
                 .column("recovered_at", time("-1min")),
         )
         .await;

@@ -14,7 +14,7 @@ const OPERATION_COUNT_SQL: &str = "SELECT count(*) FROM whizbang_operator.operat
 #[suite::test(any_era)]
 async fn browsing_changes_and_records_nothing(db: TestDatabase) {
     insert_blocked_stream(&db).await;
-    db.insert(DeadLetter::outbox().status(2)).await;
+    db.insert(DeadLetter::outbox().needs_decision()).await;
     let before = db.checksum_wh_tables().await;
 
     let mut screen = open_screen(&db, &[]);
@@ -76,7 +76,7 @@ async fn a_key_runs_the_command_in_a_dialog_and_can_be_undone() {
 #[suite::test(era(C))]
 async fn a_key_that_its_command_would_refuse_is_not_offered(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
-    db.insert(DeadLetter::outbox().status(4)).await;
+    db.insert(DeadLetter::outbox().given_up()).await;
     let failing = Row::inbox().failed("System.FormatException: not a number");
     db.insert(failing.attempts(14)).await;
 
@@ -94,7 +94,7 @@ async fn a_key_that_its_command_would_refuse_is_not_offered(db: TestDatabase) {
 #[suite::test(era(C))]
 async fn in_production_the_dialog_has_the_same_guards_as_the_prompt(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
-    let id = db.insert(DeadLetter::outbox().status(2)).await;
+    let id = db.insert(DeadLetter::outbox().needs_decision()).await;
     let config = format!(
         "[profile.live]\nurl = \"{}\"\nenvironment = \"production\"",
         db.operator_url()
@@ -150,7 +150,7 @@ async fn a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only(db:
 #[suite::test(era(C))]
 async fn a_dead_letter_on_hold_shows_why_before_any_key_is_pressed(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
-    let id = db.insert(DeadLetter::outbox().status(2)).await;
+    let id = db.insert(DeadLetter::outbox().needs_decision()).await;
     let id = id.to_string();
     let hold = Whizbang::new(&db).args(["dlq", "hold", &id, "--reason", "INC-7", "--yes"]);
     hold.run().expect_status(0);

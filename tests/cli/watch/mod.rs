@@ -33,7 +33,7 @@ async fn a_group_has_the_same_mark_as_in_dlq_groups(db: TestDatabase) {
     let timeout = "TimeoutException: the carrier did not answer";
     db.insert(Row::live_instance()).await;
     for error in [timeout, "SocketException: Connection refused"] {
-        let letter = DeadLetter::outbox().error(error).status(2);
+        let letter = DeadLetter::outbox().error(error).needs_decision();
         db.insert(letter).await;
     }
     db.execute("UPDATE wh_dead_letters SET dead_lettered_at = now() - interval '2 hours'")

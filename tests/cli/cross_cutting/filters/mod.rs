@@ -232,7 +232,8 @@ async fn a_change_selects_what_a_list_shows_and_says_that_it_hides(db: TestDatab
 async fn every_change_of_dead_letters_selects_what_a_list_shows(db: TestDatabase) {
     for nth in 0..6 {
         let letter = DeadLetter::inbox().error(CAUSES[nth % 2]).at("-3days");
-        db.insert(letter.reason([8, 2, 2][nth % 3]).status(2)).await;
+        db.insert(letter.reason([8, 2, 2][nth % 3]).needs_decision())
+            .await;
     }
 
     let filters = [

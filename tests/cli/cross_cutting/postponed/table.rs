@@ -208,11 +208,11 @@ impl Case for Dead {
 
     fn row(self) -> Row {
         let letter = DeadLetter::outbox_without_stream();
-        let held = |letter: Row| letter.status(2).column("operator_disposition", 2);
+        let held = |letter: Row| letter.on_hold();
         let note = |text: &str| format!("2026-01-01T08:00:00Z {COLLEAGUE}: {text}");
         match self {
             Self::OwnPromotion | Self::OthersPromotion => Row::outbox().failed("timeout"),
-            Self::HeldByService => letter.status(2),
+            Self::HeldByService => letter.needs_decision(),
             Self::HeldWithSql => held(letter),
             Self::Imported => held(letter).column("operator_notes", note("import: a backup")),
             Self::Compensated => held(letter).column("operator_notes", note("reconcile: overdue")),

@@ -10,7 +10,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 fn declined() -> Row {
-    let letter = DeadLetter::outbox_without_stream().status(2);
+    let letter = DeadLetter::outbox_without_stream().needs_decision();
     letter.column("error_text", "StripeException: Your card was declined.")
 }
 

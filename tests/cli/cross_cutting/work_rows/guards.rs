@@ -235,7 +235,7 @@ async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
     }
 
     let recovered = DeadLetter::inbox()
-        .status(3)
+        .recovered()
         .column("recovered_at", "2026-11-01T00:00:00Z");
     let item = first_item(&run_change(
         &db,

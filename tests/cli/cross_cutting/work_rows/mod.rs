@@ -13,6 +13,7 @@ mod wakeups;
 use serde_json::Value;
 use uuid::Uuid;
 
+use crate::support::change::change_because;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -21,9 +22,7 @@ use crate::support::row::{Row, time};
 
 /// Builds a change command with a reason, `--yes` and JSON output.
 fn change_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    Whizbang::new(db)
-        .args(args)
-        .args(["--reason", "test", "--yes", "-o", "json"])
+    change_because(db, args, "test").json_output()
 }
 
 #[track_caller]

@@ -191,7 +191,12 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
         .insert(DeadLetter::outbox().source(source).at("-2h"))
         .await;
     let readable = db
-        .insert(DeadLetter::outbox().source(source).at("-1h").status(2))
+        .insert(
+            DeadLetter::outbox()
+                .source(source)
+                .at("-1h")
+                .needs_decision(),
+        )
         .await;
 
     set_to_null(

@@ -12,7 +12,7 @@ use crate::support::services::add_billing_service;
 async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     let mut screens = Screens::new();
     let by_operator = db.insert(DeadLetter::outbox()).await;
-    let by_service = db.insert(DeadLetter::outbox().status(4)).await;
+    let by_service = db.insert(DeadLetter::outbox().given_up()).await;
     run(&db, &["give-up", &by_operator.to_string()]).expect_status(0);
     assert_eq!(fetch_status_and_disposition(&db, by_operator).await, (4, 3));
 

@@ -16,7 +16,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
     for place in ["envelope", "metadata"] {
         let occurrence = json!({"scheduleId": schedule, "deliveryGuarantee": 1});
         let row = DeadLetter::outbox()
-            .status(2)
+            .needs_decision()
             .column("operator_disposition", 3);
         let row = if place == "envelope" {
             row.column(place, json!({"event_data": {}, "metadata": occurrence}))
@@ -63,17 +63,16 @@ async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
     let db = TestDatabase::new(Era::EPlus).await;
     let message = Uuid::now_v7();
     let first = db
-        .insert(DeadLetter::outbox().source(message).at("-3m").status(2))
+        .insert(
+            DeadLetter::outbox()
+                .source(message)
+                .at("-3m")
+                .needs_decision(),
+        )
         .await;
 
-    db.insert(
-        DeadLetter::outbox()
-            .source(message)
-            .at("-2m")
-            .status(2)
-            .column("operator_disposition", 2),
-    )
-    .await;
+    db.insert(DeadLetter::outbox().source(message).at("-2m").on_hold())
+        .await;
 
     db.insert(DeadLetter::inbox().source(message).at("-1m"))
         .await;
@@ -91,7 +90,7 @@ async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
         let mut ids = Vec::new();
         for at in ["-3m", "-2m", "-1m"] {
             ids.push(
-                db.insert(DeadLetter::outbox().source(message).at(at).status(4))
+                db.insert(DeadLetter::outbox().source(message).at(at).given_up())
                     .await
                     .to_string(),
             );
@@ -123,10 +122,20 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
         let message = work.key();
 
         // Disposition 3 can be overridden, but the objection to running twice cannot.
-        let older = table.dead_letter().source(message).at("-2h").status(2);
+        let older = table
+            .dead_letter()
+            .source(message)
+            .at("-2h")
+            .needs_decision();
         let older = db.insert(older.column("operator_disposition", 3)).await;
         let newer = db
-            .insert(table.dead_letter().source(message).at("-1h").status(2))
+            .insert(
+                table
+                    .dead_letter()
+                    .source(message)
+                    .at("-1h")
+                    .needs_decision(),
+            )
             .await;
 
         let assert_refused = |code: &str, named: Option<Uuid>| {
@@ -175,11 +184,11 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
 async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
     let message = Uuid::now_v7();
     let dead = |at| DeadLetter::outbox().source(message).at(at);
-    let recovered = dead("-3h").status(3).column("recovered_at", time("-2h"));
+    let recovered = dead("-3h").recovered().column("recovered_at", time("-2h"));
     db.insert(recovered).await;
-    db.insert(dead("-90min").status(4)).await;
+    db.insert(dead("-90min").given_up()).await;
 
-    let last = db.insert(dead("-1h").status(2)).await.to_string();
+    let last = db.insert(dead("-1h").needs_decision()).await.to_string();
     run(&db, &["unhold", &last]).expect_status(0);
     run(&db, &["retry-by-service", &last]).expect_status(0);
 }
@@ -196,10 +205,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
     .await;
 
     for table in WorkTable::ALL {
-        let letter = table
-            .dead_letter()
-            .status(2)
-            .column("operator_disposition", 2);
+        let letter = table.dead_letter().on_hold();
         let id = db
             .insert(letter.column("dead_lettered_by", json!(mover)))
             .await
@@ -231,11 +237,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
 async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDatabase) {
     let instance = db.insert(Row::gone_instance()).await;
     for verb in HANDOVERS {
-        let held = || {
-            DeadLetter::inbox()
-                .status(2)
-                .column("operator_disposition", 2)
-        };
+        let held = || DeadLetter::inbox().on_hold();
 
         // With only one service in the database, the owner is never in doubt.
         run(

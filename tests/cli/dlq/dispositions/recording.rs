@@ -10,7 +10,7 @@ use crate::support::screens::Screens;
 #[suite::test(any_era)]
 async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
     let open = db.insert(DeadLetter::outbox()).await.to_string();
-    let given_up = db.insert(DeadLetter::outbox().status(4)).await.to_string();
+    let given_up = db.insert(DeadLetter::outbox().given_up()).await.to_string();
     let before = db.checksum_wh_tables().await;
 
     for verb in ["hold", "give-up", "retry-by-service", "unhold"] {
@@ -37,7 +37,7 @@ async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
 
 #[suite::test(any_era)]
 async fn a_refusal_leaves_one_record_and_changes_nothing(db: TestDatabase) {
-    let id = db.insert(DeadLetter::outbox().status(4)).await;
+    let id = db.insert(DeadLetter::outbox().given_up()).await;
     let before = db.checksum_wh_tables().await;
 
     run(&db, &["unhold", &id.to_string()]).expect_status(6);

@@ -13,13 +13,7 @@ use crate::support::row::Row;
 #[suite::test(any_era)]
 async fn retry_by_service_notifies_the_live_instances(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
-    let id = db
-        .insert(
-            DeadLetter::outbox()
-                .status(2)
-                .column("operator_disposition", 2),
-        )
-        .await;
+    let id = db.insert(DeadLetter::outbox().on_hold()).await;
 
     let mut listener = PgListener::connect(&db.url()).await.unwrap();
     listener

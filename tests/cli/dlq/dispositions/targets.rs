@@ -12,7 +12,7 @@ async fn a_recovered_dead_letter_is_refused(db: TestDatabase) {
     let id = db
         .insert(
             DeadLetter::outbox()
-                .status(3)
+                .recovered()
                 .column("recovered_at", "2026-11-01T00:00:00Z"),
         )
         .await;
@@ -33,7 +33,7 @@ async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
     let message = Uuid::now_v7();
     let recovered = DeadLetter::outbox()
         .source(message)
-        .status(3)
+        .recovered()
         .column("recovered_at", "2026-11-01T00:00:00Z");
     db.insert(recovered).await;
 

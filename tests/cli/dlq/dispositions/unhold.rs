@@ -80,7 +80,7 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
 #[suite::test(era(C))]
 async fn a_summary_says_that_the_service_retries_what_needed_a_decision(db: TestDatabase) {
     let mut screens = Screens::new();
-    let held_by_service = || DeadLetter::outbox_without_stream().status(2);
+    let held_by_service = || DeadLetter::outbox_without_stream().needs_decision();
     let id = db.insert(held_by_service().reason(2)).await;
     for _ in 0..24 {
         let exhausted = held_by_service().reason(2).column("recovery_attempts", 3);
@@ -103,7 +103,7 @@ async fn without_retries_the_effect_is_the_end_that_the_policy_has(db: TestDatab
     // The service gives up after transport errors, but holds after serialization errors.
     for reason in [2, 3] {
         let exhausted = DeadLetter::outbox_without_stream()
-            .status(2)
+            .needs_decision()
             .reason(reason)
             .column("recovery_attempts", 3);
         let id = db.insert(exhausted).await.to_string();

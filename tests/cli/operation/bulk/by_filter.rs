@@ -16,7 +16,7 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
     let outbox = || DeadLetter::outbox().message_type("Bulk.Placed");
     let message = Uuid::now_v7();
     let settled = Uuid::now_v7();
-    let recovered = |row: Row, at| row.status(3).column("recovered_at", time(at));
+    let recovered = |row: Row, at| row.recovered().column("recovered_at", time(at));
     db.insert(recovered(
         outbox().source(message).generation("1.0").at("-3h"),
         "-2h",
@@ -69,7 +69,7 @@ async fn again_replays_the_open_dead_letter_beside_a_settled_one(db: TestDatabas
         let kind = if by_id { "Ids.Placed" } else { "Filter.Placed" };
         let message = Uuid::now_v7();
         let letter = || DeadLetter::outbox().message_type(kind).source(message);
-        let settled = letter().status(3).column("recovered_at", time("-2h"));
+        let settled = letter().recovered().column("recovered_at", time("-2h"));
         db.insert(settled.generation("1.0").at("-3h")).await;
         db.insert(letter().at("-1h")).await;
 
@@ -322,7 +322,7 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
     let letter = || DeadLetter::outbox().message_type("Bulk.Flags");
     db.insert(letter()).await;
 
-    db.insert(letter().status(4)).await;
+    db.insert(letter().given_up()).await;
     let flags = [
         "--allow-lossy",
         "--allow-out-of-order",

@@ -8,7 +8,7 @@ mod sorted_by_id;
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::support::command::{Output, Whizbang};
+use crate::support::change::run_change;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::message::{Message, MessageKind, descending_id};
@@ -75,13 +75,8 @@ async fn send_all(worker: &mut Worker, messages: &[Message]) -> Vec<i32> {
     }
 }
 
-pub fn change(db: &TestDatabase, line: &str) -> Output {
-    let flags = ["--reason", "r", "--yes", "-o", "json"];
-    Whizbang::new(db).args(line.split(' ')).args(flags).run()
-}
-
 /// The code with which a script's replay of the message is refused, or null.
 fn refusal_code(db: &TestDatabase, message: &Message) -> Value {
     let line = format!("replay {} --allow-unknown-order --dry-run", message.id);
-    change(db, &line).expect_status(0).json()["data"][0]["code"].clone()
+    run_change(db, &line).expect_status(0).json()["data"][0]["code"].clone()
 }

@@ -4,7 +4,8 @@ use chrono::TimeDelta;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{StoreCalls, change, create_stream, emit, kill, refusal_code, send_all};
+use super::{StoreCalls, create_stream, emit, kill, refusal_code, send_all};
+use crate::support::change::run_change;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -42,7 +43,7 @@ async fn dead_messages_return_among_those_that_wait(db: TestDatabase) {
             let messages = emit(&db, pattern, calls).await;
             kill(&mut worker, &messages[dead.clone()]).await;
 
-            change(&db, &format!("{REPLAY} --all")).expect_status(0);
+            run_change(&db, &format!("{REPLAY} --all")).expect_status(0);
 
             let sent = send_all(&mut worker, &messages).await;
             assert_eq!(sent, [1, 2, 3, 4], "{calls:?} {pattern} {dead:?}");
@@ -62,7 +63,7 @@ async fn chunks_and_canaries_begin_with_the_first_message(db: TestDatabase) {
         kill(&mut worker, &messages).await;
         let selection: String = db.scalar(selection).await;
 
-        change(&db, &format!("{REPLAY} {selection} --chunk 1")).expect_status(0);
+        run_change(&db, &format!("{REPLAY} {selection} --chunk 1")).expect_status(0);
 
         assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3, 4]);
     }
@@ -90,11 +91,11 @@ async fn a_promoted_stream_returns_one_command_at_a_time(db: TestDatabase) {
     for calls in BOTH {
         let messages = emit(&db, "eec", calls).await;
         let promote = format!("promote {} --with-followers", messages[0].id);
-        let promoted = change(&db, &promote).expect_status(0).json();
+        let promoted = run_change(&db, &promote).expect_status(0).json();
         assert_eq!(promoted["summary"]["done"], 3, "{calls:?}");
 
         for message in &messages {
-            change(&db, &format!("{REPLAY} {}", message.id)).expect_status(0);
+            run_change(&db, &format!("{REPLAY} {}", message.id)).expect_status(0);
         }
 
         assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3]);
@@ -106,7 +107,7 @@ async fn the_followers_of_one_store_call_are_promoted_with_their_head(db: TestDa
     let messages = emit(&db, "ccc", StoreCalls::One).await;
 
     let head = messages[0].id;
-    change(
+    run_change(
         &db,
         &format!("promote {head} --with-followers --generation g1"),
     )
@@ -119,7 +120,7 @@ async fn the_followers_of_one_store_call_are_promoted_with_their_head(db: TestDa
 async fn chunks_of_one_store_call_go_by_position(db: TestDatabase) {
     let messages = emit(&db, "ccc", StoreCalls::One).await;
 
-    change(&db, "park --all --chunk 1").expect_status(0);
+    run_change(&db, "park --all --chunk 1").expect_status(0);
 
     let parked: Vec<Uuid> = db
         .scalar(
@@ -136,10 +137,10 @@ async fn a_promoted_message_follows_those_that_the_service_dead_lettered(db: Tes
     for chunk in [1, 500] {
         let messages = emit(&db, "ecee", StoreCalls::One).await;
         kill(&mut worker, &messages[..2]).await;
-        change(&db, &format!("promote {}", messages[2].id)).expect_status(0);
+        run_change(&db, &format!("promote {}", messages[2].id)).expect_status(0);
 
         let ids = Vec::from_iter(messages[..3].iter().map(|it| it.id.to_string())).join(" ");
-        change(&db, &format!("{REPLAY} {ids} --chunk {chunk}")).expect_status(0);
+        run_change(&db, &format!("{REPLAY} {ids} --chunk {chunk}")).expect_status(0);
 
         assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3, 4]);
     }
@@ -149,9 +150,9 @@ async fn a_promoted_message_follows_those_that_the_service_dead_lettered(db: Tes
 async fn a_promotion_from_one_store_call_is_undone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "eee", StoreCalls::One).await;
-    change(&db, &format!("promote {}", messages[0].id)).expect_status(0);
+    run_change(&db, &format!("promote {}", messages[0].id)).expect_status(0);
 
-    change(&db, "undo").expect_status(0);
+    run_change(&db, "undo").expect_status(0);
 
     assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3]);
 }
@@ -160,7 +161,7 @@ async fn a_promotion_from_one_store_call_is_undone(db: TestDatabase) {
 async fn a_message_of_the_same_store_call_that_was_sent_first_is_no_follower(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "ee", StoreCalls::One).await;
-    change(&db, &format!("promote {}", messages[1].id)).expect_status(0);
+    run_change(&db, &format!("promote {}", messages[1].id)).expect_status(0);
 
     assert_eq!(send_all(&mut worker, &messages).await, [1]);
 
@@ -187,10 +188,10 @@ async fn a_promoted_message_returns_behind_an_edited_copy(db: TestDatabase) {
     db.execute("UPDATE wh_outbox SET created_at = created_at - interval '1 minute'")
         .await;
     kill(&mut worker, &messages[..1]).await;
-    change(&db, &format!("promote {}", messages[1].id)).expect_status(0);
+    run_change(&db, &format!("promote {}", messages[1].id)).expect_status(0);
 
     edit(&db, &messages[0]).await;
-    change(&db, &format!("{REPLAY} {}", messages[1].id)).expect_status(0);
+    run_change(&db, &format!("{REPLAY} {}", messages[1].id)).expect_status(0);
 
     assert_eq!(send_all(&mut worker, &messages).await, [0, 2]);
 }
@@ -216,7 +217,7 @@ async fn the_service_may_retry_a_stream_that_died_in_its_order(db: TestDatabase)
         .await;
 
     let retry = format!("dlq retry-by-service --stream {}", messages[0].stream);
-    let retried = change(&db, &retry).expect_status(0);
+    let retried = run_change(&db, &retry).expect_status(0);
 
     assert_eq!(retried.json()["summary"]["done"], 3);
 }
@@ -243,7 +244,7 @@ async fn events_follow_their_versions_whatever_the_clocks_say(db: TestDatabase) 
         }
         kill(&mut worker, &messages).await;
 
-        change(&db, &format!("{REPLAY} --all --chunk {chunk}")).expect_status(0);
+        run_change(&db, &format!("{REPLAY} --all --chunk {chunk}")).expect_status(0);
 
         assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3, 4]);
     }
@@ -258,7 +259,7 @@ async fn a_message_that_died_twice_keeps_its_place(db: TestDatabase) {
     kill(&mut worker, &messages[..1]).await;
 
     let replay = format!("{REPLAY} {} --max-incarnations 3", messages[0].id);
-    change(&db, &replay).expect_status(0);
+    run_change(&db, &replay).expect_status(0);
 
     assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3]);
 }
@@ -275,7 +276,7 @@ async fn a_damaged_time_fails_no_command(db: TestDatabase) {
 
     let show = ["stream", "show", &messages[0].stream.to_string()];
     Whizbang::new(&db).args(show).run().expect_status(0);
-    change(&db, "replay --all --chunk 1").expect_status(0);
+    run_change(&db, "replay --all --chunk 1").expect_status(0);
 
     assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3]);
 }
@@ -296,7 +297,7 @@ async fn a_worker_that_sends_by_id_gets_a_warning_instead_of_a_promise(db: TestD
     terminal.finish();
 
     let replay = format!("replay --stream {}", events[0].stream);
-    let output = change(&db, &replay).expect_status(0);
+    let output = run_change(&db, &replay).expect_status(0);
     screens.add_field(&output, "/summary/warnings/0/message");
     worker.run_length = 10;
     assert_eq!(send_all(&mut worker, &events).await, [2, 1]);
@@ -306,7 +307,7 @@ async fn a_worker_that_sends_by_id_gets_a_warning_instead_of_a_promise(db: TestD
 async fn nothing_warns_about_ids_if_the_order_is_kept(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let expect_no_warning = |line: &str| {
-        let report = change(&db, line).expect_status(0).json();
+        let report = run_change(&db, line).expect_status(0).json();
         assert!(!report.to_string().contains("out of order"), "{report}");
     };
 

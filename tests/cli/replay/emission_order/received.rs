@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{change, create_stream, refusal_code};
+use super::{create_stream, refusal_code};
+use crate::support::change::run_change;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::library;
@@ -52,7 +53,7 @@ async fn imports_that_are_replayed_one_by_one_keep_their_order(db: TestDatabase)
     }
 
     for event in &events {
-        change(&db, &format!("replay {}", event.id)).expect_status(0);
+        run_change(&db, &format!("replay {}", event.id)).expect_status(0);
     }
 
     let queue: Vec<Uuid> = db
@@ -72,7 +73,7 @@ async fn stored_events_are_claimed_in_their_order(db: TestDatabase) {
         worker.dead_letter(WorkTable::Inbox, event.id, error).await;
     }
 
-    change(&db, "replay --all").expect_status(0);
+    run_change(&db, "replay --all").expect_status(0);
 
     worker.batch_size = 1;
     for event in &events {
@@ -89,10 +90,10 @@ async fn a_stored_event_returns_ahead_of_the_unstored_ones(db: TestDatabase) {
     worker.claim_received().await;
     worker.fail(WorkTable::Inbox, events[0].id, "no").await;
     db.insert(events[1].inbox_row().at("-2m")).await;
-    change(&db, &format!("promote {} {}", events[0].id, events[1].id)).expect_status(0);
+    run_change(&db, &format!("promote {} {}", events[0].id, events[1].id)).expect_status(0);
     db.insert(events[2].inbox_row().at("-1m")).await;
 
-    change(&db, &format!("replay --stream {}", events[0].stream)).expect_status(0);
+    run_change(&db, &format!("replay --stream {}", events[0].stream)).expect_status(0);
 
     let queue: Vec<Uuid> = db
         .scalar("SELECT array_agg(message_id ORDER BY received_at, message_id) FROM wh_inbox_state")
@@ -188,7 +189,7 @@ async fn chunks_of_a_projection_follow_the_versions(db: TestDatabase) {
         } else {
             "--all".to_owned()
         };
-        let replay = change(&db, &format!("replay {selection} --chunk 1")).expect_status(0);
+        let replay = run_change(&db, &format!("replay {selection} --chunk 1")).expect_status(0);
 
         assert_eq!(replay.json()["summary"]["done"], 3);
     }

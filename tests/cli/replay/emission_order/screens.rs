@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::{StoreCalls, change, create_stream, emit, kill};
+use super::{StoreCalls, create_stream, emit, kill};
+use crate::support::change::run_change;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -133,7 +134,7 @@ async fn one_delivery_waits_in_the_order_of_its_sender(db: TestDatabase) {
     let [_, second, third] = &events;
     assert_eq!(list(&db, &events, None), [1, 2, 3]);
 
-    change(&db, &format!("park {} --until +2h", second.id)).expect_status(0);
+    run_change(&db, &format!("park {} --until +2h", second.id)).expect_status(0);
     let (runnable, _) = Worker::start(&db).await.claim_received().await;
     assert_eq!(runnable, [events[0].id]);
 
@@ -146,7 +147,7 @@ async fn one_delivery_waits_in_the_order_of_its_sender(db: TestDatabase) {
         );
     }
 
-    change(&db, &format!("promote {} --with-followers", second.id)).expect_status(0);
+    run_change(&db, &format!("promote {} --with-followers", second.id)).expect_status(0);
     let promoted = "SELECT array_agg(message_id ORDER BY ordinal) FROM whizbang_operator.items
                     WHERE dead_letter_id IS NOT NULL";
     assert_eq!(

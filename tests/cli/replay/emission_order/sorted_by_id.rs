@@ -3,7 +3,8 @@
 
 use uuid::Uuid;
 
-use super::{change, kill};
+use super::kill;
+use crate::support::change::run_change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -67,7 +68,7 @@ async fn received_events_get_the_warning_if_they_will_be_stored_out_of_order(db:
     for ids in [[3, 2, 1], [1, 2, 3]] {
         for followers in [" --with-followers", ""] {
             let events = receive(&db, ids).await;
-            change(&db, &format!("promote {}{followers}", events[0].id)).expect_status(0);
+            run_change(&db, &format!("promote {}{followers}", events[0].id)).expect_status(0);
 
             screens.add(&run(&db, "replay --all --yes"));
 
@@ -81,7 +82,7 @@ async fn received_events_get_the_warning_if_they_will_be_stored_out_of_order(db:
 async fn the_warning_does_not_advise_the_rate_that_was_given(db: TestDatabase) {
     let _service = LivingService::start(&db).await;
     let events = receive(&db, [3, 2, 1]).await;
-    change(&db, &format!("promote {} --with-followers", events[0].id)).expect_status(0);
+    run_change(&db, &format!("promote {} --with-followers", events[0].id)).expect_status(0);
 
     let mut screens = Screens::new();
     for (rate, is_advised) in [("2/s", true), ("1/s", false)] {
@@ -129,14 +130,14 @@ async fn a_promotion_can_be_undone_unless_a_newer_event_was_stored_since(db: Tes
 
     let promote = format!("promote {head} --with-followers --yes");
     run(&db, &promote);
-    let undone = change(&db, "undo").expect_status(0).json();
+    let undone = run_change(&db, "undo").expect_status(0).json();
     assert_eq!(undone["summary"]["done"], 2);
 
     run(&db, &promote);
     let newer = Message::new(MessageKind::Event, events[0].stream, 4);
     db.insert(newer.inbox_row().at("0s")).await;
     service.work().await;
-    let refused = change(&db, "undo").expect_status(6).json();
+    let refused = run_change(&db, "undo").expect_status(6).json();
     assert_eq!(refused["data"][0]["code"], "out-of-order");
 }
 
@@ -158,10 +159,10 @@ async fn a_park_holds_back_only_the_events_with_higher_ids(db: TestDatabase) {
 async fn received_events_that_are_replayed_one_by_one_keep_their_order(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let events = receive(&db, [3, 2, 1]).await;
-    change(&db, &format!("promote {} --with-followers", events[0].id)).expect_status(0);
+    run_change(&db, &format!("promote {} --with-followers", events[0].id)).expect_status(0);
 
     for event in &events {
-        change(&db, &format!("replay {}", event.id)).expect_status(0);
+        run_change(&db, &format!("replay {}", event.id)).expect_status(0);
         service.work().await;
     }
 

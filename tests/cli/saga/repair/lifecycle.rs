@@ -9,14 +9,14 @@ use super::{
     gated_config, insert_captured_checkout, item_code, kill_while_holding_messages, logged_keys,
     open_gate, repair_operations, rows, script, sql_compensation_config, wait_for_script,
 };
+use crate::support::change::change_because;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 fn change(db: &TestDatabase, config: &str, args: &[&str]) -> Whizbang {
-    let program = Whizbang::new(db).config(config).args(args);
-    program.args(["--reason", "r", "--yes"])
+    change_because(db, args, "r").config(config)
 }
 
 fn on_operation(db: &TestDatabase, config: &str, verb: &str, id: &str) -> Output {

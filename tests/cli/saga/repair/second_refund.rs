@@ -7,7 +7,8 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{compensate, count_rows, database_with_checkout, item_code, sql_compensation_config};
-use crate::cross_cutting::rerun::{operation_id, run_change};
+use crate::cross_cutting::rerun::operation_id;
+use crate::support::change::run_change;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
