@@ -121,7 +121,7 @@ impl ChangeRun<'_> {
     async fn ask(&mut self, context: &mut Context<'_>, preview: &Preview) -> Result<RiskAnswer> {
         let approval = self.find_approval_need(context, preview).await?;
         preview_screen::show_before_prompt(context.console, self.action(), preview, approval);
-        self.note_ignored_matches(context);
+        self.survey.print_notes(context.console);
         if preview.has_late_types && context.is_requester() && self.action().refuses_unknown_order()
         {
             context.console.note(

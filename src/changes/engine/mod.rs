@@ -44,9 +44,10 @@ mod requested;
 pub mod selected;
 pub mod side_effects;
 pub mod stored_plan;
+mod survey;
 mod trial;
-mod unselected;
 
+use std::borrow::Cow;
 use std::cell::Cell;
 use std::ops::ControlFlow;
 
@@ -58,10 +59,10 @@ use self::any_verb::AnyVerb;
 use self::bulk::pace::BulkPace;
 use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use self::direct::DirectResult;
-use self::exclusions::{ExclusionCounter, ExclusionCounts};
 use self::foreseen_skips::ForeseenSkips;
 use self::guards::ConfiguredGuards;
 use self::outcome::exit_status;
+use self::survey::FilterSurvey;
 use super::consent::requirements::{check_count, has_implied_count, warn_about_unused_flags};
 use super::consent::{approver, prompt};
 use super::report::{self, ItemReport, ReportStage};
@@ -69,23 +70,18 @@ use super::{SelectedItems, new_operation_spec, reason_before_preview, resolve_re
 use crate::domain::change::{ChangeAction, ItemOutcome};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::ConfirmedPreview;
-use crate::domain::filter::MessageFilter;
-use crate::domain::no_op::{NoOp, NoOpCounts};
+use crate::domain::no_op::NoOp;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::terminal::ProgressIndicator;
 use crate::session::context::{ChangeRoute, Context};
-use crate::store::ReadTx;
-use crate::store::operator::bulk::{
-    MemberSelection, count_no_ops, drop_members, keep_members, select_members,
-};
-use crate::store::service::filters::verdict_filter::AdmittedRows;
+use crate::store::operator::bulk::{MemberSelection, drop_members, keep_members, select_members};
 use crate::store::{AuditedTx, OperationResult, OperationSpec};
 
 /// One run of a verb, with its items and flags.
 struct ChangeRun<'a> {
     verb: &'a dyn AnyVerb,
-    selected: &'a SelectedItems,
+    selected: Cow<'a, SelectedItems>,
     flags: &'a ChangeArgs,
     bulk: &'a BulkArgs,
     guards: ConfiguredGuards,
@@ -100,17 +96,7 @@ struct ChangeRun<'a> {
     applies_now: bool,
     /// Whether a large change may run without `--expect` or `--max-items`.
     count_is_optional: bool,
-    /// The matches of the filter that were not selected, because they need no change or someone
-    /// else has postponed them.
-    no_ops: NoOpCounts,
-    /// The notes about those matches, until they are printed.
-    no_op_notes: Vec<String>,
-    /// The rows that were admitted for counting those matches. The preview uses them again.
-    admitted: Option<AdmittedRows>,
-    /// What the filter's exclusions remove, until that is printed.
-    excluded: ExclusionCounts,
-    /// The filter of a change that has a preview, until its times are printed.
-    previewed_filter: Option<&'a MessageFilter>,
+    survey: FilterSurvey,
     foreseen_skips: ForeseenSkips,
     /// The number of items that the filter has selected, once they have been counted.
     match_count: Cell<Option<u64>>,
@@ -156,7 +142,6 @@ pub async fn run(
     bulk: &BulkArgs,
 ) -> Result<Conclusion> {
     let mode = RunMode::choose(&context.route, flags, bulk);
-    let widened;
     let mut change = ChangeRun::new(context, &mode, verb, chosen, flags, bulk)?;
     change.check_flags(context)?;
     if change.named_ids.is_some_and(<[Uuid]>::is_empty) && chosen.malformed.is_empty() {
@@ -175,17 +160,14 @@ pub async fn run(
         return Err(prompt::confirmation_required_error(change.action()));
     }
 
-    change.count_no_ops(context).await?;
-    if let Some(selected) = change.take_back_from_service(context).await? {
-        widened = selected;
-        change.selected = &widened;
-        change.count_no_ops(context).await?;
-    }
-    change.count_excluded(context).await?;
-    if flags.yes {
-        // A prompt shows this warning below its preview.
-        change.excluded.warn_about_unmatched(context.console);
-    }
+    change.survey = FilterSurvey::take(
+        context,
+        verb,
+        &mut change.selected,
+        flags,
+        change.applies_now,
+    )
+    .await?;
 
     let is_own_run = matches!(mode, RunMode::AskAndApply);
     context.console.mark_change_start();
@@ -203,7 +185,7 @@ pub async fn run(
     };
     context.console.mark_change_end();
 
-    change.note_ignored_matches(context);
+    change.survey.print_notes(context.console);
     change.explain_lack_of_matches(context).await;
     if is_own_run && matches!(&result, Ok(conclusion) if conclusion.status == ExitStatus::Conflict)
     {
@@ -259,15 +241,13 @@ impl<'a> ChangeRun<'a> {
             || matches!(mode, RunMode::ApplyConfirmed(Some(_)))
             || !applies_now
             || has_implied_count(verb.action());
-        // The triage screen adds a time of its own, which would only crowd its dialog.
-        let shows_times = (!applies_now || !flags.yes) && context.console.host().is_none();
 
         Ok(Self {
             pace,
             is_production: context.settings.is_production(),
             count_is_optional,
             verb,
-            selected: chosen,
+            selected: Cow::Borrowed(chosen),
             flags,
             bulk,
             guards: ConfiguredGuards::for_selection(&context.settings, &request.selection),
@@ -275,16 +255,8 @@ impl<'a> ChangeRun<'a> {
             needs_reason,
             named_ids: named,
             applies_now,
-            no_ops: NoOpCounts::default(),
-            no_op_notes: Vec::new(),
-            admitted: None,
+            survey: FilterSurvey::default(),
             match_count: Cell::new(None),
-            excluded: ExclusionCounts::default(),
-            previewed_filter: if shows_times {
-                chosen.members.message_filter()
-            } else {
-                None
-            },
             foreseen_skips: ForeseenSkips::default(),
         })
     }
@@ -321,45 +293,6 @@ impl<'a> ChangeRun<'a> {
         self.require_canary_choice(count)
     }
 
-    /// Counts the matches that the selection leaves out.
-    async fn count_no_ops(&mut self, context: &mut Context<'_>) -> Result<()> {
-        let members = &self.selected.members;
-        if !members.ignores_some_matches() {
-            return Ok(());
-        }
-
-        let count = async |tx: &mut ReadTx<'_>| {
-            let admitted = members.find_admitted(tx).await?;
-            Ok((count_no_ops(tx, members, &admitted).await?, admitted))
-        };
-        let (counts, admitted) = context.store.read(count).await?;
-
-        self.admitted = Some(admitted);
-        self.no_op_notes = counts.describe();
-        self.no_ops = counts;
-        Ok(())
-    }
-
-    async fn count_excluded(&mut self, context: &mut Context<'_>) -> Result<()> {
-        if let Some(counter) = ExclusionCounter::new(&self.selected.members, self.action()) {
-            self.excluded = context
-                .store
-                .read(async |tx| counter.count(tx).await)
-                .await?;
-        }
-        Ok(())
-    }
-
-    /// Says which matches are ignored. That is done once, below the preview or the result.
-    fn note_ignored_matches(&mut self, context: &mut Context<'_>) {
-        let filter = self.previewed_filter.take();
-        let times = filter.and_then(MessageFilter::describe_times);
-        for note in times.into_iter().chain(self.no_op_notes.drain(..)) {
-            context.console.note(&note);
-        }
-        std::mem::take(&mut self.excluded).print(context.console);
-    }
-
     /// Refuses a number of selected matches that the operator does not expect.
     ///
     /// `--expect` may include the matches that are left out, as a list with the same filter does.
@@ -367,15 +300,11 @@ impl<'a> ChangeRun<'a> {
     /// 0.3.0 those on hold too.
     fn check_match_count(&self, count: u64, count_is_optional: bool) -> Result<()> {
         self.match_count.set(Some(count));
-        let postponed = self.no_ops.postponed_count();
-        let on_hold = self.no_ops.count(NoOp::OnHold);
-        let handed_over = self.no_ops.count(NoOp::HandedOver);
-        let ignored = [
-            self.no_ops.total(),
-            postponed,
-            postponed + on_hold,
-            handed_over,
-        ];
+        let no_ops = &self.survey.no_ops;
+        let postponed = no_ops.postponed_count();
+        let on_hold = no_ops.count(NoOp::OnHold);
+        let handed_over = no_ops.count(NoOp::HandedOver);
+        let ignored = [no_ops.total(), postponed, postponed + on_hold, handed_over];
         let expected = match self.flags.expect {
             Some(expected) if ignored.iter().any(|ignored| expected == count + ignored) => {
                 Some(count)

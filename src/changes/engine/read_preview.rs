@@ -58,7 +58,7 @@ impl<'a> ChangeRun<'a> {
         let _progress = self.start_progress(context);
         let list = async |tx: &mut ReadTx<'_>| {
             let selection = &self.selected.members;
-            let admitted = match &self.admitted {
+            let admitted = match &self.survey.admitted {
                 Some(admitted) => admitted,
                 None => &selection.find_admitted(tx).await?,
             };
