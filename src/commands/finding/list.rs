@@ -156,7 +156,7 @@ pub async fn fetch_open(
 }
 
 /// Suggests the check that closes an open finding once its cause is gone.
-pub(super) fn recheck_step(finding: &InvariantFinding) -> Option<NextStep> {
+pub fn recheck_step(finding: &InvariantFinding) -> Option<NextStep> {
     let own_check = finding.saga.as_ref().and_then(|saga| {
         let name = finding.invariant.strip_prefix(saga)?.strip_prefix(':')?;
         Some((saga, name))
@@ -214,8 +214,8 @@ impl FindingTotals {
         if self.overdue > 0 {
             let count = counted(self.overdue, "finding", "findings");
             notes.push(format!(
-                "`check` and the overview leave out {count} about overdue sagas, which they count \
-                 as stuck."
+                "`check` and the overview leave out {count} about deadlines, and count stuck sagas \
+                 instead."
             ));
         }
         if self.of_stuck_sagas > 0 {
@@ -321,7 +321,7 @@ impl listing::PagedList for FindingListing {
 
     fn next_steps(&self, first: &InvariantFinding, _service: &str) -> Vec<NextStep> {
         let show = command!("finding show {}", first.finding_id);
-        let show = NextStep::new(&show, "look at the first one");
+        let show = NextStep::new(&show, "look at one of them");
         std::iter::once(show).chain(recheck_step(first)).collect()
     }
 

@@ -195,12 +195,15 @@ impl SagaActivity {
             .filter(|message| !message.is_finished())
     }
 
-    /// Whether a message may run without anyone's help, or may just have run.
-    pub fn is_under_way(&self, definition: &SagaDefinition, now: Instant) -> bool {
-        let will_run = |message: &SagaMessage| {
+    /// Says that a message may run without anyone's help, or may just have run, if that is so.
+    pub fn describe_under_way(&self, definition: &SagaDefinition, now: Instant) -> Option<String> {
+        let will_run = |message: &&SagaMessage| {
             message.dead_letter_id.is_none() || message.state == SagaMessageState::WillBeRetried
         };
-        self.unfinished().any(will_run) || self.describe_recent_release(definition, now).is_some()
+        match self.unfinished().find(will_run) {
+            Some(message) => Some(format!("{} {}", message.name, message.predicate())),
+            None => self.describe_recent_release(definition, now),
+        }
     }
 
     /// Says that a message was requeued or released within the quiet period, if one was.

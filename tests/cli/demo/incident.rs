@@ -120,6 +120,21 @@ async fn the_incident_is_realistic() {
 }
 
 #[suite::test]
+async fn a_double_charge_is_not_left_to_a_person_while_its_refund_waits() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    demo.run_on_profile(&["invariant", "check"]);
+    let sql = "SELECT saga_id FROM whizbang_operator.findings WHERE invariant = 'captured-twice'";
+    let db = &mut demo.connect().await;
+    let saga: String = sqlx::query_scalar(sql).fetch_one(db).await.unwrap();
+
+    let shown = demo.run_on_profile(&["saga", "show", &saga]);
+
+    shown.assert_stdout_contains("before you fix anything by hand");
+    assert!(shown.next_steps()[0].starts_with("stream blocked"));
+}
+
+#[suite::test]
 fn a_payload_field_finds_a_message_in_every_list() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

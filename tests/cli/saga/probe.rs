@@ -64,6 +64,7 @@ async fn a_refund_is_offered_only_for_money_that_nobody_is_refunding() {
     ];
     Whizbang::new(&db).args(replay).run().expect_status(0);
     assert!(!offers_refund(&retried));
+    saga_with(&db, &config, &["probe", &retried]).assert_stderr_contains("may still refund it");
 
     let compensate = ["compensate", &failed, "--reason", "r", "--yes"];
     saga_with(&db, &config, &compensate);

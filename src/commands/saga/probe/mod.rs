@@ -136,12 +136,17 @@ async fn suggest_refund(
     }
 
     // The provider can't show a refund that it hasn't received yet.
-    let activity = activity::fetch_one(context, definition, saga).await;
-    if activity.is_ok_and(|activity| !activity.is_under_way(definition, context.now())) {
-        context.suggest(
-            &command!("saga compensate {}", quote(&saga.saga_id)),
+    let activity = activity::fetch_one(context, definition, saga).await?;
+    let compensate = command!("saga compensate {}", quote(&saga.saga_id));
+    match activity.describe_under_way(definition, context.now()) {
+        Some(reason) => context.console.note(&format!(
+            "The service may still refund it, because {reason}. Probe it again later, before you \
+             use `saga compensate`."
+        )),
+        None => context.suggest(
+            &compensate,
             "refund it, but first check the provider for a pending refund",
-        );
+        ),
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! Works out what one saga needs, and which commands to suggest for it.
 
+use crate::commands::finding::list::recheck_step;
 use crate::domain::finding::InvariantFinding;
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::need::SagaNeed;
@@ -9,6 +10,9 @@ use crate::invocation::suggest::{command, quote};
 use crate::output::format::NextStep;
 use crate::sagas::needs;
 use crate::session::context::Context;
+
+const MAY_CORRECT_ITSELF: &str = "One of its messages has yet to run. Look at that before you fix \
+                                  anything by hand, or the fix may happen twice.";
 
 #[derive(Clone, Default)]
 pub(super) struct SagaAdvice {
@@ -50,10 +54,14 @@ pub(super) async fn find(
         // Nothing says that a message would correct what only a person may repair.
         if let Some(finding) = open.iter().find(|finding| finding.is_repaired_by_hand()) {
             let resolve = command!("finding resolve {} --evidence '..'", finding.finding_id);
+            let to_message = needs::command_for_message(&need);
+            let remark = to_message.is_some().then_some(MAY_CORRECT_ITSELF);
+            steps.extend(to_message.map(|(command, purpose)| NextStep::new(&command, purpose)));
+            steps.extend(probe.into_iter().chain(recheck_step(finding)));
             return Ok(SagaAdvice {
                 need: Some(SagaNeed::for_violation(need.status, finding)),
-                remark: None,
-                steps: Vec::from_iter(probe),
+                remark,
+                steps,
                 last_resort: Some(NextStep::new(
                     &resolve,
                     "resolve it after fixing it by hand",
