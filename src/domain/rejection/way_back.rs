@@ -182,14 +182,17 @@ fn choose_trial(mut lanes: Vec<&ParkedLane>) -> Vec<&ParkedLane> {
 /// The steps for a row that someone may want to keep waiting after the fix.
 fn send_after_asking(row: &ParkedRejection, lane: &ParkedLane) -> Vec<Step> {
     let receivers = name_receivers(lane.destinations.iter());
-    let send = |purpose: &str| {
-        let purpose = format!("{purpose}, and check that it arrives at {receivers}");
+    let length = counted(lane.length, "message", "messages");
+    let send = |condition: &str| {
+        let purpose = format!(
+            "after the fix, send up to {length}{condition}, and check the arrival at {receivers}"
+        );
         (unpark(&[row]), purpose)
     };
     let Some(letter) = lane.withheld_letter_id else {
         let step = send(match row.protected_by {
-            Some(_) => "after the fix, send it",
-            None => "after the fix, send it if whoever parked it agrees",
+            Some(_) => "",
+            None => " if whoever parked the first agrees",
         });
         return after_dead_letters(&[lane], vec![step]);
     };
@@ -197,7 +200,7 @@ fn send_after_asking(row: &ParkedRejection, lane: &ParkedLane) -> Vec<Step> {
     let purpose = "see who is holding back a dead letter of this stream";
     vec![
         (command!("dlq show {letter}"), purpose.to_owned()),
-        send("after the fix, send the stream without it if they agree"),
+        send(" without it if they agree"),
     ]
 }
 
@@ -331,7 +334,7 @@ mod tests {
 
         assert!(messages.way_back(None).is_empty());
         let (_, purpose) = &messages.way_back(Some(Uuid::nil()))[0];
-        assert!(purpose.ends_with("parked it agrees, and check that it arrives at a"));
+        assert!(purpose.contains("up to 1 message if whoever parked"));
         assert!(messages.describe_left_out().unwrap().contains("1 stream"));
         assert_eq!(parked(&["a"]).describe_left_out(), None);
     }
