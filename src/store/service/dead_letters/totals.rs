@@ -104,7 +104,9 @@ pub fn count_query(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> 
         ..PgInterval::default()
     });
 
+    // The planner expects a group for each row, and would sort them all on disk.
     statement(TOTALS)
+        .in_index_order()
         .param("within", within)
         .param("by_hour", by_hour)
         .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::DeadLetters))
