@@ -338,6 +338,15 @@ mod tests {
     }
 
     #[test]
+    fn every_name_has_one_check() {
+        let mut names = Vec::from_iter(CHECKS.iter().map(|check| check.name));
+        names.push(CheckName::Connection);
+        names.sort();
+
+        assert_eq!(names, <CheckName as strum::VariantArray>::VARIANTS);
+    }
+
+    #[test]
     fn a_bare_range_applies_only_to_a_single_check() {
         let poison = checks_named(&["poison"]);
         let thresholds = parse_warning(&poison, "5")

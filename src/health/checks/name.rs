@@ -19,6 +19,7 @@ use crate::store::service::partial_reads::TablePart;
     strum::Display,
     strum::EnumMessage,
     strum::IntoStaticStr,
+    strum::VariantArray,
 )]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum CheckName {
