@@ -132,6 +132,11 @@ async fn a_double_charge_is_not_left_to_a_person_while_its_refund_waits() {
 
     shown.assert_stdout_contains("before you fix anything by hand");
     assert!(shown.next_steps()[0].starts_with("stream blocked"));
+
+    demo.run_on_profile(&["demo", "work"]).expect_status(0);
+    let shown = demo.run_on_profile(&["saga", "show", &saga]);
+    shown.assert_stdout_contains("may have corrected this");
+    assert!(shown.next_steps()[0].starts_with("invariant check"));
 }
 
 #[suite::test]

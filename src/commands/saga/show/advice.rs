@@ -14,6 +14,9 @@ use crate::session::context::Context;
 const MAY_CORRECT_ITSELF: &str = "One of its messages has yet to run. Look at that before you fix \
                                   anything by hand, or the fix may happen twice.";
 
+const MAY_BE_CORRECTED: &str = "The service may have corrected this since the last check. Run \
+                                `invariant check` before you fix anything by hand.";
+
 #[derive(Clone, Default)]
 pub(super) struct SagaAdvice {
     /// What it needs, if it is stuck or has an open finding.
@@ -55,12 +58,15 @@ pub(super) async fn find(
         if let Some(finding) = open.iter().find(|finding| finding.is_repaired_by_hand()) {
             let resolve = command!("finding resolve {} --evidence '..'", finding.finding_id);
             let to_message = needs::command_for_message(&need);
-            let remark = to_message.is_some().then_some(MAY_CORRECT_ITSELF);
+            let remark = match to_message {
+                Some(_) => MAY_CORRECT_ITSELF,
+                None => MAY_BE_CORRECTED,
+            };
             steps.extend(to_message.map(|(command, purpose)| NextStep::new(&command, purpose)));
-            steps.extend(probe.into_iter().chain(recheck_step(finding)));
+            steps.extend(recheck_step(finding).into_iter().chain(probe));
             return Ok(SagaAdvice {
                 need: Some(SagaNeed::for_violation(need.status, finding)),
-                remark,
+                remark: Some(remark),
                 steps,
                 last_resort: Some(NextStep::new(
                     &resolve,
