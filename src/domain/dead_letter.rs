@@ -28,7 +28,6 @@ pub fn is_default_generation(generation: &str) -> bool {
 pub struct DeadLetter {
     /// Usually a UUIDv7, but random if its stream refused the event (facts §1.9).
     pub dead_letter_id: Uuid,
-    /// The text as stored, usually `wh_outbox`, `wh_inbox`, `wh_perspective_events` or `broker`.
     pub source_table: Recorded<SourceTable>,
     /// The message id, or `event_work_id` for a projection item.
     pub source_id: Uuid,

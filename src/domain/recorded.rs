@@ -33,6 +33,10 @@ impl<T: StoredName> Recorded<T> {
         self.known() == Some(value.into())
     }
 
+    pub fn is_and(&self, condition: impl FnOnce(T) -> bool) -> bool {
+        self.known().is_some_and(condition)
+    }
+
     pub fn as_str(&self) -> &str {
         match self {
             Self::Known(value) => value.stored_name(),

@@ -13,7 +13,6 @@ pub mod summary;
 pub mod totals;
 pub mod wording;
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
@@ -607,7 +606,7 @@ fn group_outcomes(outcomes: &[ItemOutcome]) -> Vec<ResultGroup> {
     }
 
     let mut groups = Vec::from_iter(by_key.into_values());
-    groups.sort_by_key(|group| (group.result.to_string(), Reverse(group.count)));
+    groups.sort_by(|a, b| (a.result.as_str(), b.count).cmp(&(b.result.as_str(), a.count)));
     groups
 }
 

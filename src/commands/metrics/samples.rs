@@ -262,14 +262,14 @@ fn expose_operations(
     service: MetricLabel<'_>,
     operations: &[OperationCount],
 ) {
-    let actions = || ChangeAction::ALL.iter().map(|action| action.name());
+    let actions = ChangeAction::ALL.iter().map(|action| action.name());
     let mut open_count = 0;
     let mut ended: BTreeMap<(&str, &str), i64> = BTreeMap::new();
     let mut items: BTreeMap<(&str, &str), i64> = BTreeMap::new();
 
     // Initialize every series to 0, because Prometheus sees no increase in a counter that first
     // appears with a higher value.
-    for action in actions().chain([OTHER_LABEL]) {
+    for action in actions.chain([OTHER_LABEL]) {
         ended.extend(ENDED_STATES.iter().map(|state| ((action, state.name()), 0)));
         items.extend(ITEM_RESULTS.map(|result| ((action, result), 0)));
     }
@@ -280,9 +280,7 @@ fn expose_operations(
             continue;
         }
 
-        let action = actions()
-            .find(|name| *name == group.action.as_str())
-            .unwrap_or(OTHER_LABEL);
+        let action = group.action.known().map_or(OTHER_LABEL, ChangeAction::name);
         *ended.entry((action, group.state.name())).or_default() += group.operations;
         let counts = [group.done, group.skipped, group.failed];
         for (result, count) in ITEM_RESULTS.into_iter().zip(counts) {

@@ -192,12 +192,7 @@ pub const MAX_DEFAULT_OUTCOMES: u64 = 2_000;
 /// Summarizes the outcomes of the messages that the operation made runnable.
 async fn note_outcomes(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) {
     let done_count = operation.tally().done;
-    if done_count == 0
-        || !operation
-            .action
-            .known()
-            .is_some_and(ChangeAction::runs_messages)
-    {
+    if done_count == 0 || !operation.action.is_and(ChangeAction::runs_messages) {
         return;
     }
 

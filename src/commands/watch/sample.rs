@@ -6,6 +6,7 @@ use serde_json::json;
 use crate::base::instant::Instant;
 use crate::domain::diagnosis::WaitCause;
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::recorded::Recorded;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, Result};
@@ -145,14 +146,6 @@ impl WorkTableSample {
     }
 }
 
-/// The short name of the table that a lane is in.
-fn short_table_name(lane: &BlockedLaneHead) -> String {
-    WorkTable::from_wh_name(&lane.position.table).map_or_else(
-        || lane.position.table.clone(),
-        |table| table.name().to_owned(),
-    )
-}
-
 pub(super) fn summary(sample_count: u64) -> Summary {
     Summary::from_iter([("samples".to_owned(), json!(sample_count))])
 }
@@ -222,8 +215,11 @@ const REASON_COLUMNS: &[Field<(FailureReason, i64)>] = &[
 const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &[
     Column::new("stream_id", "the stream; null if the row has none")
         .with_cell(|row| row.lane.stream_id().into()),
-    Column::new("table", "the work table: outbox, inbox or perspective")
-        .with_cell(|row| short_table_name(&row.lane).into()),
+    Column::new("table", "the work table: outbox, inbox or perspective").with_cell(|row| {
+        Recorded::decode(&row.lane.position.table)
+            .short_name()
+            .into()
+    }),
     Column::new(
         "cause",
         "why the head is not progressing, as in stream-diagnosis",

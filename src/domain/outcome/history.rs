@@ -127,7 +127,7 @@ impl MessageHistory {
         let outcome = Outcome {
             place: self.place(),
             run: self.run(rules),
-            was_let_run: self.change.action.known().is_some_and(lets_run),
+            was_let_run: self.change.action.is_and(lets_run),
         };
 
         let never_ran = self.letters.never_ran.then(|| NEVER_RAN.to_owned());
@@ -267,11 +267,8 @@ impl MessageHistory {
             (Some(_), None) => false,
         };
         let is_received = change.table() == Some(WorkTable::Inbox);
-        let was_left_dead = change.dead_letter_id.is_some()
-            && !change
-                .action
-                .known()
-                .is_some_and(ChangeAction::runs_messages);
+        let was_left_dead =
+            change.dead_letter_id.is_some() && !change.action.is_and(ChangeAction::runs_messages);
 
         if self.letters.lacks_purged_letter {
             Some(Doubt::PrunedPurge)

@@ -55,8 +55,8 @@ pub async fn save_work_rows(
         .map(drop)
 }
 
-/// Records complete dead letters as before-images. Each item is an ordinal, a dead letter id and a
-/// source table name.
+/// Records complete dead letters as before-images. Each item is an ordinal, a dead letter id and
+/// its table.
 pub async fn save_dead_letters(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, Uuid, Recorded<ItemTable>)],

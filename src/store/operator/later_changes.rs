@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::domain::change::ItemTarget;
+use crate::domain::change::{ChangeAction, ItemTarget};
 use crate::domain::consent::AuditPosition;
+use crate::domain::recorded::Recorded;
 use crate::error::Result;
 use crate::store::column;
 use crate::store::postgres::read::ReadTx;
@@ -25,7 +26,7 @@ pub struct LaterChange {
     /// The index of the row among those that were looked up.
     index: i64,
     operation_id: Uuid,
-    action: String,
+    action: Recorded<ChangeAction>,
     actor: String,
     /// Whether it came after the preview, and not only after the plan.
     pub is_after_preview: bool,

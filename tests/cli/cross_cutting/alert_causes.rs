@@ -133,7 +133,7 @@ async fn a_post_says_where_it_is_from_and_has_the_number_of_its_check() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = Webhook::start();
     add_dead_letters(&db, 2, TIMEOUT, "small").await;
-    db.insert(DeadLetter::outbox().status(0).reason(2)).await;
+    db.insert(DeadLetter::outbox().reason(2)).await;
 
     let config = format!(
         "[profile.eu]\nurl = '{}'\nenvironment = 'staging'\n\n\

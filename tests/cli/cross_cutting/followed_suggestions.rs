@@ -211,7 +211,7 @@ async fn a_hold_does_not_promise_to_stop_the_retries_of_another_cause(db: TestDa
     };
     db.insert(Row::live_instance()).await;
     // The service will retry the transport exception, but not the validation errors.
-    db.insert(letter().reason(2).status(0)).await;
+    db.insert(letter().reason(2)).await;
     for _ in 0..2 {
         db.insert(letter().reason(4).needs_decision()).await;
     }

@@ -202,10 +202,7 @@ pub async fn list_operations_in_states(
         context.suggest(&command!("operation show {id}"), "review it");
 
         // The list doesn't know whether a repair that has begun can still be cancelled.
-        let is_repair = unfinished
-            .action
-            .known()
-            .is_some_and(ChangeAction::is_repair);
+        let is_repair = unfinished.action.is_and(ChangeAction::is_repair);
         let can_cancel = !(is_repair && unfinished.state == OperationState::Running);
         // Nor does it know whether a runbook is still running.
         if !unfinished.action.is(ChangeAction::Runbook) {

@@ -165,7 +165,7 @@ impl OperationFacts<'_> {
     /// The names of those who made the change. Whoever resumes a repair usually only confirms it.
     pub fn actors(&self) -> Vec<&str> {
         let mut actors = vec![self.ran_by];
-        if !self.action.known().is_some_and(ChangeAction::is_repair) {
+        if !self.action.is_and(ChangeAction::is_repair) {
             for resumer in self.resumers {
                 if !actors.contains(&resumer.actor.as_str()) {
                     actors.push(&resumer.actor);

@@ -51,10 +51,10 @@ pub(super) fn draw(
 }
 
 fn change_entry(rule: &ApprovalRule) -> Entry {
-    let action = ChangeAction::ALL
-        .iter()
-        .copied()
-        .find(|action| rule.action.is(*action));
+    let action = match rule.action.known() {
+        Some(RuleAction::Only(action)) => Some(action),
+        _ => None,
+    };
     let change = match action {
         Some(ChangeAction::Compensate) => "saga compensate",
         Some(ChangeAction::Complete) => "saga complete",

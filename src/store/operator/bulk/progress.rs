@@ -197,7 +197,7 @@ impl OperationProgress {
     }
 
     pub fn is_repair(&self) -> bool {
-        self.action.known().is_some_and(ChangeAction::is_repair)
+        self.action.is_and(ChangeAction::is_repair)
     }
 
     /// Who has approved or rejected it.

@@ -365,11 +365,7 @@ pub fn add_operations(problems: &mut Vec<Problem>, operations: &[OpenOperation])
 }
 
 fn is_unconfirmed_repair(operation: &OpenOperation) -> bool {
-    operation.state == OperationState::Running
-        && operation
-            .action
-            .known()
-            .is_some_and(ChangeAction::is_repair)
+    operation.state == OperationState::Running && operation.action.is_and(ChangeAction::is_repair)
 }
 
 /// The saga of such a repair may have ended, so that no check reports it, although a participant has

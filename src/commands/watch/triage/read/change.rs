@@ -25,10 +25,7 @@ pub async fn fetch(context: &mut Context<'_>, id: Uuid) -> Result<RecordStatus> 
     };
 
     let tally = operation.tally();
-    let has_outcomes = operation
-        .action
-        .known()
-        .is_some_and(ChangeAction::runs_messages)
+    let has_outcomes = operation.action.is_and(ChangeAction::runs_messages)
         && (1..=MAX_DEFAULT_OUTCOMES).contains(&tally.done);
     let items = if has_outcomes {
         // The record is useful without them.
