@@ -121,7 +121,8 @@ impl ChangeRun<'_> {
     async fn ask(&mut self, context: &mut Context<'_>, preview: &Preview) -> Result<RiskAnswer> {
         let approval = self.find_approval_need(context, preview).await?;
         preview_screen::show_before_prompt(context.console, self.action(), preview, approval);
-        self.survey.print_notes(context.console);
+        self.survey
+            .print_notes(context.console, &self.selected.members);
         if preview.has_late_types && context.is_requester() && self.action().refuses_unknown_order()
         {
             context.console.note(

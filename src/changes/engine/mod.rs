@@ -185,7 +185,9 @@ pub async fn run(
     };
     context.console.mark_change_end();
 
-    change.survey.print_notes(context.console);
+    change
+        .survey
+        .print_notes(context.console, &change.selected.members);
     change.explain_lack_of_matches(context).await;
     if is_own_run && matches!(&result, Ok(conclusion) if conclusion.status == ExitStatus::Conflict)
     {

@@ -29,6 +29,8 @@ pub(super) struct FilterSurvey {
     pub admitted: Option<AdmittedRows>,
     excluded: ExclusionCounts,
     notes: Vec<String>,
+    /// The filter's times are known only after a transaction has resolved them.
+    shows_times: bool,
 }
 
 impl FilterSurvey {
@@ -61,13 +63,8 @@ impl FilterSurvey {
         }
 
         // The triage screen adds a time of its own, which would only crowd its dialog.
-        if (!applies_now || !flags.yes) && context.console.host().is_none() {
-            let filter = selected.members.message_filter();
-            survey
-                .notes
-                .extend(filter.and_then(MessageFilter::describe_times));
-        }
-        survey.notes.extend(survey.no_ops.describe());
+        survey.shows_times = (!applies_now || !flags.yes) && context.console.host().is_none();
+        survey.notes = survey.no_ops.describe();
         Ok(survey)
     }
 
@@ -114,7 +111,14 @@ impl FilterSurvey {
     }
 
     /// Says which matches are ignored. That is done once, below the preview or the result.
-    pub fn print_notes(&mut self, console: &mut Console) {
+    pub fn print_notes(&mut self, console: &mut Console, members: &MemberSelection) {
+        if std::mem::take(&mut self.shows_times)
+            && let Some(times) = members
+                .message_filter()
+                .and_then(MessageFilter::describe_times)
+        {
+            console.note(&times);
+        }
         for note in self.notes.drain(..) {
             console.note(&note);
         }

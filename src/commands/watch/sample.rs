@@ -16,7 +16,6 @@ use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, 
 use crate::store::Store;
 use crate::store::operator::activity::{self, OpenOperation};
 use crate::store::service::health::throughput::{self, TableCounter};
-use crate::store::service::streams::BlockedLaneHead;
 use crate::store::service::work_rows::overview::WorkCounts;
 
 /// How many blocked streams and operations are shown.

@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::prune::backdate_operations;
-use crate::support::change::make_change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -14,6 +13,13 @@ use crate::support::worker::Worker;
 
 fn run(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(line.split(' ')).run()
+}
+
+/// Makes a change, and returns its operation id.
+fn change(db: &TestDatabase, line: &str) -> String {
+    let output = run(db, &format!("{line} --yes --reason test -o json"));
+    let summary = &output.expect_status(0).json()["summary"];
+    summary["operation_id"].as_str().unwrap().to_owned()
 }
 
 fn list_affected(db: &TestDatabase, operation: &str, columns: &str) -> Value {
@@ -40,7 +46,7 @@ async fn a_wrong_replay_is_traced_to_its_orders(db: TestDatabase) {
         db.insert(letter.body(order(number))).await;
     }
 
-    let replay = make_change(
+    let replay = change(
         &db,
         "replay --where payload.Channel=web --allow-unknown-order",
     );
@@ -75,16 +81,16 @@ async fn a_wrong_replay_is_traced_to_its_orders(db: TestDatabase) {
 
     // Every change of a message agrees on its state.
     worker.fail(WorkTable::Outbox, messages[2], "down").await;
-    let retry = make_change(&db, &format!("retry {}", messages[2]));
+    let retry = change(&db, &format!("retry {}", messages[2]));
     let outcomes = |operation: &str| list_affected(&db, operation, "outcome");
-    make_change(&db, &format!("dlq give-up {}", messages[1]));
+    change(&db, &format!("dlq give-up {}", messages[1]));
     assert_eq!(outcomes(&replay)[1]["outcome"], "given up");
     assert_eq!(worker.claim(WorkTable::Outbox).await, [messages[2]]);
     worker.complete(WorkTable::Outbox, messages[2]).await;
     assert_eq!(outcomes(&retry)[0], outcomes(&replay)[2]);
 
     // A message that was discarded must not look like a success.
-    make_change(&db, "dlq purge --older-than 0s --status given-up");
+    change(&db, "dlq purge --older-than 0s --status given-up");
     assert_eq!(outcomes(&replay)[1]["outcome"], "deleted");
 
     // The audit log has the rest when the service has deleted the dead letters.
@@ -103,19 +109,19 @@ async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
     db.insert(letter(sent)).await;
     let replaced = db.insert(letter(failed)).await;
 
-    let replay = make_change(&db, "replay --all --expect 2 --allow-unknown-order");
+    let replay = change(&db, "replay --all --expect 2 --allow-unknown-order");
     assert_eq!(worker.claim(WorkTable::Outbox).await.len(), 2);
     worker.complete(WorkTable::Outbox, sent).await;
     worker
         .dead_letter(WorkTable::Outbox, failed, Some("boom"))
         .await;
-    let give_up = make_change(&db, &format!("dlq give-up {failed}"));
+    let give_up = change(&db, &format!("dlq give-up {failed}"));
 
     let before = count_outcomes(&db, &replay);
     assert_eq!(before["dead_again"], 1);
     assert_eq!(count_outcomes(&db, &give_up)["not_requeued"], 1);
 
-    let purge = make_change(
+    let purge = change(
         &db,
         "dlq purge --older-than 0s --status recovered --status given-up",
     );
@@ -148,14 +154,14 @@ async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
     screens.add_part(&shown, "state", state);
 
     // A restored dead letter counts once.
-    make_change(&db, &format!("dlq restore {purge}"));
+    change(&db, &format!("dlq restore {purge}"));
     assert_eq!(count_outcomes(&db, &replay), before);
 
     // Without the saved rows, neither message may be taken for a success.
-    make_change(&db, &format!("dlq give-up {replaced}"));
-    make_change(&db, "dlq purge --older-than 0s --keep 0s");
+    change(&db, &format!("dlq give-up {replaced}"));
+    change(&db, "dlq purge --older-than 0s --keep 0s");
     backdate_operations(&db).await;
-    make_change(&db, "audit prune --older-than 90d");
+    change(&db, "audit prune --older-than 90d");
     assert_eq!(count_outcomes(&db, &replay)["maybe_deleted"], 2);
 }
 
@@ -166,17 +172,17 @@ async fn a_purge_hides_neither_damage_nor_a_later_failure(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox().source(damaged)).await;
     db.insert(DeadLetter::outbox().source(failed)).await;
 
-    let retry = make_change(&db, &format!("dlq retry-by-service {letter}"));
+    let retry = change(&db, &format!("dlq retry-by-service {letter}"));
     db.execute(&format!("SELECT recover_dead_letter('{letter}')"))
         .await;
-    make_change(&db, &format!("replay {failed} --allow-unknown-order"));
+    change(&db, &format!("replay {failed} --allow-unknown-order"));
     assert_eq!(worker.claim(WorkTable::Outbox).await.len(), 2);
     worker.complete(WorkTable::Outbox, damaged).await;
     worker
         .dead_letter(WorkTable::Outbox, failed, Some("boom"))
         .await;
 
-    let purge = make_change(&db, "dlq purge --older-than 0s");
+    let purge = change(&db, "dlq purge --older-than 0s");
     assert_eq!(count_outcomes(&db, &retry)["sent_damaged"], 1);
     let counts = count_outcomes(&db, &purge);
     assert_eq!(counts["sent_damaged"], 1);
@@ -186,7 +192,7 @@ async fn a_purge_hides_neither_damage_nor_a_later_failure(db: TestDatabase) {
 #[suite::test(era(EPlus))]
 async fn a_message_that_the_service_discarded_has_not_run(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_in_era_e()).await;
-    let retry = make_change(&db, &format!("dlq retry-by-service {letter}"));
+    let retry = change(&db, &format!("dlq retry-by-service {letter}"));
     db.execute(&format!(
         "SELECT mark_dead_letter_discarded('{letter}', 'auto-discarded: its subsystem is off')"
     ))
@@ -196,7 +202,7 @@ async fn a_message_that_the_service_discarded_has_not_run(db: TestDatabase) {
     let shown = run(&db, &format!("dlq show {letter} -o json")).json();
     assert_eq!(shown["data"][0]["never_ran"], true);
 
-    let purge = make_change(&db, "dlq purge --older-than 0s");
+    let purge = change(&db, "dlq purge --older-than 0s");
     assert_eq!(
         list_affected(&db, &purge, "outcome")[0]["outcome"],
         "deleted"
@@ -209,9 +215,9 @@ async fn an_operators_note_is_not_taken_for_a_discard(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = DeadLetter::outbox_in_era_e().source(message);
     let letter = db.insert(letter).await;
-    make_change(&db, &format!("dlq note {letter} not-auto-discarded"));
+    change(&db, &format!("dlq note {letter} not-auto-discarded"));
 
-    let replay = make_change(&db, &format!("replay {letter} --allow-unknown-order"));
+    let replay = change(&db, &format!("replay {letter} --allow-unknown-order"));
     assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
     worker.complete(WorkTable::Outbox, message).await;
 
@@ -226,20 +232,20 @@ async fn an_outcome_without_evidence_is_unknown(db: TestDatabase) {
     let message = db.insert(failed.scheduled_in("1m")).await;
     let outcome = |operation: &str| list_affected(&db, operation, "outcome")[0]["outcome"].clone();
 
-    let park = make_change(&db, &format!("park {message}"));
+    let park = change(&db, &format!("park {message}"));
     assert_eq!(outcome(&park), "parked");
-    make_change(&db, &format!("undo {park}"));
+    change(&db, &format!("undo {park}"));
     assert_eq!(outcome(&park), "undone");
 
-    let retry = make_change(&db, &format!("retry {message}"));
+    let retry = change(&db, &format!("retry {message}"));
     assert_eq!(outcome(&retry), "waiting");
     db.execute("DELETE FROM wh_outbox").await;
     assert_eq!(outcome(&retry), "unknown");
 
     // A change that lets nothing run has the message's state now too.
     let message = db.insert(Row::outbox()).await;
-    let park = make_change(&db, &format!("park {message}"));
-    make_change(&db, &format!("promote {message} --generation whizbang/1"));
+    let park = change(&db, &format!("park {message}"));
+    change(&db, &format!("promote {message} --generation whizbang/1"));
     assert_eq!(outcome(&park), "promoted");
     db.execute("DELETE FROM wh_dead_letters").await;
     assert_eq!(outcome(&park), "unknown");
@@ -250,7 +256,7 @@ async fn a_large_change_is_abridged_but_can_be_listed_in_full(db: TestDatabase) 
     for _ in 0..24 {
         db.insert(DeadLetter::outbox()).await;
     }
-    let hold = make_change(&db, "dlq hold --all");
+    let hold = change(&db, "dlq hold --all");
 
     let show = Whizbang::new(&db).args(["audit", "show", &hold]);
     let shown = show.run_on_terminal().expect_status(0);
@@ -274,7 +280,7 @@ async fn a_projection_item_that_has_run_keeps_the_tenant_and_the_order_of_its_ev
     let item = Row::perspective_event().stream(stream).event(event);
     let item = db.insert(item.scheduled_in("1m")).await;
 
-    let retry = make_change(&db, &format!("retry {item}"));
+    let retry = change(&db, &format!("retry {item}"));
     db.execute("DELETE FROM wh_perspective_events").await;
 
     let listed = &list_affected(&db, &retry, "tenant,payload.OrderId")[0];

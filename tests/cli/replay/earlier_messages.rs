@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{OUT_OF_ORDER, expect_done_item, expect_refused_item, replay_command};
-use crate::support::change::change;
+use crate::support::change::change_because;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -39,6 +39,10 @@ async fn count_outbox_rows(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_outbox").await
 }
 
+fn change_command(db: &TestDatabase, args: &[&str]) -> Whizbang {
+    change_because(db, args, "test")
+}
+
 #[suite::test(any_era)]
 async fn a_locked_dead_letter_holds_back_those_that_were_named_before_it(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db)
@@ -52,7 +56,7 @@ async fn a_locked_dead_letter_holds_back_those_that_were_named_before_it(db: Tes
         .await
         .unwrap();
 
-    change(
+    change_command(
         &db,
         &["replay", &third, &second, &first, "--lock-timeout", "100ms"],
     )
@@ -85,7 +89,7 @@ async fn a_head_is_not_promoted_without_a_follower_that_is_running(db: TestDatab
         "--generation",
         "g1",
     ];
-    change(&db, &promote).run().expect_status(3);
+    change_command(&db, &promote).run().expect_status(3);
 
     let left: Vec<Uuid> = db
         .scalar("SELECT ARRAY(SELECT message_id FROM wh_outbox ORDER BY created_at)")
@@ -109,13 +113,13 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
             "json",
         ];
 
-        change(&db, &args).run().expect_status(0).json()["summary"]["operation_id"].clone()
+        change_command(&db, &args).run().expect_status(0).json()["summary"]["operation_id"].clone()
     };
     let promotion = promote(second.id);
     promote(first.id);
     expect_done_item(&db, first.id, &[]);
 
-    change(&db, &["undo", promotion.as_str().unwrap()])
+    change_command(&db, &["undo", promotion.as_str().unwrap()])
         .run()
         .expect_status(6);
     expect_done_item(&db, second.id, &[]);
@@ -132,7 +136,7 @@ async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
         .await
         .map(|letter| letter.to_string());
     let operation = |args: &[&str]| {
-        let report = change(&db, args)
+        let report = change_command(&db, args)
             .args(["-o", "json"])
             .run()
             .expect_status(0)
@@ -145,7 +149,7 @@ async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     };
 
     let undo = |operation: &str| {
-        change(&db, &["undo", operation])
+        change_command(&db, &["undo", operation])
             .run()
             .expect_status(0)
             .stderr
@@ -164,16 +168,16 @@ async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
 async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
     let [first, ..] = insert_dead_lettered_stream(&db).await;
 
-    let output = change(&db, &["replay", "--verdict", "retry"])
+    let output = change_command(&db, &["replay", "--verdict", "retry"])
         .run()
         .expect_status(6);
     assert_eq!(count_outbox_rows(&db).await, 0);
-    let in_full = change(&db, &["replay", "--verdict", "retry", "--wide"]).run();
+    let in_full = change_command(&db, &["replay", "--verdict", "retry", "--wide"]).run();
     in_full.assert_stdout_contains(&first.to_string());
 
     Screens::new().add(&output);
 
-    change(&db, &["replay", "--verdict", "retry", OUT_OF_ORDER])
+    change_command(&db, &["replay", "--verdict", "retry", OUT_OF_ORDER])
         .run()
         .expect_status(0);
     assert_eq!(count_outbox_rows(&db).await, 2);
@@ -184,7 +188,7 @@ async fn show_promises_no_replay_that_an_earlier_hold_would_stop(db: TestDatabas
     let [first, second, _] = insert_dead_lettered_stream(&db).await;
     db.execute("UPDATE wh_dead_letters SET recovery_status = 2")
         .await;
-    change(&db, &["dlq", "hold", &first.to_string()])
+    change_command(&db, &["dlq", "hold", &first.to_string()])
         .run()
         .expect_status(0);
 
@@ -198,7 +202,7 @@ async fn show_promises_no_replay_that_an_earlier_hold_would_stop(db: TestDatabas
 async fn show_says_that_the_replay_of_a_held_stream_includes_the_holds(db: TestDatabase) {
     let [_, second, _] = insert_dead_lettered_stream(&db).await;
     let second = second.to_string();
-    change(&db, &["dlq", "hold", &second])
+    change_command(&db, &["dlq", "hold", &second])
         .run()
         .expect_status(0);
 
@@ -238,7 +242,7 @@ async fn a_dead_letter_that_was_given_up_holds_nothing_back(db: TestDatabase) {
     let [first, second, _] = insert_dead_lettered_stream(&db).await;
     expect_refused_item(&db, second, &[], "out-of-order");
 
-    change(&db, &["dlq", "give-up", &first.to_string()])
+    change_command(&db, &["dlq", "give-up", &first.to_string()])
         .run()
         .expect_status(0);
     expect_done_item(&db, second, &[]);
@@ -247,12 +251,12 @@ async fn a_dead_letter_that_was_given_up_holds_nothing_back(db: TestDatabase) {
 #[suite::test(any_era)]
 async fn the_service_is_not_handed_a_later_message_alone(db: TestDatabase) {
     let [_, second, _] = insert_dead_lettered_stream(&db).await;
-    change(&db, &["dlq", "hold", "--all"])
+    change_command(&db, &["dlq", "hold", "--all"])
         .run()
         .expect_status(0);
 
     for verb in ["unhold", "retry-by-service"] {
-        let report = change(&db, &["dlq", verb, &second.to_string(), "-o", "json"])
+        let report = change_command(&db, &["dlq", verb, &second.to_string(), "-o", "json"])
             .run()
             .expect_status(6)
             .json();
@@ -262,7 +266,7 @@ async fn the_service_is_not_handed_a_later_message_alone(db: TestDatabase) {
     // The scan would pass over the first one, whose reason has no retries.
     db.execute("UPDATE wh_dead_letters SET failure_reason = 2")
         .await;
-    change(&db, &["dlq", "unhold", "--all"])
+    change_command(&db, &["dlq", "unhold", "--all"])
         .run()
         .expect_status(0);
 }
