@@ -104,9 +104,9 @@ pub fn count_query(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> 
         ..PgInterval::default()
     });
 
-    // The planner expects a group for each row, and would sort them all on disk.
+    // This is faster without sorting, but `in_index_order` would also apply to the other checks'
+    // queries, and make one of them read the whole audit log.
     statement(TOTALS)
-        .in_index_order()
         .param("within", within)
         .param("by_hour", by_hour)
         .with_scan_cutoff(partial_reads::scan_cutoff(tx, TablePart::DeadLetters))
