@@ -63,6 +63,11 @@ impl AttemptFailure {
         reason: Option<String>,
         retry_after: Option<i64>,
     ) -> Self {
+        // A request without TLS is not tunneled, so the proxy's refusal arrives as its response.
+        if status == StatusCode::PROXY_AUTHENTICATION_REQUIRED {
+            return Self::from_proxy_status(status);
+        }
+
         let mut message = format!("the webhook answered {}", describe_status(status));
         if status.is_redirection() {
             message += ", but redirects are not followed";
@@ -116,7 +121,10 @@ impl AttemptFailure {
         let Some(status) = status else {
             return Self::transient("the proxy did not answer");
         };
+        Self::from_proxy_status(status)
+    }
 
+    fn from_proxy_status(status: StatusCode) -> Self {
         let mut message = format!("the proxy answered {}", describe_status(status));
         if status == StatusCode::PROXY_AUTHENTICATION_REQUIRED {
             message += "; check the user name and password in HTTPS_PROXY";
