@@ -172,7 +172,7 @@ async fn no_suggested_replay_ends_a_colleagues_hold(db: TestDatabase) {
 }
 
 #[suite::test(era(S))]
-async fn a_label_has_no_number_that_a_narrow_table_hides(db: TestDatabase) {
+async fn the_label_of_a_replay_has_no_number_at_any_width(db: TestDatabase) {
     for status in [2, 2, 0] {
         let letter = DeadLetter::outbox_in_era_e().status(status).at("-2h");
         db.insert(letter.column("stream_id", Value::Null)).await;
@@ -181,7 +181,7 @@ async fn a_label_has_no_number_that_a_narrow_table_hides(db: TestDatabase) {
 
     groups
         .run()
-        .assert_stderr_contains("replay the 3 transient ones");
+        .assert_stderr_contains("replay the transient ones");
     let narrow = groups.spawn_on_terminal_with_size(24, 80).finish();
     narrow.assert_stdout_contains("replay the transient ones");
 }

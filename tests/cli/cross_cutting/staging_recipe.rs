@@ -2,14 +2,12 @@
 
 use crate::demo::Demo;
 
-/// Runs the commands of docs/tasks/replay.md as they are written, between two demos.
+/// Runs the commands of docs/tasks/try-a-fix.md as they are written, between two demos.
 #[suite::test]
 fn dead_letters_can_be_tried_on_staging() {
     let production = Demo::new();
     let staging = Demo::new();
-    let (_, recipe) = include_str!("../../../docs/tasks/replay.md")
-        .split_once("## Will the fix work?")
-        .unwrap();
+    let recipe = include_str!("../../../docs/tasks/try-a-fix.md");
     let commands: Vec<&str> = recipe
         .lines()
         .filter_map(|line| line.strip_prefix("whizbang --profile "))

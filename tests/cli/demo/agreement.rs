@@ -106,7 +106,7 @@ fn the_list_of_findings_explains_the_other_counts() {
 
     let list = screen("finding list --state open");
     let number = |pattern| numbers(&list, pattern)[0];
-    let without_overdue = number("# findings are open") - number("# findings about overdue");
+    let without_overdue = number("# findings are open") - number("# findings about deadlines");
     let in_overview = without_overdue - number("# other findings about");
 
     let check = screen("check invariants");
