@@ -31,7 +31,8 @@ fn run_check(db: &TestDatabase, name: &str) -> (Value, String) {
 
 #[suite::test(any_era(B, C, D))]
 async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
-    let mut screens = Screens::new();
+    // Before era C, services share their dead letters, so the overview only points to the manual.
+    let mut screens = Screens::changing_in(&[Era::C]);
     let mut worker = Worker::start(&db).await;
     let [retried] = send_stream(&db).await;
     let [due] = send_stream(&db).await;
