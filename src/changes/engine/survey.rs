@@ -96,7 +96,8 @@ impl FilterSurvey {
         };
 
         let find = async |tx: &mut ReadTx<'_>| {
-            let (terms, state) = (BatchTerms::new(&[], None), PreviewState::default());
+            let terms = BatchTerms::new(&[], None);
+            let state = PreviewState::default();
             let waiting = find_handed_over(tx, matching, admitted).await?;
             let mut taken_back = Vec::new();
             for ids in waiting.chunks(DEFAULT_CHUNK_SIZE as usize) {
@@ -130,8 +131,11 @@ impl ChangeRun<'_> {
     /// Prints the hint that a list with the same filter would, if that list is empty too.
     pub(super) async fn explain_lack_of_matches(&self, context: &mut Context<'_>) {
         let members = &self.selected.members;
-        let is_empty = self.match_count.get() == Some(0) && self.survey.no_ops.total() == 0;
-        let filter = members.message_filter().filter(|_| is_empty);
+        if self.match_count.get() != Some(0) || self.survey.no_ops.total() > 0 {
+            return;
+        }
+
+        let filter = members.message_filter();
         let Some(hint) = filter.and_then(MessageFilter::note_when_nothing_found) else {
             return;
         };

@@ -185,7 +185,7 @@ fn send_after_asking(row: &ParkedRejection, lane: &ParkedLane) -> Vec<Step> {
     let length = counted(lane.length, "message", "messages");
     let send = |condition: &str| {
         let purpose = format!(
-            "after the fix, send up to {length}{condition}, and check the arrival at {receivers}"
+            "after the fix, send up to {length}{condition}, and check that all arrive at {receivers}"
         );
         (unpark(&[row]), purpose)
     };

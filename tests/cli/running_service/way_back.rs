@@ -199,7 +199,7 @@ async fn a_stream_with_a_colleagues_park_is_left_out(db: TestDatabase) {
     run(&db, "check rejected-publishes").expect_status(0);
     blocked.assert_stderr_contains("leave out 2 streams");
     let explained = run(&db, &format!("stream blocked {}", ahead[0]));
-    explained.assert_stderr_contains("3 messages, and check the arrival at orders and parcels");
+    explained.assert_stderr_contains("3 messages, and check that all arrive at orders and parcels");
 }
 
 #[suite::test(era(S))]

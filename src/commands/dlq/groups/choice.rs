@@ -234,7 +234,8 @@ mod tests {
     #[test]
     fn a_plain_replay_is_suggested_only_if_some_stream_may_start() {
         use ReplayStep::{AcceptRisks, AskAboutOrder, ExplainSkips, ListTypes, Replay};
-        let (transient, trial) = (ReplayReason::Transient, ReplayReason::Trial);
+        let transient = ReplayReason::Transient;
+        let trial = ReplayReason::Trial;
         let doubtful = Some(Head::NeedsHarmlessFlag);
 
         for (reason, best_head, will_prompt, expected) in [

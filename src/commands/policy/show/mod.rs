@@ -59,7 +59,8 @@ fn find_job_gap(rules: &[ApprovalRule]) -> Option<&ApprovalRule> {
 
 /// The command that gives `action` the same limit and environment as `model`.
 fn rule_command(action: ChangeAction, model: &ApprovalRule) -> SuggestedCommand {
-    let (action, limit) = (action.name(), model.over_items);
+    let action = action.name();
+    let limit = model.over_items;
     match model.environment.as_str() {
         ANY => command!("policy set {action} --over {limit}"),
         environment => command!(
