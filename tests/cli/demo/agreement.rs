@@ -116,6 +116,18 @@ fn the_list_of_findings_explains_the_other_counts() {
 }
 
 #[suite::test]
+fn the_list_of_stuck_sagas_explains_the_count_of_check() {
+    let demo = start();
+
+    let list = text_of(&run(&demo, "saga stuck"));
+    let number = |pattern| numbers(&list, pattern)[0];
+    let configured = number("# sagas are stuck") - number("leaves out # library saga");
+
+    let check = text_of(&run(&demo, "check stuck-sagas"));
+    assert_eq!(numbers(&check, "# sagas are stuck"), [configured]);
+}
+
+#[suite::test]
 fn a_message_that_a_repair_holds_has_not_failed_again() {
     let demo = start();
     let replay = "replay --type CapturePayment --error-contains ServiceBusy --allow-unknown-order \

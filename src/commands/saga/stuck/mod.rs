@@ -138,6 +138,7 @@ impl SagaStuckArgs {
         for note in counts.notes(&definitions) {
             context.console.note(&note);
         }
+        note_library_sagas(context, &stuck_keys);
         sources::note_unreadable(context, counts.unreadable);
         note_failed_refunds(context, &definitions, &stuck_keys).await?;
 
@@ -186,6 +187,22 @@ pub async fn add_needs(
         row.need = Some(need);
     }
     Ok(())
+}
+
+/// Says why `check`, which suggests this list for the configured sagas, counts fewer.
+fn note_library_sagas(context: &mut Context<'_>, listed: &BTreeSet<SagaKey>) {
+    let configured = &context.settings.sagas.or_default().value;
+    let is_configured = |kind: &String| configured.iter().any(|saga| saga.name == *kind);
+    let count = listed
+        .iter()
+        .filter(|(kind, _)| !is_configured(kind))
+        .count();
+
+    if 0 < count && count < listed.len() && context.console.layout().shows_screen() {
+        let sagas = counted(count, "library saga", "library sagas");
+        let note = format!("`check` leaves out {sagas}, unless you name `library-sagas`.");
+        context.console.note(&note);
+    }
 }
 
 /// Mentions the refunds that never arrived for sagas that aren't listed, usually because the
