@@ -233,12 +233,12 @@ async fn unknown_id_error(context: &mut Context<'_>, spaces: &[IdSpace], word: &
 
     let is_for_messages =
         |space: &IdSpace| matches!(space, IdSpace::DeadLetters | IdSpace::Messages);
+    if spaces.contains(&IdSpace::Findings) {
+        return Error::usage(format!("no finding has the id {word}"))
+            .hint("for the findings of a saga or a message, use its whole id");
+    }
     if !spaces.iter().any(is_for_messages) {
-        let kind = match spaces {
-            [IdSpace::Findings, ..] => "finding",
-            _ => "operation",
-        };
-        return Error::usage(format!("no {kind} has the id {word}"));
+        return Error::usage(format!("no operation has the id {word}"));
     }
 
     if is_error_group(context, word).await {
